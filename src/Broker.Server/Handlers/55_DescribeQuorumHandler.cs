@@ -50,7 +50,10 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
             DescribeQuorumResponse.Node node = response.Nodes.Add();
             node.NodeId = broker.Id;
             DescribeQuorumResponse.Listener listener = node.Listeners.Add();
-            (listener.Name, listener.Host, listener.Port) = (listenerName, address.Host, (ushort)address.Port);
+            (listener.Host, listener.Port) = (address.Host, (ushort)address.Port);
+
+            // The Java client rejects a listener name that is not upper case.
+            listener.Name = listenerName.ToUpperInvariant();
         }
     }
 

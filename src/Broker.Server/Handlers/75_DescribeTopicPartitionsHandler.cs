@@ -10,7 +10,7 @@ namespace Broker.Server.Handlers;
 /// <summary>
 /// DescribeTopicPartitions, version 0: topics in the order of their names, from the cursor on, up to a limit of
 /// partitions; then
-/// a cursor for the next page. Eligible leader replicas are Kafka's own and always absent: Raft needs none.
+/// a cursor for the next page. Eligible leader replicas are Kafka's own and always empty: Raft needs none.
 /// </summary>
 internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
     : MessageHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
@@ -90,5 +90,8 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
         entry.LeaderId = shown.Leader.Leader;
         entry.LeaderEpoch = shown.Leader.Epoch.Value;
         shown.FillReplicas(entry.ReplicaNodes, entry.IsrNodes, entry.OfflineReplicas);
+
+        // The schema allows null, but the Java client fails on it.
+        (entry.EligibleLeaderReplicas, entry.LastKnownElr) = ([], []);
     }
 }
