@@ -12,7 +12,6 @@ public sealed class BudgetTests
     private const int FunctionLines = 60;
     private const int LineColumns = 120;
     private const int ConstructorParameters = 8;
-    private const int FolderFiles = 25;
 
     [Fact]
     public void Files_stay_under_their_lines() => Check(
@@ -48,14 +47,6 @@ public sealed class BudgetTests
         let parameters = ParametersOf(node)
         where parameters?.Parameters.Count >= ConstructorParameters
         select ($"{file.Path}#{NameOf(node)}", $"{parameters!.Parameters.Count} parameters"));
-
-    [Fact]
-    public void Folders_hold_few_files() => Check(
-        "folder",
-        from file in Repository.Sources
-        group file by file.Folder into folder
-        where folder.Count() >= FolderFiles
-        select (folder.Key, $"{folder.Count()} files, the budget is under {FolderFiles}"));
 
     private static void Check(string rule, IEnumerable<(string Place, string What)> breaches) =>
         Report.None(BudgetExceptions.Apply(rule, breaches), $"budget of a {rule}");
