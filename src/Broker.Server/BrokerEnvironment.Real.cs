@@ -21,17 +21,25 @@ public sealed partial record BrokerEnvironment
             BootId = PosixFileSystem.ReadBootId(),
             PeerNetwork = new TcpPeerNetwork(),
             Listen = listener => SocketListener.Listen(listener.Name, listener.Bind),
-            OpenMetadataLog = async (options, channel, fatal, cancellation) =>
-            {
-                var quorum = await MetadataQuorum.MetadataQuorum.OpenAsync(
-                    options, new QuorumEnvironment(channel, files, time, quorumRandom, loggers), cancellation);
-                _ = TellFailureAsync(quorum, fatal);
-                return quorum;
-            },
+            OpenMetadataLog = QuorumOn(files, time, quorumRandom, loggers),
             Random = random,
             Loggers = loggers,
         };
     }
+
+    /// <summary>A real environment with another file system, for the partitions and the metadata log alike.</summary>
+    public BrokerEnvironment WithFiles(IFileSystem files) =>
+        this with { Files = files, OpenMetadataLog = QuorumOn(files, Time, new Random(Random.Next()), Loggers) };
+
+    private static OpenMetadataLog QuorumOn(
+        IFileSystem files, TimeProvider time, Random random, ILoggerFactory loggers) =>
+        async (options, channel, fatal, cancellation) =>
+        {
+            var quorum = await MetadataQuorum.MetadataQuorum.OpenAsync(
+                options, new QuorumEnvironment(channel, files, time, random, loggers), cancellation);
+            _ = TellFailureAsync(quorum, fatal);
+            return quorum;
+        };
 
     private static async Task TellFailureAsync(MetadataQuorum.MetadataQuorum quorum, Action<Exception> fatal) =>
         fatal(await quorum.Failed);

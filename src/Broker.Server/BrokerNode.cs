@@ -98,6 +98,12 @@ public sealed class BrokerNode
         }
     }
 
+    /// <summary>
+    /// Ends the broker without a controlled shutdown, as after a fatal error: <see cref="RunAsync"/> throws
+    /// <paramref name="reason"/>. Any thread.
+    /// </summary>
+    public void Abort(Exception reason) => Fail(reason);
+
     private async Task OpenAndServeAsync(CancellationToken stop)
     {
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);

@@ -24,11 +24,14 @@ internal static class ProjectTable
             "Broker.Metadata", "Broker.MetadataQuorum",
         ],
         ["Broker.Client"] = ["Broker.Model", "Broker.Protocol"],
-        ["Broker.Testing"] = ["Broker.Server", "Broker.Client", "Broker.Model"],
+        ["Broker.Testing"] =
+        [
+            "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
+        ],
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
-            "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage",
+            "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
         ],
 
         // It knows a cluster only from outside.

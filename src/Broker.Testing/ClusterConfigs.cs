@@ -1,0 +1,50 @@
+using Broker.Server.Configuration;
+
+namespace Broker.Testing;
+
+/// <summary>Builds the configuration of each broker of a test cluster.</summary>
+internal static class ClusterConfigs
+{
+    /// <exception cref="ConfigurationException">A setting is unknown or invalid.</exception>
+    public static BrokerOptions[] Create(TestClusterOptions options, string root, PortReservation ports)
+    {
+        int[] ids = [.. Enumerable.Range(1, options.Brokers)];
+        string Address(int offset) => $"127.0.0.1:{options.FirstPort + offset ?? ports.Next()}";
+        Dictionary<int, string> peers = ids.ToDictionary(
+            id => id, id => Address(TestClusterOptions.PeerPortOffset + id - 1));
+
+        return [.. ids.Select(id =>
+        {
+            Dictionary<string, string> settings = Defaults(options.Brokers);
+            settings["broker.id"] = $"{id}";
+            settings["data.dir"] = Path.Combine(root, $"broker-{id}");
+            settings["listeners.client.bind"] = Address(id - 1);
+            settings["peer.bind"] = peers[id];
+            settings["metadata.voters"] = string.Join(',', peers.Select(peer => $"{peer.Key}@{peer.Value}"));
+            IEnumerable<KeyValuePair<string, string>>? own = options.BrokerSettings?.Invoke(id);
+            foreach ((string key, string value) in options.Settings.Concat(own ?? []))
+                settings[key] = value;
+
+            return BrokerOptionsLoader.Load(
+                "the test cluster", "{}", [], [.. settings.Select(setting => $"--{setting.Key}={setting.Value}")]);
+        })];
+    }
+
+    private static Dictionary<string, string> Defaults(int brokers)
+    {
+        string replicas = $"{Math.Min(3, brokers)}";
+        return new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["auto.create.topics.enable"] = "true",
+            ["default.replication.factor"] = replicas,
+            ["offsets.topic.replication.factor"] = replicas,
+            ["offsets.topic.num.partitions"] = "3",
+            ["transaction.state.log.replication.factor"] = replicas,
+            ["transaction.state.log.num.partitions"] = "3",
+            ["group.initial.rebalance.delay.ms"] = "0",
+            ["group.min.session.timeout.ms"] = "1000",
+            ["group.consumer.heartbeat.interval.ms"] = "200",
+            ["disk.reserve.bytes"] = "0",
+        };
+    }
+}

@@ -1,0 +1,42 @@
+using System.Runtime.CompilerServices;
+using Broker.Model;
+using Broker.Server.Network;
+
+namespace Broker.Testing.Faults;
+
+/// <summary>A client listener that closes, with all its connections, the moment its broker is killed.</summary>
+internal sealed class KillableListener : IClientListener
+{
+    private readonly IClientListener _inner;
+    private readonly CancellationToken _killed;
+    private readonly ConditionalWeakTable<IClientTransport, object?> _accepted = [];
+
+    public KillableListener(IClientListener inner, CancellationToken killed)
+    {
+        _inner = inner;
+        _killed = killed;
+        killed.Register(Kill);
+    }
+
+    public HostAndPort BoundAddress => _inner.BoundAddress;
+
+    public async ValueTask<IClientTransport?> AcceptAsync()
+    {
+        if (await _inner.AcceptAsync().ConfigureAwait(false) is not { } transport)
+            return null;
+
+        _accepted.Add(transport, null);
+        if (_killed.IsCancellationRequested)
+            transport.Abort();
+        return transport;
+    }
+
+    public void Dispose() => _inner.Dispose();
+
+    private void Kill()
+    {
+        _inner.Dispose();
+        foreach ((IClientTransport transport, _) in _accepted)
+            transport.Abort();
+    }
+}

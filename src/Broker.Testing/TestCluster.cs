@@ -1,0 +1,191 @@
+using System.Diagnostics;
+using Broker.Client;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Testing.Faults;
+
+namespace Broker.Testing;
+
+/// <summary>
+/// A real cluster inside this process, on loopback ports and real files, with fault injection. Any Kafka client can
+/// connect to <see cref="BootstrapServers"/>. Thread-safe; several clusters can run side by side.
+/// </summary>
+/// <example><code>await using TestCluster cluster = await TestCluster.StartAsync();</code></example>
+public sealed class TestCluster : IAsyncDisposable
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+
+    private readonly PortReservation _ports = new();
+    private readonly List<TestBroker> _brokers = [];
+    private readonly DirectoryInfo _root;
+    private bool _disposed;
+
+    private TestCluster(TestClusterOptions options)
+    {
+        Options = options;
+        _root = options.DataDirectory is { } path
+            ? Directory.CreateDirectory(path)
+            : Directory.CreateTempSubdirectory("broker-cluster-");
+    }
+
+    /// <summary>The options that the cluster was started with.</summary>
+    public TestClusterOptions Options { get; }
+
+    /// <summary>All brokers in the order of their ids, running or not.</summary>
+    public IReadOnlyList<TestBroker> Brokers => _brokers;
+
+    /// <summary>The value for a client's <c>bootstrap.servers</c>.</summary>
+    public string BootstrapServers => string.Join(',', _brokers.Select(broker => broker.Address));
+
+    /// <summary>SDK options that connect to this cluster.</summary>
+    public ClientOptions ClientOptions => ClientOptions.For(BootstrapServers);
+
+    private IEnumerable<TestBroker> Connected =>
+        _brokers.Where(broker => broker.IsRunning && (!broker.IsIsolated || _brokers.Count == 1));
+
+    /// <summary>The broker with an id, from 1.</summary>
+    public TestBroker this[int id] => _brokers.Find(broker => broker.Id == id)
+        ?? throw new ArgumentOutOfRangeException(nameof(id), id, $"Broker ids are 1 to {_brokers.Count}.");
+
+    /// <summary>Starts one to five brokers and waits until all serve clients.</summary>
+    public static Task<TestCluster> StartAsync(int brokers = 3, CancellationToken token = default) =>
+        StartAsync(new TestClusterOptions { Brokers = brokers }, token);
+
+    /// <summary>Starts a cluster and waits until all brokers serve clients.</summary>
+    /// <exception cref="ConfigurationException">A setting is unknown or invalid.</exception>
+    /// <exception cref="TimeoutException">The brokers did not become ready.</exception>
+    public static async Task<TestCluster> StartAsync(TestClusterOptions options, CancellationToken token = default)
+    {
+        options.Validate();
+        var cluster = new TestCluster(options);
+        try
+        {
+            var links = new PeerLinks();
+            foreach (BrokerOptions config in ClusterConfigs.Create(options, cluster._root.FullName, cluster._ports))
+                cluster._brokers.Add(new TestBroker(cluster, config, links));
+            await cluster.WaitUntilReadyAsync(token).ConfigureAwait(false);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Connects a new SDK client, which the caller disposes.</summary>
+    public Task<BrokerClient> ConnectAsync(CancellationToken token = default) =>
+        BrokerClient.ConnectAsync(ClientOptions, token);
+
+    /// <summary>Creates a topic with the default replication factor, and waits for its leaders.</summary>
+    public Task CreateTopicAsync(string name, int partitions = 1, CancellationToken token = default) =>
+        CreateTopicAsync(name, new TopicSettings { Partitions = partitions }, token);
+
+    /// <summary>Creates a topic, and waits until every broker knows its leaders.</summary>
+    /// <exception cref="RequestException">The cluster rejected the topic.</exception>
+    public async Task CreateTopicAsync(string name, TopicSettings settings, CancellationToken token = default)
+    {
+        BrokerClient client = await ConnectAsync(token).ConfigureAwait(false);
+        await using (client.ConfigureAwait(false))
+            await client.Admin.CreateTopicAsync(name, settings, token).ConfigureAwait(false);
+
+        for (int partition = 0; partition < PartitionCount(name); partition++)
+            await WaitForLeaderAsync(name, partition, token).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until the running, connected brokers agree that one of them leads a partition.</summary>
+    /// <exception cref="ArgumentException">The partition does not exist.</exception>
+    /// <exception cref="TimeoutException">No leader was elected, for example without a majority.</exception>
+    public Task<TestBroker> WaitForLeaderAsync(string topic, int partition = 0, CancellationToken token = default)
+    {
+        if (partition < 0 || partition >= PartitionCount(topic))
+            throw new ArgumentException($"Partition {topic}-{partition} does not exist. Create its topic first.");
+
+        return WaitForAgreementAsync(
+            broker => broker.Node.Cluster is { } view && view.Image.FindTopic(topic) is { } image
+                && partition < image.Partitions.Count
+                    ? view.LeaderOf(image, partition).Leader
+                    : BrokerId.None,
+            $"a leader of {topic}-{partition}",
+            token);
+    }
+
+    /// <summary>Waits until the running, connected brokers agree that one of them leads the metadata quorum.</summary>
+    /// <exception cref="TimeoutException">No leader was elected, for example without a majority.</exception>
+    public Task<TestBroker> WaitForMetadataLeaderAsync(CancellationToken token = default) =>
+        WaitForAgreementAsync(broker => broker.Node.MetadataLeader, "a metadata leader", token);
+
+    /// <summary>Kills the broker that leads a partition, and returns it.</summary>
+    /// <exception cref="ArgumentException">The partition does not exist.</exception>
+    public async Task<TestBroker> KillLeaderAsync(string topic, int partition = 0, CancellationToken token = default)
+    {
+        TestBroker leader = await WaitForLeaderAsync(topic, partition, token).ConfigureAwait(false);
+        await leader.KillAsync().ConfigureAwait(false);
+        return leader;
+    }
+
+    /// <summary>Ends every isolation, starts every stopped broker, and waits until all serve clients.</summary>
+    /// <exception cref="TimeoutException">The brokers did not become ready.</exception>
+    public Task HealAsync(CancellationToken token = default)
+    {
+        _brokers.ForEach(broker => broker.Reconnect());
+        _brokers.ForEach(broker => broker.Start());
+        return WaitUntilReadyAsync(token);
+    }
+
+    /// <summary>Ends all brokers, and deletes their data unless the options named a directory.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _disposed, true))
+            return;
+
+        bool keepsData = Options.DataDirectory is not null;
+        await Task.WhenAll(_brokers.Select(broker => broker.CloseAsync(keepsData))).ConfigureAwait(false);
+        _ports.Dispose();
+        if (!keepsData)
+            _root.Delete(recursive: true);
+    }
+
+    internal Task WaitUntilReadyAsync(CancellationToken token) => WaitAsync(
+        () =>
+        {
+            TestBroker[] connected = [.. Connected];
+            _brokers.ForEach(broker => broker.ThrowIfFailed());
+            return connected.Length <= _brokers.Count / 2 || connected.All(broker =>
+                broker.Node is { IsReady: true, Cluster: { } view }
+                && connected.All(peer => view.IsAlive(peer.Options.Id)));
+        },
+        "the brokers to be ready",
+        token);
+
+    private int PartitionCount(string topic) =>
+        _brokers.Max(broker => broker.Node.Cluster?.Image.FindTopic(topic)?.Partitions.Count ?? 0);
+
+    private async Task<TestBroker> WaitForAgreementAsync(
+        Func<TestBroker, BrokerId> leaderSeenBy, string subject, CancellationToken token)
+    {
+        TestBroker? leader = null;
+        await WaitAsync(
+            () => Connected.Select(leaderSeenBy).Distinct().ToList() is [var id]
+                && (leader = Connected.FirstOrDefault(broker => broker.Options.Id == id)) is not null,
+            subject,
+            token).ConfigureAwait(false);
+        return leader!;
+    }
+
+    private async Task WaitAsync(Func<bool> condition, string subject, CancellationToken token)
+    {
+        long start = Stopwatch.GetTimestamp();
+        while (!condition())
+        {
+            if (Options.Timeout != Timeout.InfiniteTimeSpan && Stopwatch.GetElapsedTime(start) > Options.Timeout)
+            {
+                throw new TimeoutException(
+                    $"Timed out after {Options.Timeout} waiting for {subject}, with {Connected.Count()} of "
+                    + $"{_brokers.Count} brokers running and connected. Set TestClusterOptions.Loggers for details.");
+            }
+
+            await Task.Delay(PollInterval, token).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using Broker.Server;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Broker.Testing;
+
+/// <summary>The shape of a <see cref="TestCluster"/>. Immutable; validated when the cluster starts.</summary>
+public sealed record TestClusterOptions
+{
+    internal const int PeerPortOffset = 100;
+    private const int MaxBrokers = 5;
+
+    /// <summary>The number of brokers, 1 to 5. Their ids start at 1, and all are metadata voters. Default 3.</summary>
+    public int Brokers { get; init; } = 3;
+
+    /// <summary>
+    /// Broker settings by their configuration keys. They override the test defaults: up to three replicas, topics
+    /// created on first use, three partitions for internal topics, and consumer groups that rebalance quickly.
+    /// </summary>
+    public IDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Returns the settings of one broker by its id, such as its rack. They override all others.</summary>
+    public Func<int, IReadOnlyDictionary<string, string>>? BrokerSettings { get; init; }
+
+    /// <summary>A directory whose data outlives the cluster. Default: a temporary one, deleted on disposal.</summary>
+    public string? DataDirectory { get; init; }
+
+    /// <summary>
+    /// The client port of broker 1. The other brokers use the next ports, and peer ports are 100 higher.
+    /// Default: free ports.
+    /// </summary>
+    public int? FirstPort { get; init; }
+
+    /// <summary>Receives the brokers' logs. Default: none.</summary>
+    public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
+
+    /// <summary>How long to wait for a broker to be ready or a leader to be elected. Default 60 s.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>
+    /// Called with the broker's id at each start, to inject further faults into its disk, clock or network.
+    /// </summary>
+    public Func<int, BrokerEnvironment, BrokerEnvironment>? ConfigureEnvironment { get; init; }
+
+    internal void Validate()
+    {
+        if (Brokers is < 1 or > MaxBrokers)
+            throw new ArgumentOutOfRangeException(nameof(Brokers), Brokers, $"Use 1 to {MaxBrokers} brokers.");
+
+        int highest = ushort.MaxValue - PeerPortOffset - Brokers + 1;
+        if (FirstPort < 1 || FirstPort > highest)
+            throw new ArgumentException($"The first port is {FirstPort}; use one from 1 to {highest}.");
+    }
+}
