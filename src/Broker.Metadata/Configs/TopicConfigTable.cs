@@ -10,6 +10,8 @@ public static class TopicConfigTable
     public const string DeleteRetentionMs = "delete.retention.ms";
     public const string Durability = "broker.durability";
     public const string MaxMessageBytes = "max.message.bytes";
+    public const string MessageTimestampAfterMaxMs = "message.timestamp.after.max.ms";
+    public const string MessageTimestampBeforeMaxMs = "message.timestamp.before.max.ms";
     public const string MessageTimestampType = "message.timestamp.type";
     public const string MinCleanableDirtyRatio = "min.cleanable.dirty.ratio";
     public const string MinCompactionLagMs = "min.compaction.lag.ms";
@@ -50,6 +52,18 @@ public static class TopicConfigTable
             "How long a compacted topic keeps the marks of deleted keys, from the first time on that it is compacted."),
         TopicConfigDefinition.Whole(
             MaxMessageBytes, 1_048_588, 0, int.MaxValue, "The largest record batch that is taken, in bytes."),
+        TopicConfigDefinition.Whole(
+            MessageTimestampAfterMaxMs,
+            TimestampDefaults.AfterMaxMs,
+            0,
+            long.MaxValue,
+            "How far a record's CreateTime timestamp may be ahead of the broker's clock."),
+        TopicConfigDefinition.Whole(
+            MessageTimestampBeforeMaxMs,
+            TimestampDefaults.BeforeMaxMs,
+            0,
+            long.MaxValue,
+            "How far a record's CreateTime timestamp may be behind the broker's clock."),
         TopicConfigDefinition.Choice(
             MessageTimestampType,
             ["CreateTime", "LogAppendTime"],

@@ -21,6 +21,15 @@ public sealed record TopicSettings(
 {
     public static readonly TopicSettings Default = From(new SortedDictionary<string, string>());
 
+    /// <summary>How far a CreateTime timestamp may be behind the broker's clock.</summary>
+    public long TimestampBeforeMaxMs { get; init; } = TimestampDefaults.BeforeMaxMs;
+
+    /// <summary>How far a CreateTime timestamp may be ahead of the broker's clock.</summary>
+    public long TimestampAfterMaxMs { get; init; } = TimestampDefaults.AfterMaxMs;
+
+    /// <summary>The level at which the broker recompresses batches; null for the codec's default.</summary>
+    public int? CompressionLevel { get; init; }
+
     /// <summary>Reads configs that were checked before they were committed.</summary>
     public static TopicSettings From(IReadOnlyDictionary<string, string> configs)
     {
@@ -39,7 +48,11 @@ public sealed record TopicSettings(
             Whole(TopicConfigTable.DeleteRetentionMs),
             double.Parse(Text(TopicConfigTable.MinCleanableDirtyRatio), CultureInfo.InvariantCulture),
             Whole(TopicConfigTable.MinCompactionLagMs),
-            Text(TopicConfigTable.Durability) == TopicConfigTable.Relaxed);
+            Text(TopicConfigTable.Durability) == TopicConfigTable.Relaxed)
+        {
+            TimestampBeforeMaxMs = Whole(TopicConfigTable.MessageTimestampBeforeMaxMs),
+            TimestampAfterMaxMs = Whole(TopicConfigTable.MessageTimestampAfterMaxMs),
+        };
 
         string Text(string name) => configs.GetValueOrDefault(name) ?? TopicConfigTable.Find(name)!.Default;
         long Whole(string name) => long.Parse(Text(name), CultureInfo.InvariantCulture);

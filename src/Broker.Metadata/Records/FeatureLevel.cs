@@ -9,7 +9,7 @@ public static class FeatureLevel
     public const int Oldest = 1;
 
     /// <summary>The newest level that this build reads and writes.</summary>
-    public const int Newest = 6;
+    public const int Newest = 7;
 
     /// <summary>From here on replicas can be moved.</summary>
     public const int Reassignments = 2;
@@ -54,4 +54,7 @@ public static class FeatureLevel
 
     /// <summary>From here on the configs of brokers can be changed while they run.</summary>
     public const int BrokerConfigs = 6;
+
+    /// <summary>Group configs, and the topic and broker configs that an older broker would ignore.</summary>
+    public const int ExtendedConfigs = 7;
 }

@@ -46,7 +46,7 @@ public static class BrokerOptionsLoader
             Rehearses = values.Get(Settings.Rehearsal),
             MetadataVoters = values.Get(Settings.Voters) ?? [],
             FoundingLevel = values.Get(Settings.FoundingLevel),
-            Topics = Topics(values),
+            Topics = TopicDefaultSetting.Bind(Topics(values), values.Given),
             Requests = Requests(values),
             Connections = Connections(values),
             Raft = Raft(values),

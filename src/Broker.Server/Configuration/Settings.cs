@@ -340,7 +340,7 @@ public static class Settings
         Partitions, ReplicationFactor, MinInSyncReplicas, AutoCreateTopics, TopicNameLength,
         RetentionTime, RetentionBytes, RetentionCheckInterval, ProducerIdExpiration,
         SegmentBytes, SegmentTime, ScrubInterval, ScrubBytes,
-        CompactionInterval, CompactionBytes, CompactionTableBytes, MessageBytes,
+        CompactionInterval, CompactionBytes, CompactionTableBytes, MessageBytes, .. TopicDefaultSetting.All,
         RequestBytes, RequestPartitions, QueuedRequestBytes, QueuedResponseBytes, ConnectionResponseBytes, FetchBytes,
         FetchSessions, FetchSessionPatience,
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,

@@ -20,6 +20,12 @@ public sealed class TopicConfigDefaults
         defaults[TopicConfigTable.RetentionMs] = (Settings.RetentionTime, Milliseconds(options.RetentionTime));
         defaults[TopicConfigTable.SegmentBytes] = (Settings.SegmentBytes, Text(options.SegmentBytes));
         defaults[TopicConfigTable.SegmentMs] = (Settings.SegmentTime, Milliseconds(options.SegmentTime));
+        foreach (TopicDefaultSetting setting in TopicDefaultSetting.All)
+        {
+            TopicConfigDefinition config = setting.Config;
+            defaults[config.Name] = (setting, options.OtherDefaults.GetValueOrDefault(config.Name) ?? config.Default);
+        }
+
         _byConfig = defaults.ToImmutable();
         _values = _byConfig.ToImmutableSortedDictionary(
             pair => pair.Key, pair => pair.Value.Value, StringComparer.Ordinal);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 
 namespace Broker.Server.Configuration;
@@ -30,6 +31,9 @@ public sealed record TopicOptions
     public required TimeSpan SegmentTime { get; init; }
 
     public required int MaxMessageBytes { get; init; }
+
+    /// <summary>Defaults of the topic configs that have no property here, by topic config name.</summary>
+    public ImmutableDictionary<string, string> OtherDefaults { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>For those who plan topics.</summary>
     public TopicDefaults Defaults => new(Partitions, ReplicationFactor, TopicDefaults.Default.MaxPartitions)

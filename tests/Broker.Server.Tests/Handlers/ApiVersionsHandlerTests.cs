@@ -27,7 +27,7 @@ public sealed class ApiVersionsHandlerTests : IDisposable
         Assert.Equal(ErrorCode.None, response.ErrorCode);
         Assert.Equal(
             "0:0-12 1:4-16 2:1-9 3:0-12 8:2-9 9:1-9 10:0-6 11:0-9 12:0-4 13:0-5 14:0-5 15:0-5 16:0-5 18:0-4 "
-            + "19:2-7 20:1-6 21:0-2 22:0-5 23:2-4 24:0-3 25:0-3 26:0-5 28:0-5 32:1-4 33:0-2 35:1-4 37:0-3 42:0-2 "
+            + "19:2-7 20:1-7 21:0-2 22:0-5 23:2-4 24:0-3 25:0-3 26:0-5 28:0-5 32:1-4 33:0-2 35:1-4 37:0-3 42:0-2 "
             + "43:0-2 44:0-1 45:0-0 46:0-0 47:0-0 55:0-2 57:0-2 60:0-1 61:0-0 65:0-0 66:0-0 68:0-1 69:0-1 75:0-0 "
             + "80:0-0 81:0-0",
             string.Join(' ', response.ApiKeys.Select(api => $"{api.ApiKey}:{api.MinVersion}-{api.MaxVersion}")));
@@ -45,7 +45,7 @@ public sealed class ApiVersionsHandlerTests : IDisposable
         Assert.Equal(
             expected,
             response.SupportedFeatures.Select(feature => $"{feature.Name} {feature.MinVersion}-{feature.MaxVersion}"));
-        Assert.Equal(told ? [6, 2, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
+        Assert.Equal(told ? [7, 2, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
         Assert.Equal(told ? _bench.Cluster.Image.Index : -1, response.FinalizedFeaturesEpoch);
     }
 

@@ -1,0 +1,32 @@
+using Broker.Metadata;
+
+namespace Broker.Server.Configuration;
+
+/// <summary>A broker setting that is the default of a topic config, and has that config's type and range.</summary>
+internal sealed class TopicDefaultSetting(string key, TopicConfigDefinition config)
+    : SettingDefinition(key, config.Default, config.Allowed, $"The default of the topic config `{config.Name}`.")
+{
+    public static readonly IReadOnlyList<TopicDefaultSetting> All =
+    [
+        Of("log.message.timestamp.before.max.ms", TopicConfigTable.MessageTimestampBeforeMaxMs),
+        Of("log.message.timestamp.after.max.ms", TopicConfigTable.MessageTimestampAfterMaxMs),
+    ];
+
+    public TopicConfigDefinition Config { get; } = config;
+
+    public override TopicConfigType Type => Config.Type;
+
+    /// <summary>Applies those of the validated settings that are topic defaults.</summary>
+    public static TopicOptions Bind(TopicOptions topics, IReadOnlyDictionary<string, string> given) =>
+        All.Where(setting => given.ContainsKey(setting.Key))
+            .Aggregate(topics, (bound, setting) => setting.Apply(bound, given[setting.Key]) ?? bound);
+
+    /// <summary>The options with this default changed, or null if the value is invalid.</summary>
+    public TopicOptions? Apply(TopicOptions topics, string text) => Read(text) is string value
+        ? topics with { OtherDefaults = topics.OtherDefaults.SetItem(Config.Name, value) }
+        : null;
+
+    internal override object? Read(string text) => Config.Allows(text) ? text : null;
+
+    private static TopicDefaultSetting Of(string key, string config) => new(key, TopicConfigTable.Find(config)!);
+}
