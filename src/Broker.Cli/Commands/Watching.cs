@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Output;
 
 namespace Broker.Cli.Commands;
 
@@ -13,7 +14,7 @@ internal static class Watching
     /// <param name="isWatched">False: once is enough.</param>
     public static async Task ShowAsync(Func<Task<bool>> show, bool isWatched, CancellationToken token)
     {
-        while (!await show() && isWatched)
+        while (!await show() && isWatched && !StandardOutput.IsClosed)
             await Task.Delay(Pause, token);
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
 
@@ -59,7 +60,7 @@ internal sealed class ConsumeCommand : ClientCommand
         {
             await consumer.AssignAsync(positions, token);
             RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator));
-            await PrintAsync(consumer, limit, printer, token);
+            await StandardOutput.WhileOpenAsync(open => PrintAsync(consumer, limit, printer, open), token);
         }
     }
 

@@ -1,31 +1,30 @@
 using System.CommandLine;
 using System.Text;
+using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Compression;
 
 namespace Broker.Cli.Commands.Records;
 
-/// <summary><c>broker produce</c>: each line of standard input becomes a record.</summary>
+/// <summary><c>broker produce</c>: writes records from standard input or files.</summary>
 internal sealed class ProduceCommand : ClientCommand
 {
-    private const int MostUnderWay = 10_000;
-
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _separator = new("--key-separator", "-k")
     {
-        Description = "What divides a line into key and value; without it there are no keys",
+        Description = @"Text between key and value, \t for a tab; default: no keys",
     };
 
     private readonly Option<int?> _partition = new("--partition")
     {
-        Description = "Where to; default: by key, or spread",
+        Description = "Target partition; default: by key, or spread evenly",
     };
 
     private readonly Option<Acks> _acks = new("--acks")
     {
-        Description = "What to wait for",
+        Description = "Acknowledgement to wait for",
         DefaultValueFactory = _ => Acks.All,
     };
 
@@ -35,91 +34,82 @@ internal sealed class ProduceCommand : ClientCommand
         Description = "name=value, for every record; may be given several times",
     };
 
+    private readonly Option<string[]> _files = new("--file", "-f")
+    {
+        Description = "Read this file instead of standard input; may be repeated",
+    };
+
+    private readonly Option<InputFormat> _input = new("--input", "--input-format")
+    {
+        Description = "lines (default): a record per line; raw: the same, keeping CR and byte order marks; "
+            + "json: the output of consume --format json; whole: a record per file",
+    };
+
+    private readonly Option<bool> _tombstones = new("--tombstones", "-Z")
+    {
+        Description = "Write empty values as null, which deletes their keys from a compacted topic",
+    };
+
+    private readonly Option<string?> _nullMarker = new("--null-marker")
+    {
+        Description = "Write a key or value that equals this text as null",
+    };
+
+    private readonly Option<bool> _repartition = new("--repartition")
+    {
+        Description = "Ignore the partitions named in JSON input",
+    };
+
     public ProduceCommand()
-        : base("produce", "Write each line of standard input as a record, and wait until all are acknowledged")
+        : base("produce", "Write records from standard input or files, and wait until all are acknowledged")
     {
         Arguments.Add(_topic);
-        foreach (Option option in new Option[] { _format, _separator, _partition, _acks, _compression, _headers })
-        {
-            Options.Add(option);
-        }
+        Option[] options =
+        [
+            _files, _input, _separator, _tombstones, _nullMarker, _headers, _partition, _repartition, _acks,
+            _compression, _format,
+        ];
+        Array.ForEach(options, Options.Add);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        ProducerOptions options = new()
+        RecordInput input = InputOf(parsed);
+        OutputFormat format = parsed.GetValue(_format);
+        await using Producer producer = client.CreateProducer(new ProducerOptions
         {
             Acks = parsed.GetValue(_acks),
             Idempotent = parsed.GetValue(_acks) == Acks.All,
             Compression = parsed.GetValue(_compression),
-        };
-        Dictionary<string, string?> headers = CommonOptions.Pairs(parsed.GetValue(_headers) ?? [], "--header");
-        ProducerRecord model = new()
+        });
+        long count = await new ProduceRun(producer, input, position => Report(position, format)).RunAsync(token);
+        await Console.Error.WriteLineAsync($"{count} records acknowledged");
+    }
+
+    private RecordInput InputOf(ParseResult parsed)
+    {
+        string[] files = parsed.GetValue(_files) ?? [];
+        if (Array.Find(files, file => file != RecordInput.StandardInput && !File.Exists(file)) is { } missing)
+            throw new UsageException($"--file {missing}: no such file");
+        if (parsed.GetValue(_input) == InputFormat.Json && parsed.GetValue(_separator) is not null)
+            throw new UsageException("--key-separator does not apply to --input json; use the field \"key\"");
+
+        ProducerRecord template = new()
         {
             Topic = parsed.GetRequiredValue(_topic),
             Partition = parsed.GetValue(_partition),
             Headers =
             [
-                .. headers.Select(pair => KeyValuePair.Create(pair.Key, (byte[]?)Encoding.UTF8.GetBytes(pair.Value!))),
+                .. (parsed.GetValue(_headers) ?? []).SelectMany(header => CommonOptions.Pairs([header], "--header"))
+                    .Select(pair => KeyValuePair.Create(pair.Key, (byte[]?)Encoding.UTF8.GetBytes(pair.Value!))),
             ],
         };
-        await using Producer producer = client.CreateProducer(options);
-        long count = await ProduceLinesAsync(
-            producer,
-            model,
-            parsed.GetValue(_separator),
-            parsed.GetValue(_format),
-            token
-        );
-        await Console.Error.WriteLineAsync($"{count} records acknowledged");
-    }
-
-    private static async Task<long> ProduceLinesAsync(
-        Producer producer,
-        ProducerRecord model,
-        string? separator,
-        OutputFormat format,
-        CancellationToken token
-    )
-    {
-        Queue<Task<RecordPosition>> underWay = new();
-        long count = 0;
-        while (await Console.In.ReadLineAsync(token) is { } line)
+        return new RecordInput(files, parsed.GetValue(_input), template)
         {
-            underWay.Enqueue(await producer.EnqueueAsync(Record(model, line, separator), token));
-            count++;
-            while (underWay.Count > MostUnderWay || (underWay.TryPeek(out var oldest) && oldest.IsCompleted))
-            {
-                Report(await underWay.Dequeue(), format);
-            }
-        }
-
-        await producer.FlushAsync(token);
-        while (underWay.TryDequeue(out Task<RecordPosition>? outcome))
-        {
-            Report(await outcome, format);
-        }
-
-        return count;
-    }
-
-    private static ProducerRecord Record(ProducerRecord model, string line, string? separator)
-    {
-        if (string.IsNullOrEmpty(separator))
-        {
-            return model with { Value = Encoding.UTF8.GetBytes(line) };
-        }
-
-        int cut = line.IndexOf(separator, StringComparison.Ordinal);
-        if (cut < 0)
-        {
-            throw new UsageException($"the line '{line}' has no key separator '{separator}'");
-        }
-
-        return model with
-        {
-            Key = Encoding.UTF8.GetBytes(line[..cut]),
-            Value = Encoding.UTF8.GetBytes(line[(cut + separator.Length)..]),
+            KeySeparator = KeySeparator.Parse(parsed.GetValue(_separator)),
+            NullMarker = parsed.GetValue(_nullMarker) is { } marker ? Encoding.UTF8.GetBytes(marker) : null,
+            EmptyValueIsNull = parsed.GetValue(_tombstones),
+            Repartition = parsed.GetValue(_repartition),
         };
     }
 

@@ -11,7 +11,7 @@ namespace Broker.Cli.Commands.Records;
 internal sealed class RecordPrinter(ConsumeFormat format, string separator)
 {
     private readonly Stream _output = Console.OpenStandardOutput();
-    private readonly byte[] _separator = Encoding.UTF8.GetBytes(separator);
+    private readonly byte[] _separator = KeySeparator.Parse(separator);
 
     public void Print(ConsumedRecord record)
     {

@@ -1,0 +1,70 @@
+using System.Threading.Channels;
+using Broker.Cli.Input;
+using Broker.Client;
+
+namespace Broker.Cli.Commands.Records;
+
+/// <summary>
+/// Sends an input's records. At the first error it stops reading and waits for the records in flight, so that the
+/// error can state exactly how many were written.
+/// </summary>
+internal sealed class ProduceRun(Producer producer, RecordInput input, Action<RecordPosition> onAcknowledged)
+{
+    private readonly Channel<(InputPosition, Task<RecordPosition>)> _inFlight =
+        Channel.CreateBounded<(InputPosition, Task<RecordPosition>)>(10_000);
+
+    /// <summary>Returns the number of records acknowledged.</summary>
+    /// <exception cref="UsageException">The input is invalid.</exception>
+    /// <exception cref="IOException">A record could not be read or written.</exception>
+    public async Task<long> RunAsync(CancellationToken token)
+    {
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
+        Task sending = SendAsync(reading.Token, token);
+        (InputPosition Position, Exception Cause, long Before)? first = null;
+        long acknowledged = 0;
+        await foreach ((InputPosition position, Task<RecordPosition> result) in _inFlight.Reader.ReadAllAsync(token))
+        {
+            try
+            {
+                onAcknowledged(await result.WaitAsync(token));
+                acknowledged++;
+            }
+            catch (Exception failure) when (!token.IsCancellationRequested)
+            {
+                first ??= (position, failure, acknowledged);
+                await reading.CancelAsync();
+            }
+        }
+
+        await sending;
+        if (first is not var (at, cause, before))
+            return acknowledged;
+
+        string later = acknowledged > before ? $", {acknowledged - before} of them from later lines" : "";
+        string message = $"{at}: {cause.Message.TrimEnd('.')}. {acknowledged} records were written{later}.";
+        throw cause is FormatException or ArgumentException
+            ? new UsageException(message)
+            : new IOException(message, cause);
+    }
+
+    private async Task SendAsync(CancellationToken reading, CancellationToken token)
+    {
+        try
+        {
+            await foreach (ProducerRecord record in input.ReadAsync(reading))
+            {
+                reading.ThrowIfCancellationRequested();
+                Task<RecordPosition> result = await producer.EnqueueAsync(record, token);
+                await _inFlight.Writer.WriteAsync((input.Position, result), token);
+            }
+        }
+        catch (Exception failure)
+        {
+            await _inFlight.Writer.WriteAsync((input.Position, Task.FromException<RecordPosition>(failure)), token);
+        }
+        finally
+        {
+            _inFlight.Writer.Complete();
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using System.Text;
+using Broker.Cli.Tests;
+using Broker.Testing;
+using Xunit;
+
+[assembly: AssemblyFixture(typeof(CliFixture))]
+
+namespace Broker.Cli.Tests;
+
+public sealed record CliResult(int Code, string Output, string Error)
+{
+    /// <summary>The output of a command that must have succeeded.</summary>
+    public string Success()
+    {
+        Assert.True(Code == 0, $"exit code {Code}: {Error}");
+        return Output;
+    }
+}
+
+/// <summary>Runs the executable against a shared broker. Input and output are Latin-1: a character per byte.</summary>
+public sealed class CliFixture : IAsyncLifetime
+{
+    public TestCluster Cluster { get; private set; } = null!;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync() => Cluster = await TestCluster.StartAsync(1);
+
+    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+
+    public async Task<string> NewTopicAsync(int partitions = 1)
+    {
+        string topic = $"t{Guid.NewGuid():N}";
+        await Cluster.CreateTopicAsync(topic, partitions, Token);
+        return topic;
+    }
+
+    public Task<CliResult> RunAsync(params string[] arguments) => PipeAsync("", arguments);
+
+    public async Task<CliResult> PipeAsync(string input, params string[] arguments)
+    {
+        using Process process = Start(arguments);
+        Task<string> output = process.StandardOutput.ReadToEndAsync(Token);
+        Task<string> error = process.StandardError.ReadToEndAsync(Token);
+        await process.StandardInput.BaseStream.WriteAsync(Encoding.Latin1.GetBytes(input), Token);
+        process.StandardInput.Close();
+        return new CliResult(await WaitForExitAsync(process), await output, await error);
+    }
+
+    public Process Start(params string[] arguments) => Process.Start(
+        new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "broker"), arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            StandardOutputEncoding = Encoding.Latin1,
+            Environment = { ["BROKER_BOOTSTRAP"] = Cluster.BootstrapServers },
+        })!;
+
+    public static async Task<int> WaitForExitAsync(Process process)
+    {
+        try
+        {
+            await process.WaitForExitAsync(Token).WaitAsync(TimeSpan.FromSeconds(60), Token);
+            return process.ExitCode;
+        }
+        finally
+        {
+            process.Kill();
+        }
+    }
+}

@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Records;
+
+public sealed class ProduceCommandTests(CliFixture cli)
+{
+    [Fact]
+    public async Task Bytes_nulls_and_repeated_headers_survive_a_json_round_trip()
+    {
+        (string source, string copy) = (await cli.NewTopicAsync(2), await cli.NewTopicAsync(2));
+        (await cli.PipeAsync(
+            "a\tcaf\u00e9\nb\tNULL\nNULL\t\n", "produce", source, "-k", @"\t", "--null-marker", "NULL",
+            "--partition", "1", "--header", "h=1", "--header", "h=2")).Success();
+
+        string json = await ConsumeAsync(source, "json");
+        Assert.Contains("""6Q==","headers":[{"key":"h","value":"1"},{"key":"h","value":"2"}]""", json);
+        Assert.Contains("\"key\":\"b\",\"headers\"", json);
+        Assert.Matches("\\d,\"value\":\"\",", json);
+
+        (await cli.PipeAsync(json, "produce", copy, "--input", "json")).Success();
+        Assert.Equal(json.Replace(source, copy), await ConsumeAsync(copy, "json"));
+    }
+
+    [Fact]
+    public async Task An_invalid_line_reports_its_number_and_the_count_written()
+    {
+        string topic = await cli.NewTopicAsync();
+        CliResult result = await cli.PipeAsync("a:1\nb:2\nc\nd:4\n", "produce", topic, "-k", ":");
+
+        Assert.Equal(2, result.Code);
+        Assert.Matches("line 3: .*no key separator.* 2 records were written", result.Error);
+        Assert.Equal("1\n2\n", await ConsumeAsync(topic, "value"));
+    }
+
+    [Fact]
+    public async Task A_rejected_record_ends_the_command_while_its_input_is_open()
+    {
+        using Process produce = cli.Start("produce", await cli.NewTopicAsync());
+        await produce.StandardInput.WriteAsync($"small\n{new string('x', 2 << 20)}\n");
+
+        Assert.Equal(1, await CliFixture.WaitForExitAsync(produce));
+        Assert.Matches(
+            "line 2: .*MESSAGE_TOO_LARGE.* 1 records",
+            await produce.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
+    public async Task A_whole_file_is_one_record()
+    {
+        string topic = await cli.NewTopicAsync();
+        string file = Path.Combine(AppContext.BaseDirectory, "broker.runtimeconfig.json");
+        CliResult result = await cli.RunAsync("produce", topic, "--file", file, "--input", "whole");
+
+        Assert.Equal("1 records acknowledged\n", result.Error);
+        Assert.Equal(File.ReadAllText(file) + "\n", await ConsumeAsync(topic, "value"));
+    }
+
+    private async Task<string> ConsumeAsync(string topic, string format) =>
+        (await cli.RunAsync("consume", topic, "--from", "beginning", "-e", "--format", format)).Success();
+}

@@ -1,0 +1,33 @@
+using System.Text;
+using Broker.Cli.Input;
+using Broker.Client;
+using Xunit;
+
+namespace Broker.Cli.Tests.Input;
+
+public sealed class JsonRecordTests
+{
+    [Theory]
+    [InlineData("""{"key":"k","vaule":"v"}""", "unknown field 'vaule'")]
+    [InlineData("""{"value":"a","value":"b"}""", "invalid JSON")]
+    [InlineData("""{"value":"\ud800"}""", "invalid JSON")]
+    [InlineData("""{"value":"a","valueBase64":"YQ=="}""", "not both")]
+    [InlineData("""{"keyBase64":"*"}""", "not valid base64")]
+    [InlineData("""{"partition":-1}""", "partition is -1")]
+    [InlineData("""{"timestamp":"today"}""", "timestamp is")]
+    [InlineData("""{"headers":[{"value":"v"}]}""", "no key")]
+    [InlineData("[]", "not a JSON object")]
+    public void Invalid_records_name_the_cause(string line, string cause) =>
+        Assert.Contains(cause, Assert.Throws<FormatException>(() => Parse(line)).Message);
+
+    [Fact]
+    public void Structured_values_keep_their_text()
+    {
+        ProducerRecord record = Parse("""{"value":{"price": 1.10},"headers":{"h":true}}""");
+        Assert.Equal("""{"price": 1.10}"""u8.ToArray(), record.Value?.ToArray());
+        Assert.Equal("true"u8.ToArray(), Assert.Single(record.Headers!).Value);
+    }
+
+    private static ProducerRecord Parse(string line) =>
+        JsonRecord.Parse(Encoding.UTF8.GetBytes(line), new ProducerRecord { Topic = "t" });
+}

@@ -1,0 +1,58 @@
+using System.Text;
+using Broker.Cli.Input;
+using Xunit;
+
+namespace Broker.Cli.Tests.Input;
+
+public sealed class LineReaderTests
+{
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("a\r\n\nb", "a||b|")]
+    [InlineData("caf\u00e9\0\n", "caf\u00e9\0|")]
+    [InlineData("a\rb\nc\r", "a\rb|c\r|")]
+    [InlineData("\u00ef\u00bb\u00bfa\n\u00ef\u00bb\u00bf\u00ff", "a|\u00ef\u00bb\u00bf\u00ff|")]
+    [InlineData("\u00ef\u00bb", "\u00ef\u00bb|")]
+    public async Task Bytes_are_kept(string input, string expected) =>
+        Assert.Equal(expected, await ReadAsync(Encoding.Latin1.GetBytes(input), Encoding.Latin1));
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    [InlineData("utf-32BE")]
+    public async Task Marked_text_becomes_utf8(string name)
+    {
+        const string Line = "\u0100\u0a05\u0100\U0001F600";
+        var encoding = Encoding.GetEncoding(name);
+        byte[] input = [.. encoding.Preamble, .. encoding.GetBytes($"{Line}\r\n\nend")];
+        Assert.Equal($"{Line}||end|", await ReadAsync(input, Encoding.UTF8));
+    }
+
+    [Fact]
+    public async Task Invalid_marked_text_is_rejected_unless_raw()
+    {
+        byte[] input = [0xff, 0xfe, (byte)'a', (byte)'\r', (byte)'\n'];
+        await Assert.ThrowsAsync<FormatException>(() => ReadAsync(input, Encoding.Latin1));
+        Assert.Equal("\u00ff\u00fea\r|", await ReadAsync(input, Encoding.Latin1, raw: true));
+    }
+
+    private static async Task<string> ReadAsync(byte[] input, Encoding shown, bool raw = false)
+    {
+        HashSet<string> results = [];
+        foreach (int chunk in (int[])[1, 3, 1000])
+        {
+            var lines = LineReader.ReadAsync(new Chunks(input, chunk), raw, TestContext.Current.CancellationToken);
+            results.Add(string.Concat(await lines.Select(line => shown.GetString(line.Span) + "|").ToListAsync()));
+        }
+
+        return Assert.Single(results);
+    }
+
+    private sealed class Chunks(byte[] bytes, int size) : MemoryStream(bytes)
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            base.ReadAsync(buffer[..Math.Min(size, buffer.Length)], cancellationToken);
+    }
+}
