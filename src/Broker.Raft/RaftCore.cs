@@ -313,7 +313,8 @@ public sealed partial class RaftCore
 
     internal void LeaderIsReady() => _leaderReady = true;
 
-    internal int DrawElectionTimeout() => Options.ElectionTicks + _random.Next(Options.ElectionTicks);
+    internal int DrawElectionTimeout() =>
+        Options.ElectionTicks + _random.Next(Options.ElectionJitterTicks ?? Options.ElectionTicks);
 
     internal int DrawPeerGoneDelay() => _random.Next(Options.PeerGoneTicks + 1);
 

@@ -10,8 +10,11 @@ public sealed record RaftOptions
     /// <summary>A leader is heard at least this often.</summary>
     public int HeartbeatTicks { get; init; } = 2;
 
-    /// <summary>The shortest election timeout; each is drawn from this up to twice this.</summary>
+    /// <summary>The shortest election timeout; see <see cref="ElectionJitterTicks"/>.</summary>
     public int ElectionTicks { get; init; } = 12;
+
+    /// <summary>Each timeout adds a random number of ticks below this; null: <see cref="ElectionTicks"/>.</summary>
+    public int? ElectionJitterTicks { get; init; }
 
     /// <summary>
     /// Once its leader's process is known to be gone, a follower campaigns after 0 to this many ticks.
@@ -41,6 +44,7 @@ public sealed record RaftOptions
         { HeartbeatTicks: < 1 } => $"{nameof(HeartbeatTicks)} is {HeartbeatTicks}; at least 1 is needed",
         _ when ElectionTicks <= HeartbeatTicks =>
             $"{nameof(ElectionTicks)} is {ElectionTicks}; it must exceed {nameof(HeartbeatTicks)} ({HeartbeatTicks})",
+        { ElectionJitterTicks: < 1 } => $"{nameof(ElectionJitterTicks)} is {ElectionJitterTicks}; at least 1 is needed",
         { PeerGoneTicks: < 0 } => $"{nameof(PeerGoneTicks)} is {PeerGoneTicks}; it can't be negative",
         { ResendTicks: < 1 } => $"{nameof(ResendTicks)} is {ResendTicks}; at least 1 is needed",
         { SleepTicks: < 0 } => $"{nameof(SleepTicks)} is {SleepTicks}; it can't be negative",

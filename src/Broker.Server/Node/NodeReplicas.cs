@@ -246,7 +246,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         return new PreferredElections(control.View, control.Watch, led, new MeshElectionTransport(mesh), _time);
     }
 
-    private static ReplicaHostOptions OptionsOf(ReplicaHostOptions unset, BrokerOptions options) => unset with
+    internal static ReplicaHostOptions OptionsOf(ReplicaHostOptions unset, BrokerOptions options) => unset with
     {
         Tick = options.Raft.Tick,
         LagLimit = options.Raft.ReplicaLag,
@@ -260,6 +260,10 @@ internal sealed class NodeReplicas : IAsyncDisposable
         {
             HeartbeatTicks = TicksOf(options.Raft.Heartbeat, options.Raft.Tick),
             ElectionTicks = TicksOf(options.Raft.ElectionMin, options.Raft.Tick),
+
+            // With a single possible timeout, replicas could split the vote again and again.
+            ElectionJitterTicks =
+                Math.Max(2, TicksOf(options.Raft.ElectionMax - options.Raft.ElectionMin, options.Raft.Tick)),
         },
     };
 
