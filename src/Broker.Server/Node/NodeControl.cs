@@ -46,7 +46,7 @@ internal sealed class NodeControl
         peers.Gone.Lost += Settling.Lost;
         View = new ClusterView(
             identity.Broker, Watch, peers.Gone, peers.Silent, Settling, id => hosted()?.Find(id)?.Leader);
-        Reporter = new LeadershipReporter(id => ReportOf(hosted()?.Find(id)));
+        Reporter = new LeadershipReporter(id => ReportOf(hosted()?.Find(id))) { Led = () => hosted()?.Led() ?? [] };
         Watch.LeaderTold += (partition, leader) => Reporter.Told(partition, leader == identity.Broker);
         Lifecycle = new BrokerLifecycle(
             () => identity.Wish(Watch.Image.ClusterId), Route, Watch, Reporter, timings, time, logger);

@@ -24,7 +24,17 @@ internal sealed class HostedPartitions(
 
     public Partition Make(PartitionId id, TopicSettings settings) => new(id, settings, resources, leadershipChanged);
 
-    public void Add(Partition partition) => _partitions[partition.Id] = partition;
+    public void Add(Partition partition)
+    {
+        _partitions[partition.Id] = partition;
+
+        // Its replica is already running, and may have been elected before it could be found here.
+        leadershipChanged(partition.Id);
+    }
+
+    /// <summary>The partitions that this broker leads, in no particular order.</summary>
+    public IEnumerable<PartitionId> Led() =>
+        _partitions.Where(pair => pair.Value.Status is { IsLeader: true }).Select(pair => pair.Key);
 
     public void Update(PartitionId id, TopicSettings settings)
     {

@@ -118,7 +118,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     public void Attach(IPartitionReplica replica)
     {
         _replica = replica;
-        _status ??= replica.Status;
+        Interlocked.CompareExchange(ref _status, replica.Status, null);
         _waiters.WakeAll();
     }
 

@@ -11,18 +11,25 @@ namespace Broker.Server.Controller.Membership;
 /// </summary>
 internal sealed class LeadershipReporter
 {
+    /// <summary>Heartbeats between two comparisons of all led partitions with the image.</summary>
+    public const int BeatsPerSweep = 10;
+
     // A burst (a broker came back with thousands of partitions) goes out in several beats.
     private const int MostPerBeat = 2_000;
 
     private readonly Lock _gate = new();
     private readonly SortedSet<PartitionId> _unsaid = [];
     private readonly Func<PartitionId, LeadershipReport?> _current;
+    private int _beats;
 
     /// <param name="current">What there is to report of a partition; null if this broker does not lead it.</param>
     public LeadershipReporter(Func<PartitionId, LeadershipReport?> current) => _current = current;
 
     /// <summary>Fires when there is something to say.</summary>
     public Pulse Due { get; } = new();
+
+    /// <summary>The partitions that this broker leads. Sweeping them repairs any missed notification.</summary>
+    public Func<IEnumerable<PartitionId>> Led { get; init; } = () => [];
 
     public bool HasUnsaid
     {
@@ -55,6 +62,12 @@ internal sealed class LeadershipReporter
 
     public ImmutableArray<LeadershipReport> Take(ClusterImage image)
     {
+        if (++_beats % BeatsPerSweep == 0)
+        {
+            foreach (PartitionId id in Led().Where(id => Unreported(id, image) is not null))
+                Changed(id);
+        }
+
         PartitionId[] unsaid;
         lock (_gate)
             unsaid = [.. _unsaid.Take(MostPerBeat)];
@@ -65,7 +78,7 @@ internal sealed class LeadershipReporter
             // Taken out first: a change from here on is put in again.
             lock (_gate)
                 _unsaid.Remove(id);
-            if (_current(id) is not { } report || image.FindPartition(id) is not { } known || Agrees(known, report))
+            if (Unreported(id, image) is not { } report)
                 continue;
 
             reports.Add(report);
@@ -75,6 +88,9 @@ internal sealed class LeadershipReporter
 
         return reports.ToImmutable();
     }
+
+    private LeadershipReport? Unreported(PartitionId id, ClusterImage image) =>
+        _current(id) is { } report && image.FindPartition(id) is { } known && !Agrees(known, report) ? report : null;
 
     private static bool Agrees(PartitionImage known, LeadershipReport report) =>
         known.Term > report.Term
