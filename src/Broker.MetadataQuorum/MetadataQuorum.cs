@@ -102,6 +102,13 @@ public sealed class MetadataQuorum : IMetadataLog, IMetadataVoters, IMetadataPee
     public ValueTask<VoterOutcome> RemoveAsync(BrokerId broker, TimeSpan patience, CancellationToken cancellation) =>
         _desk.RemoveAsync(broker, patience, cancellation);
 
+    /// <summary>
+    /// Restores this broker's vote if it is a listed voter that lost its log, and retries until a quorum commits that.
+    /// Changes nothing for other voters and for observers. Call it only when no other process has this broker's id.
+    /// </summary>
+    public Task RejoinAsync(CancellationToken cancellation) =>
+        new VoterRejoin(_options, _environment, _feed, _seat, _survey, _desk).RunAsync(cancellation);
+
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)

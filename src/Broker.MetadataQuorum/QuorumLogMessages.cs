@@ -32,7 +32,7 @@ internal static partial class QuorumLogMessages
     public static partial void VotersDiffer(this ILogger log, string configured, string inForce);
 
     [LoggerMessage(9, LogLevel.Error,
-        "This broker was a metadata voter, but {Reason}: it has no vote until it is removed and added again")]
+        "This broker was a metadata voter, but {Reason}: it has no vote until it has rejoined the quorum")]
     public static partial void VoteLost(this ILogger log, string reason);
 
     [LoggerMessage(10, LogLevel.Warning,

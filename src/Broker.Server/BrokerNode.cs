@@ -188,16 +188,23 @@ public sealed class BrokerNode
     private async Task UntilReadyAsync(
         NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work, CancellationToken stop)
     {
-        await control.Lifecycle.Registered.OrCancelledAsync(stop);
+        while (!await control.Lifecycle.Registered.WithinAsync(TimeSpan.FromSeconds(10), _environment.Time, stop))
+        {
+            if (MetadataLeader == BrokerId.None)
+                NodeLog.WaitsForMetadataLeader(_logger);
+        }
+
         while (!await control.View.BarrierAsync(TimeSpan.FromSeconds(5), stop))
             NodeLog.WaitsForMetadataLeader(_logger);
 
+        Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time, stop);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);
         work.Add(replicas.Moves.RunAsync);
         work.Add(replicas.Leaders.RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
         parts.Listeners.Serve(HandlersOf(parts, control, replicas), work, ClientGrace);
+        await rejoined;
         await replicas.UntilLedAreReadyAsync(stop);
         _isReady = true;
         _ready.TrySetResult();

@@ -1,0 +1,30 @@
+using Broker.Metadata;
+using Broker.Replication;
+
+namespace Broker.Server.Node;
+
+/// <summary>Lets a voter that lost its metadata log rejoin the quorum while the broker starts.</summary>
+internal static class QuorumMembership
+{
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Call after registration, which proves that no other process owns this broker id. Readiness waits for the result,
+    /// so that an operator does not stop the next voter too early. After a timeout rejoining continues in the
+    /// background.
+    /// </summary>
+    public static async Task RestoreAsync(IMetadataLog log, NodeWork work, TimeProvider time, CancellationToken stop)
+    {
+        if (log is not MetadataQuorum.MetadataQuorum quorum)
+            return;
+
+        var restored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        work.Add(async cancellation =>
+        {
+            await quorum.RejoinAsync(cancellation);
+            restored.SetResult();
+            await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation);
+        });
+        await restored.Task.WithinAsync(ReadyTimeout, time, stop);
+    }
+}
