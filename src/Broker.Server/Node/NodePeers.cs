@@ -13,6 +13,8 @@ internal sealed class NodePeers : IAsyncDisposable
     private static readonly PeerMethod Presence = new(102);
 
     private readonly PeerBook _book;
+    private readonly PeerDiscovery _discovery;
+    private readonly HostAndPort _advertised;
 
     public NodePeers(
         NodeIdentity identity, ClusterId cluster, BrokerOptions options, BrokerEnvironment environment)
@@ -31,6 +33,8 @@ internal sealed class NodePeers : IAsyncDisposable
         Mesh.Observe(Silent);
         Mesh.Handle(Presence, (_, _, _) => ValueTask.FromResult(ReadOnlyMemory<byte>.Empty));
         _book = new PeerBook(Mesh, options.MetadataVoters);
+        _discovery = new PeerDiscovery(Mesh, _book, environment.Time);
+        _advertised = options.PeerAdvertised;
         Channel = new MeshMetadataChannel(Mesh, _book.AddressOf);
     }
 
@@ -49,12 +53,13 @@ internal sealed class NodePeers : IAsyncDisposable
         try
         {
             HostAndPort bound = Mesh.Start(bind);
+            _discovery.Start(NodeListeners.WithPort(_advertised, bound));
             _book.Update(ClusterImage.Empty);
             return bound;
         }
         catch (PeerConnectionException refused)
         {
-            throw new ListenerException($"The peer listener can't bind {bind}: {refused.Message}", refused);
+            throw new ListenerException(refused.Message, refused);
         }
     }
 
@@ -67,5 +72,9 @@ internal sealed class NodePeers : IAsyncDisposable
     public async Task SignOfLifeAsync(BrokerId broker, TimeSpan patience, CancellationToken cancellation) =>
         await Mesh.CallAsync(broker, Presence, ReadOnlyMemory<byte>.Empty, patience, cancellation);
 
-    public ValueTask DisposeAsync() => Mesh.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _discovery.Dispose();
+        return Mesh.DisposeAsync();
+    }
 }
