@@ -9,27 +9,17 @@ public sealed class TcpPeerNetwork : IPeerNetwork
 {
     private const int Backlog = 512;
 
+    private readonly TcpConnector _connector = new(Dns.GetHostAddressesAsync);
+
     public async ValueTask<IPeerConnection> ConnectAsync(HostAndPort address, CancellationToken token)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, token);
-            // A port of the ephemeral range with nobody behind it can be given to the very socket that dials it.
-            if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))
-                throw new SocketException((int)SocketError.ConnectionRefused);
-
-            return new TcpPeerConnection(socket, address.ToString());
+            return new TcpPeerConnection(await _connector.ConnectAsync(address, token), address.ToString());
         }
         catch (SocketException failure)
         {
-            socket.Dispose();
             throw failure.ToPeerError(address.ToString());
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
         }
     }
 
@@ -37,11 +27,9 @@ public sealed class TcpPeerNetwork : IPeerNetwork
     {
         try
         {
-            IPAddress host = Dns.GetHostAddresses(bind.Host)[0];
-            var socket = new Socket(host.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            Socket socket = ListenSockets.Bind(bind);
             try
             {
-                socket.Bind(new IPEndPoint(host, bind.Port));
                 socket.Listen(Backlog);
                 return new TcpPeerListener(socket, bind with { Port = ((IPEndPoint)socket.LocalEndPoint!).Port });
             }
@@ -53,7 +41,10 @@ public sealed class TcpPeerNetwork : IPeerNetwork
         }
         catch (SocketException failure)
         {
-            throw failure.ToPeerError($"Cannot listen for peers on {bind}");
+            throw new PeerConnectionException(
+                PeerConnectionError.Unreachable,
+                $"The peer listener can't bind {bind}: {ListenSockets.Explain(failure)}.",
+                failure);
         }
     }
 }

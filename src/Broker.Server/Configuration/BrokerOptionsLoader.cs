@@ -65,6 +65,7 @@ public static class BrokerOptionsLoader
         if (errors.Count > 0)
             return null;
 
+        options = AddressDefaults.Apply(options);
         BrokerOptionsRules.Check(options, errors);
         return options;
     }

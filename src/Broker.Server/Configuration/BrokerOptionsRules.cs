@@ -58,7 +58,7 @@ internal static class BrokerOptionsRules
     /// <summary>A wildcard says where to listen, not where somebody else can connect to.</summary>
     private static void CheckAdvertised(string key, HostAndPort address, List<string> errors)
     {
-        if (address.Host is "0.0.0.0" or "::" or "*")
+        if (AddressDefaults.IsWildcard(address.Host))
             errors.Add($"{key}: found {address}; allowed: an address that others can reach (a wildcard is none).");
     }
 

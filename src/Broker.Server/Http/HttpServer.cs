@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Sockets;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Network;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -38,10 +40,18 @@ public sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Serves until it is disposed.</summary>
     /// <exception cref="ListenerException">The address is in use, or is none of this machine.</exception>
+    public static Task<HttpServer> StartAsync(
+        HostAndPort bind, Func<bool> isReady, ILoggerFactory loggers, CancellationToken cancellation) =>
+        StartAsync(bind, isReady, null, loggers, cancellation);
+
+    /// <summary>Also serves <c>/health/quorum</c> for <paramref name="node"/>, unless that is null.</summary>
+    /// <exception cref="ListenerException">The address is in use or not local.</exception>
     public static async Task<HttpServer> StartAsync(
-        HostAndPort bind, Func<bool> isReady, ILoggerFactory loggers, CancellationToken cancellation)
+        HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers, CancellationToken cancellation)
     {
         WebApplication application = Build(bind, loggers);
+        if (node is not null)
+            application.MapGet("/health/quorum", context => QuorumProbe.RespondAsync(node, context));
         application.MapGet("/health/live", () => Results.Text("live\n"));
         application.MapGet("/health/ready", () => isReady()
             ? Results.Text("ready\n")
@@ -51,10 +61,13 @@ public sealed class HttpServer : IAsyncDisposable
         {
             await application.StartAsync(cancellation);
         }
-        catch (IOException refused)
+        catch (Exception refused) when (refused is IOException or SocketException)
         {
             await application.DisposeAsync();
-            throw new ListenerException($"HTTP cannot bind {bind}: {refused.Message}", refused);
+            string cause = refused.GetBaseException() is SocketException failure
+                ? ListenSockets.Explain(failure)
+                : refused.Message;
+            throw new ListenerException($"HTTP cannot bind {bind}: {cause}.", refused);
         }
 
         string address = application.Services.GetRequiredService<IServer>().Features
@@ -72,18 +85,14 @@ public sealed class HttpServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen(AddressOf(bind.Host), bind.Port);
+            kestrel.Listen(IPAddress.Loopback, bind.Port);
         });
+
+        // Replaces the placeholder address above.
+        builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => ListenSockets.Bind(bind));
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
             .AddMeter(Meters, Runtime)
             .AddPrometheusExporter());
         return builder.Build();
     }
-
-    private static IPAddress AddressOf(string host) => host switch
-    {
-        "localhost" => IPAddress.Loopback,
-        "*" => IPAddress.Any,
-        _ => IPAddress.Parse(host),
-    };
 }

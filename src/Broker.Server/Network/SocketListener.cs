@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Broker.Model;
+using Broker.Replication;
 
 namespace Broker.Server.Network;
 
@@ -25,16 +26,15 @@ public sealed class SocketListener : IClientListener
         Socket? socket = null;
         try
         {
-            var endPoint = new IPEndPoint(Resolve(bind.Host), bind.Port);
-            socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(endPoint);
+            socket = ListenSockets.Bind(bind);
             socket.Listen(Backlog);
             return new SocketListener(socket, bind with { Port = ((IPEndPoint)socket.LocalEndPoint!).Port });
         }
         catch (SocketException refused)
         {
             socket?.Dispose();
-            throw new ListenerException($"Listener {name} cannot bind {bind}: {refused.SocketErrorCode}.", refused);
+            throw new ListenerException(
+                $"Listener {name} cannot bind {bind}: {ListenSockets.Explain(refused)}.", refused);
         }
     }
 
@@ -61,11 +61,4 @@ public sealed class SocketListener : IClientListener
     }
 
     public void Dispose() => _socket.Dispose();
-
-    private static IPAddress Resolve(string host) => host switch
-    {
-        "localhost" => IPAddress.Loopback,
-        "*" => IPAddress.Any,
-        _ => IPAddress.TryParse(host, out IPAddress? address) ? address : Dns.GetHostAddresses(host)[0],
-    };
 }

@@ -16,7 +16,8 @@ public sealed class SocketTransport : IClientTransport
     public SocketTransport(Socket socket)
     {
         _socket = socket;
-        RemoteAddress = ((IPEndPoint)socket.RemoteEndPoint!).Address.ToString();
+        IPAddress remote = ((IPEndPoint)socket.RemoteEndPoint!).Address;
+        RemoteAddress = (remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote).ToString();
     }
 
     public string RemoteAddress { get; }

@@ -27,7 +27,7 @@ internal sealed class BrokerService(
         {
             await using HttpServer? http = options.HttpBind is { } bind
                 ? await HttpServer.StartAsync(
-                    bind, () => node.IsReady && rehearsed.IsCompleted, loggers, stopping.Token)
+                    bind, () => node.IsReady && rehearsed.IsCompleted, node, loggers, stopping.Token)
                 : null;
             await node.RunAsync(stopping.Token);
         }
