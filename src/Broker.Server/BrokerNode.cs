@@ -188,12 +188,7 @@ public sealed class BrokerNode
     private async Task UntilReadyAsync(
         NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work, CancellationToken stop)
     {
-        while (!await control.Lifecycle.Registered.WithinAsync(TimeSpan.FromSeconds(10), _environment.Time, stop))
-        {
-            if (MetadataLeader == BrokerId.None)
-                NodeLog.WaitsForMetadataLeader(_logger);
-        }
-
+        await UntilRegisteredAsync(control, stop);
         while (!await control.View.BarrierAsync(TimeSpan.FromSeconds(5), stop))
             NodeLog.WaitsForMetadataLeader(_logger);
 
@@ -209,6 +204,15 @@ public sealed class BrokerNode
         _isReady = true;
         _ready.TrySetResult();
         NodeLog.Ready(_logger, _options.Id, replicas.Partitions.Ids().Count);
+    }
+
+    private async Task UntilRegisteredAsync(NodeControl control, CancellationToken stop)
+    {
+        while (!await control.Lifecycle.Registered.WithinAsync(TimeSpan.FromSeconds(10), _environment.Time, stop))
+        {
+            if (MetadataLeader == BrokerId.None)
+                NodeLog.WaitsForMetadataLeader(_logger);
+        }
     }
 
     private ApiDispatcher HandlersOf(NodeParts parts, NodeControl control, NodeReplicas replicas)
