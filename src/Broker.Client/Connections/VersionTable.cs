@@ -17,8 +17,8 @@ internal sealed class VersionTable
         {
             if (ApiCatalogue.TryFind((ApiKey)served.ApiKey, out ApiDescription? known))
             {
-                short version = Math.Min(known.MaxVersion, served.MaxVersion);
-                if (version >= known.FirstServed && version >= served.MinVersion)
+                short version = Math.Min(HighestImplemented(known), served.MaxVersion);
+                if (version >= LowestImplemented(known) && version >= served.MinVersion)
                 {
                     _highest[known.Key] = version;
                 }
@@ -34,4 +34,17 @@ internal sealed class VersionTable
                 ErrorCode.UnsupportedVersion,
                 $"{_broker} serves no version of {key} that this client knows"
             );
+
+    // The schemas also cover versions in which requests or responses have another shape or meaning.
+    private static short HighestImplemented(ApiDescription api) => api.Key switch
+    {
+        ApiKey.Produce or ApiKey.Metadata => 12,
+        ApiKey.OffsetCommit or ApiKey.OffsetFetch => 9,
+        ApiKey.DescribeGroups => 5,
+        ApiKey.AddPartitionsToTxn or ApiKey.AddOffsetsToTxn => 3,
+        _ => api.MaxVersion,
+    };
+
+    private static short LowestImplemented(ApiDescription api) =>
+        api.Key == ApiKey.ListOffsets ? (short)1 : api.FirstServed;
 }
