@@ -1,5 +1,6 @@
 using Broker.MetadataQuorum;
 using Broker.Replication;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Network;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -11,6 +12,7 @@ public sealed partial record BrokerEnvironment
     /// <summary>The real machine.</summary>
     public static BrokerEnvironment Real(TimeProvider time, Random random, ILoggerFactory loggers)
     {
+        loggers = LoggerLevels.ForBroker(loggers);
         var files = new PosixFileSystem();
         var quorumRandom = new Random(random.Next());
         return new BrokerEnvironment

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
@@ -232,6 +233,7 @@ public sealed class BrokerNode
             Deadlines = parts.Listeners.Deadlines,
             Random = new Random(_environment.Random.Next()),
             Logger = logger,
+            LoggerLevels = _environment.Loggers as LoggerLevels,
             Meter = _environment.NewMeter("Broker.Server"),
             Departure = _departure,
             OtherBrokers = new MeshBrokers(parts.Peers.Mesh),

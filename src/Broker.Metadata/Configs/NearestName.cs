@@ -12,6 +12,10 @@ public static class NearestName
         return known.MinBy(candidate => Distance(compared, candidate)) ?? "";
     }
 
+    /// <summary>Whether the name is one or two edits away from the nearest known name.</summary>
+    public static bool IsMisspelling(string name, IEnumerable<string> known) =>
+        name.Length <= LongestCompared && Distance(name, Of(name, known)) is 1 or 2;
+
     // Levenshtein's distance, with one row of the table kept.
     private static int Distance(string left, string right)
     {

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Broker.Metadata;
 
-/// <summary>One config that a topic can have.</summary>
+/// <summary>One config that a topic or a group can have.</summary>
 public sealed class TopicConfigDefinition
 {
     private readonly Func<string, bool> _allows;
@@ -36,6 +36,17 @@ public sealed class TopicConfigDefinition
 
     public bool Allows(string value) => _allows(value);
 
+    /// <summary>The form in which a value is checked and stored: trimmed, and booleans in lower case.</summary>
+    public string Normalize(string value) => ConfigValues.Normalize(Type, value);
+
+    internal static TopicConfigDefinition Custom(
+        string name,
+        TopicConfigType type,
+        string @default,
+        string allowed,
+        Func<string, bool> allows,
+        string documentation) => new(name, type, @default, allowed, allows, documentation);
+
     internal static TopicConfigDefinition Whole(
         string name, long @default, long min, long max, string documentation) => new(
             name,
@@ -68,8 +79,7 @@ public sealed class TopicConfigDefinition
         TopicConfigType.List,
         values[0],
         $"one or more of {string.Join(", ", values)}, separated by commas",
-        text => text.Split(',', StringSplitOptions.TrimEntries)
-            .All(part => values.Contains(part, StringComparer.Ordinal)),
+        text => ConfigValues.Items(text).All(part => values.Contains(part, StringComparer.Ordinal)),
         documentation);
 
     internal static TopicConfigDefinition Flag(string name, bool @default, string documentation) => new(

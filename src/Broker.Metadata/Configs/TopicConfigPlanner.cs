@@ -25,6 +25,7 @@ public static class TopicConfigPlanner
 
         Refusal? refusal = Draft(topic, wish, out ImmutableSortedDictionary<string, string> configs)
             ?? CheckFixed(topic, configs)
+            ?? ExtendedTopicConfigs.Validate(image, configs)
             ?? CheckInternal(topic, configs, defaults);
         if (refusal is not null)
         {
@@ -64,7 +65,9 @@ public static class TopicConfigPlanner
     {
         if (TopicConfigTable.CheckName(change.Name, out TopicConfigDefinition definition) is { } unknown)
         {
-            return unknown;
+            bool isHarmless = change.Operation == ConfigOperation.Delete
+                && !NearestName.IsMisspelling(change.Name, TopicConfigTable.All.Select(config => config.Name));
+            return isHarmless ? null : unknown;
         }
 
         if (change.Operation == ConfigOperation.Delete)
@@ -85,8 +88,14 @@ public static class TopicConfigPlanner
                 return Invalid($"Topic config '{change.Name}' is no list: it can be set and deleted only.");
             }
 
-            value = Edit(configs.GetValueOrDefault(change.Name) ?? definition.Default, change.Operation, value);
-            if (value.Length == 0)
+            string list = configs.GetValueOrDefault(change.Name) ?? definition.Default;
+            value = ConfigValues.Edit(list, change.Operation, value);
+            if (TopicConfigTable.CheckValue(definition, value, out value) is { } mixed)
+            {
+                return mixed;
+            }
+
+            if (value.Length == 0 && change.Name == TopicConfigTable.CleanupPolicy)
             {
                 return Invalid($"Topic config '{change.Name}' would be left empty; it must be {definition.Allowed}.");
             }
@@ -95,16 +104,6 @@ public static class TopicConfigPlanner
         configs = configs.SetItem(change.Name, value);
         return null;
     }
-
-    private static string Edit(string list, ConfigOperation operation, string given)
-    {
-        IEnumerable<string> before = Parts(list);
-        return string.Join(',', operation == ConfigOperation.Append
-            ? before.Union(Parts(given))
-            : before.Except(Parts(given)));
-    }
-
-    private static string[] Parts(string list) => list.Split(',', StringSplitOptions.TrimEntries);
 
     /// <summary>What a topic is for as long as it lives.</summary>
     private static Refusal? CheckFixed(TopicImage topic, ImmutableSortedDictionary<string, string> configs)

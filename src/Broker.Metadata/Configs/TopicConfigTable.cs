@@ -9,9 +9,17 @@ public static class TopicConfigTable
     public const string CompressionType = "compression.type";
     public const string DeleteRetentionMs = "delete.retention.ms";
     public const string Durability = "broker.durability";
+    public const string FlushMessages = "flush.messages";
+    public const string FlushMs = "flush.ms";
+    public const string FollowerThrottledReplicas = "follower.replication.throttled.replicas";
+    public const string GzipLevel = "compression.gzip.level";
+    public const string LeaderThrottledReplicas = "leader.replication.throttled.replicas";
+    public const string Lz4Level = "compression.lz4.level";
+    public const string MaxCompactionLagMs = "max.compaction.lag.ms";
     public const string MaxMessageBytes = "max.message.bytes";
     public const string MessageTimestampAfterMaxMs = "message.timestamp.after.max.ms";
     public const string MessageTimestampBeforeMaxMs = "message.timestamp.before.max.ms";
+    public const string MessageTimestampDifferenceMaxMs = "message.timestamp.difference.max.ms";
     public const string MessageTimestampType = "message.timestamp.type";
     public const string MinCleanableDirtyRatio = "min.cleanable.dirty.ratio";
     public const string MinCompactionLagMs = "min.compaction.lag.ms";
@@ -19,8 +27,10 @@ public static class TopicConfigTable
     public const string RetentionBytes = "retention.bytes";
     public const string RetentionMs = "retention.ms";
     public const string SegmentBytes = "segment.bytes";
+    public const string SegmentJitterMs = "segment.jitter.ms";
     public const string SegmentMs = "segment.ms";
     public const string UncleanLeaderElection = "unclean.leader.election.enable";
+    public const string ZstdLevel = "compression.zstd.level";
 
     /// <summary>A value of <see cref="Durability"/>.</summary>
     public const string Relaxed = "relaxed";
@@ -28,8 +38,7 @@ public static class TopicConfigTable
     private const long Week = 7L * 24 * 60 * 60 * 1000;
     private const long Day = 24L * 60 * 60 * 1000;
 
-    /// <summary>In ordinal order of their names.</summary>
-    public static readonly ImmutableArray<TopicConfigDefinition> All =
+    private static readonly ImmutableArray<TopicConfigDefinition> Basic =
     [
         TopicConfigDefinition.Choice(
             Durability,
@@ -52,18 +61,6 @@ public static class TopicConfigTable
             "How long a compacted topic keeps the marks of deleted keys, from the first time on that it is compacted."),
         TopicConfigDefinition.Whole(
             MaxMessageBytes, 1_048_588, 0, int.MaxValue, "The largest record batch that is taken, in bytes."),
-        TopicConfigDefinition.Whole(
-            MessageTimestampAfterMaxMs,
-            TimestampDefaults.AfterMaxMs,
-            0,
-            long.MaxValue,
-            "How far a record's CreateTime timestamp may be ahead of the broker's clock."),
-        TopicConfigDefinition.Whole(
-            MessageTimestampBeforeMaxMs,
-            TimestampDefaults.BeforeMaxMs,
-            0,
-            long.MaxValue,
-            "How far a record's CreateTime timestamp may be behind the broker's clock."),
         TopicConfigDefinition.Choice(
             MessageTimestampType,
             ["CreateTime", "LogAppendTime"],
@@ -85,7 +82,7 @@ public static class TopicConfigTable
             int.MaxValue,
             "How many replicas must have a write before acks=all is answered; never fewer than a majority."),
         TopicConfigDefinition.Whole(
-            RetentionBytes, -1, -1, long.MaxValue, "How many bytes a partition keeps; -1 for no limit."),
+            RetentionBytes, -1, long.MinValue, long.MaxValue, "How many bytes a partition keeps; -1 for no limit."),
         TopicConfigDefinition.Whole(
             RetentionMs, Week, -1, long.MaxValue, "How long records are kept; -1 for ever."),
         TopicConfigDefinition.Whole(
@@ -96,6 +93,13 @@ public static class TopicConfigTable
             UncleanLeaderElection,
             false,
             "Taken for compatibility and always false: a leader has every committed record."),
+    ];
+
+    /// <summary>In ordinal order of their names.</summary>
+    public static readonly ImmutableArray<TopicConfigDefinition> All =
+    [
+        .. Basic.Concat(ExtendedTopicConfigs.Definitions).Concat(IgnoredTopicConfigs.All)
+            .OrderBy(definition => definition.Name, StringComparer.Ordinal),
     ];
 
     private static readonly ImmutableSortedDictionary<string, TopicConfigDefinition> ByName =
@@ -148,13 +152,13 @@ public static class TopicConfigTable
     internal static Refusal? CheckValue(TopicConfigDefinition definition, string? value, out string stored)
     {
         stored = "";
-        if (value is null || !definition.Allows(value))
+        if (value is null || !definition.Allows(definition.Normalize(value)))
         {
             string found = value is null ? "nothing" : $"'{value}'";
             return Refuse($"Topic config '{definition.Name}' is {found}; it must be {definition.Allowed}.");
         }
 
-        stored = definition.Name == UncleanLeaderElection ? "false" : value;
+        stored = definition.Name == UncleanLeaderElection ? "false" : definition.Normalize(value);
         return null;
     }
 

@@ -30,10 +30,20 @@ public sealed record TopicSettings(
     /// <summary>The level at which the broker recompresses batches; null for the codec's default.</summary>
     public int? CompressionLevel { get; init; }
 
+    public long MaxCompactionLagMs { get; init; } = long.MaxValue;
+
+    public long FlushMessages { get; init; } = long.MaxValue;
+
+    public long FlushMs { get; init; } = long.MaxValue;
+
+    public long SegmentJitterMs { get; init; }
+
     /// <summary>Reads configs that were checked before they were committed.</summary>
     public static TopicSettings From(IReadOnlyDictionary<string, string> configs)
     {
         string[] policies = Text(TopicConfigTable.CleanupPolicy).Split(',', StringSplitOptions.TrimEntries);
+        string codec = Text(TopicConfigTable.CompressionType);
+        long difference = Whole(TopicConfigTable.MessageTimestampDifferenceMaxMs);
         return new TopicSettings(
             Whole(TopicConfigTable.RetentionMs),
             Whole(TopicConfigTable.RetentionBytes),
@@ -43,18 +53,25 @@ public sealed record TopicSettings(
             policies.Contains("compact"),
             (int)Whole(TopicConfigTable.MinInSyncReplicas),
             (int)Whole(TopicConfigTable.MaxMessageBytes),
-            Text(TopicConfigTable.CompressionType),
+            codec,
             Text(TopicConfigTable.MessageTimestampType) == "LogAppendTime",
             Whole(TopicConfigTable.DeleteRetentionMs),
             double.Parse(Text(TopicConfigTable.MinCleanableDirtyRatio), CultureInfo.InvariantCulture),
             Whole(TopicConfigTable.MinCompactionLagMs),
             Text(TopicConfigTable.Durability) == TopicConfigTable.Relaxed)
         {
-            TimestampBeforeMaxMs = Whole(TopicConfigTable.MessageTimestampBeforeMaxMs),
-            TimestampAfterMaxMs = Whole(TopicConfigTable.MessageTimestampAfterMaxMs),
+            TimestampBeforeMaxMs = Math.Min(Whole(TopicConfigTable.MessageTimestampBeforeMaxMs), difference),
+            TimestampAfterMaxMs = Math.Min(Whole(TopicConfigTable.MessageTimestampAfterMaxMs), difference),
+            MaxCompactionLagMs = Whole(TopicConfigTable.MaxCompactionLagMs),
+            FlushMessages = Whole(TopicConfigTable.FlushMessages),
+            FlushMs = Whole(TopicConfigTable.FlushMs),
+            SegmentJitterMs = Whole(TopicConfigTable.SegmentJitterMs),
+            CompressionLevel = Level(TopicConfigTable.Find($"compression.{codec}.level")),
         };
 
         string Text(string name) => configs.GetValueOrDefault(name) ?? TopicConfigTable.Find(name)!.Default;
+        int? Level(TopicConfigDefinition? level) =>
+            level is null || Text(level.Name) == level.Default ? null : (int)Whole(level.Name);
         long Whole(string name) => long.Parse(Text(name), CultureInfo.InvariantCulture);
     }
 }

@@ -19,6 +19,7 @@ namespace Broker.Metadata;
 //   BrokerDraining        of a broker that is registered; outlives its processes and incarnations
 //   TopicConfigsChanged   of a topic that is there
 //   BrokerConfigsChanged  of a broker that is registered, or of all; outlives their processes and incarnations
+//   GroupConfigsChanged   always
 
 /// <summary>
 /// Everything that the cluster has agreed on, up to one index of the metadata log. Immutable: it may be read and kept
@@ -59,6 +60,10 @@ public sealed record ClusterImage
     public ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>> BrokerConfigs { get; init; } =
         ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>>.Empty;
 
+    /// <summary>The configs that are set on groups, by group id in ordinal order.</summary>
+    public ImmutableSortedDictionary<string, ImmutableSortedDictionary<string, string>> GroupConfigs { get; init; } =
+        ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<string, string>>(StringComparer.Ordinal);
+
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
 
@@ -88,6 +93,9 @@ public sealed record ClusterImage
     /// <summary>What is set on that broker itself; for <see cref="BrokerId.None"/>, on all together.</summary>
     public ImmutableSortedDictionary<string, string> ConfigsOf(BrokerId broker) =>
         BrokerConfigs.GetValueOrDefault(broker, NothingSet);
+
+    public ImmutableSortedDictionary<string, string> ConfigsOfGroup(string group) =>
+        GroupConfigs.GetValueOrDefault(group, NothingSet);
 
     /// <summary>Who is to lead: the first replica, but for those on brokers that are to leave.</summary>
     public BrokerId PreferredLeader(PartitionImage partition)
@@ -167,6 +175,7 @@ public sealed record ClusterImage
             FeatureLevelRaised raised => Raise(raised),
             BrokerDraining draining => Drain(draining),
             TopicConfigsChanged changed => Configure(changed),
+            GroupConfigsChanged changed => Configure(changed),
             BrokerConfigsChanged changed => Configure(changed),
             _ => throw new MetadataRecordException($"{record.GetType().Name} is a record that nobody applies."),
         };
@@ -266,6 +275,13 @@ public sealed record ClusterImage
                 : BrokerConfigs.SetItem(record.Broker, record.Configs),
         };
     }
+
+    private ClusterImage Configure(GroupConfigsChanged record) => this with
+    {
+        GroupConfigs = record.Configs.IsEmpty
+            ? GroupConfigs.Remove(record.Group)
+            : GroupConfigs.SetItem(record.Group, record.Configs),
+    };
 
     private ClusterImage Report(LeadershipReported record)
     {

@@ -22,7 +22,8 @@ public static class ImageCodec
             [.. image.DeletedTopics.OrderBy(pair => pair.Value).ThenBy(pair => pair.Key.Value)
                 .Select(pair => new DeletedTopicSnapshot(pair.Key, pair.Value))],
             image.NextProducerId,
-            image.BrokerConfigs);
+            image.BrokerConfigs,
+            image.GroupConfigs);
         return MessagePackSerializer.Serialize(snapshot, MetadataEncoding.Options);
     }
 
@@ -61,6 +62,8 @@ public static class ImageCodec
 
             // Older versions wrote none.
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,
+            GroupConfigs = snapshot.GroupConfigs?.WithComparers(StringComparer.Ordinal)
+                ?? ClusterImage.Empty.GroupConfigs,
         }.WithTopics(snapshot.Topics.Select(topic =>
             new TopicImage(topic.Id, topic.Name, PartitionTable.Of(topic.Partitions), topic.Configs)));
 }

@@ -41,7 +41,7 @@ public static class FeatureLevelPlanner
 
     /// <summary>Null where the cluster is at the level that something needs.</summary>
     /// <param name="what">The subject of the message's first sentence.</param>
-    internal static Refusal? Require(ClusterImage image, int level, string what) => image.Level >= level
+    public static Refusal? Require(ClusterImage image, int level, string what) => image.Level >= level
         ? null
         : new Refusal(
             RefusalReason.LevelTooOld,

@@ -22,6 +22,7 @@ public static class TopicPlanner
         }
 
         Refusal? refusal = TopicConfigTable.Check(wish.Configs, out ImmutableSortedDictionary<string, string> configs)
+            ?? ExtendedTopicConfigs.Validate(image, configs)
             ?? CheckDurability(image, wish.Name, configs)
             ?? TopicNames.CheckCollision(image, wish.Name)
             ?? InternalTopics.CheckCreate(image, wish.Name);

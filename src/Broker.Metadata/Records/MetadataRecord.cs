@@ -21,6 +21,7 @@ namespace Broker.Metadata;
 [Union(17, typeof(FeatureLevelRaised))]
 [Union(18, typeof(TopicConfigsChanged))]
 [Union(19, typeof(BrokerConfigsChanged))]
+[Union(24, typeof(GroupConfigsChanged))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -42,8 +42,8 @@ internal sealed class SettingValues(List<string> errors)
 
     private object? Get(string key, SettingDefinition setting)
     {
-        if (_values.TryGetValue(key, out object? value))
-            return value;
+        if (SettingAlias.NamesOf(key).FirstOrDefault(_values.ContainsKey) is { } name)
+            return _values[name];
 
         if (setting.Default is { } text)
             return setting.Read(text);

@@ -260,8 +260,8 @@ public static class Settings
 
     public static readonly Setting<int> OffsetsReplicas = SettingKind.Integer(
         "offsets.topic.replication.factor", 3, 1, 100,
-        "Replicas of its partitions; while so many can't be placed the topic is not created, and no group is "
-        + "coordinated.");
+        "Replicas of its partitions; if not set, at most the number of metadata voters. Groups are "
+        + "unavailable until that many brokers are up.");
 
     public static readonly Setting<int> OffsetMetadataLength = SettingKind.Integer(
         "offset.metadata.max.bytes", 4096, 0, MaxFrame,
@@ -320,8 +320,8 @@ public static class Settings
 
     public static readonly Setting<int> TransactionReplicas = SettingKind.Integer(
         "transaction.state.log.replication.factor", 3, 1, 100,
-        "Replicas of its partitions; while so many can't be placed the topic is not created, and no transaction is "
-        + "coordinated.");
+        "Replicas of its partitions; if not set, at most the number of metadata voters. Transactions are "
+        + "unavailable until that many brokers are up.");
 
     public static readonly Setting<TimeSpan> TransactionMaxTimeout = SettingKind.Milliseconds(
         "transaction.max.timeout.ms", 900_000, 1, int.MaxValue,
@@ -340,7 +340,8 @@ public static class Settings
         Partitions, ReplicationFactor, MinInSyncReplicas, AutoCreateTopics, TopicNameLength,
         RetentionTime, RetentionBytes, RetentionCheckInterval, ProducerIdExpiration,
         SegmentBytes, SegmentTime, ScrubInterval, ScrubBytes,
-        CompactionInterval, CompactionBytes, CompactionTableBytes, MessageBytes, .. TopicDefaultSetting.All,
+        CompactionInterval, CompactionBytes, CompactionTableBytes, MessageBytes,
+        .. TopicDefaultSetting.All, .. SettingAlias.All,
         RequestBytes, RequestPartitions, QueuedRequestBytes, QueuedResponseBytes, ConnectionResponseBytes, FetchBytes,
         FetchSessions, FetchSessionPatience,
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,

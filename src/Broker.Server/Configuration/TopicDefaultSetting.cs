@@ -10,6 +10,19 @@ internal sealed class TopicDefaultSetting(string key, TopicConfigDefinition conf
     [
         Of("log.message.timestamp.before.max.ms", TopicConfigTable.MessageTimestampBeforeMaxMs),
         Of("log.message.timestamp.after.max.ms", TopicConfigTable.MessageTimestampAfterMaxMs),
+        Of("log.message.timestamp.type", TopicConfigTable.MessageTimestampType),
+        Of("log.cleanup.policy", TopicConfigTable.CleanupPolicy),
+        Of("log.cleaner.delete.retention.ms", TopicConfigTable.DeleteRetentionMs),
+        Of("log.cleaner.min.cleanable.ratio", TopicConfigTable.MinCleanableDirtyRatio),
+        Of("log.cleaner.min.compaction.lag.ms", TopicConfigTable.MinCompactionLagMs),
+        Of("log.cleaner.max.compaction.lag.ms", TopicConfigTable.MaxCompactionLagMs),
+        Of("log.flush.interval.messages", TopicConfigTable.FlushMessages),
+        Of("log.flush.interval.ms", TopicConfigTable.FlushMs),
+        Of("log.roll.jitter.ms", TopicConfigTable.SegmentJitterMs),
+        Of("compression.type", TopicConfigTable.CompressionType),
+        Of("compression.gzip.level", TopicConfigTable.GzipLevel),
+        Of("compression.lz4.level", TopicConfigTable.Lz4Level),
+        Of("compression.zstd.level", TopicConfigTable.ZstdLevel),
     ];
 
     public TopicConfigDefinition Config { get; } = config;
@@ -26,7 +39,8 @@ internal sealed class TopicDefaultSetting(string key, TopicConfigDefinition conf
         ? topics with { OtherDefaults = topics.OtherDefaults.SetItem(Config.Name, value) }
         : null;
 
-    internal override object? Read(string text) => Config.Allows(text) ? text : null;
+    internal override object? Read(string text) =>
+        Config.Normalize(text) is var value && Config.Allows(value) ? value : null;
 
     private static TopicDefaultSetting Of(string key, string config) => new(key, TopicConfigTable.Find(config)!);
 }

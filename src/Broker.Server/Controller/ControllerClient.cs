@@ -76,6 +76,13 @@ internal sealed class ControllerClient(
         return (FaultOf(reply), reply?.Refusal);
     }
 
+    public async Task<(ControllerFault Fault, Refusal? Refusal)> AlterGroupConfigsAsync(
+        GroupConfigSpec spec, bool validateOnly, TimeSpan timeout, CancellationToken cancellation)
+    {
+        ControllerReply? reply = await AskAsync(new AlterGroupConfigs(spec, validateOnly), timeout, cancellation);
+        return (FaultOf(reply), reply?.Refusal);
+    }
+
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) =>
         producerIds.NextAsync(cancellation);
 

@@ -76,6 +76,7 @@ internal sealed class ControllerService
             AlterTopicConfigs alter => await _decisions.DecideAsync(
                 image => TopicDecisions.Alter(image, alter, _defaults(image)), cancellation),
             AlterBrokerConfigs alter => await AlterAsync(alter.Wish, alter.ValidateOnly, cancellation),
+            AlterGroupConfigs alter => await _decisions.DecideAsync(image => Alter(image, alter), cancellation),
             MarkDraining mark => await AlterAsync(
                 new BrokerConfigWish(mark.Broker, ReplacesAll: false, [], mark.IsDraining),
                 mark.ValidateOnly,
@@ -147,6 +148,13 @@ internal sealed class ControllerService
                 return validateOnly ? decision with { Records = [] } : decision;
             },
             cancellation);
+    }
+
+    private static Decision Alter(ClusterImage image, AlterGroupConfigs request)
+    {
+        Plan plan = GroupConfigPlanner.Change(image, request.Spec);
+        var decision = Decision.Of(plan, new ControllerReply(ControllerStatus.Done));
+        return request.ValidateOnly ? decision with { Records = [] } : decision;
     }
 
     private IReadOnlyList<MetadataRecord> Judge(ClusterImage image)

@@ -52,6 +52,10 @@ public interface IController
     Task<(ControllerFault Fault, Refusal? Refusal)> AlterBrokerConfigsAsync(
         BrokerConfigWish wish, bool validateOnly, TimeSpan timeout, CancellationToken cancellation);
 
+    /// <summary>Changes the configs of a group, and returns when the change is committed.</summary>
+    Task<(ControllerFault Fault, Refusal? Refusal)> AlterGroupConfigsAsync(
+        GroupConfigSpec spec, bool validateOnly, TimeSpan timeout, CancellationToken cancellation);
+
     /// <summary>A producer id that nobody else has or will have; null if no metadata leader could be asked.</summary>
     ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation);
 }

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Server.Controller;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Coordination;
 
@@ -10,12 +11,18 @@ namespace Broker.Server.Coordination;
 /// <param name="wish">The topic, with an id that was drawn for it.</param>
 /// <param name="replicasSetting">The setting that says how many replicas it has.</param>
 internal sealed class InternalTopic(
-    IClusterView cluster, IController controller, string name, Func<TopicWish> wish, string replicasSetting)
+    IClusterView cluster,
+    IController controller,
+    string name,
+    Func<TopicWish> wish,
+    string replicasSetting,
+    ILogger logger)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private Task<string?>? _creation;
+    private string? _logged;
 
     /// <summary>The topic, or why there is none.</summary>
     public async ValueTask<(TopicImage? Topic, string? Reason)> EnsureAsync()
@@ -28,6 +35,8 @@ internal sealed class InternalTopic(
             creation = _creation ??= CreateAsync();
         string? reason = await creation;
         TopicImage? topic = cluster.Image.FindTopic(name);
+        if (topic is null && reason is not null && Interlocked.Exchange(ref _logged, reason) != reason)
+            CoordinationLog.TopicNotCreated(logger, name, reason);
         return (topic, topic is null ? reason : null);
     }
 

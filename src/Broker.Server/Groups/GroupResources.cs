@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Microsoft.Extensions.Logging;
@@ -10,6 +11,9 @@ internal sealed record GroupResources
     public required OffsetOptions Offsets { get; init; }
 
     public required GroupOptions Groups { get; init; }
+
+    /// <summary>The current metadata, for group configs.</summary>
+    public Func<ClusterImage> Image { get; init; } = () => ClusterImage.Empty;
 
     public required Deadlines Deadlines { get; init; }
 

@@ -55,6 +55,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         {
             Offsets = options.Offsets,
             Groups = options.Groups,
+            Image = () => control.View.Image,
             Deadlines = parts.Listeners.Deadlines,
             NewId = new MemberIds(parts.Identity.Process).Next,
             Logger = environment.Loggers.CreateLogger("Broker.Groups"),

@@ -27,6 +27,7 @@ public sealed class RecordCodecTests
             new FeatureLevelRaised(2),
             new BrokerDraining(new(3), true),
             new TopicConfigsChanged(Cluster.Topic(1), Config("retention.ms", "7")),
+            new GroupConfigsChanged("g", Config("consumer.session.timeout.ms", "50000")),
             new BrokerConfigsChanged(new(3), Config("log.retention.ms", "7")),
         ];
         byte[] bytes = RecordCodec.Encode(records);

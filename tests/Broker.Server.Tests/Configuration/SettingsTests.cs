@@ -20,7 +20,9 @@ public sealed class SettingsTests
     public void Every_definition_is_in_the_list() =>
         Assert.Equal(
             typeof(Settings).GetFields().Where(field => typeof(SettingDefinition).IsAssignableFrom(field.FieldType))
-                .Select(field => ((SettingDefinition)field.GetValue(null)!).Key).Order(StringComparer.Ordinal),
+                .Select(field => (SettingDefinition)field.GetValue(null)!)
+                .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All)
+                .Select(setting => setting.Key).Order(StringComparer.Ordinal),
             Settings.All.Select(setting => setting.Key).Order(StringComparer.Ordinal));
 
     [Fact]

@@ -92,5 +92,9 @@ internal sealed class FakeController : IController
         return Task.FromResult((Fault, Refusal));
     }
 
+    public Task<(ControllerFault Fault, Refusal? Refusal)> AlterGroupConfigsAsync(
+        GroupConfigSpec spec, bool validateOnly, TimeSpan timeout, CancellationToken cancellation) =>
+        Task.FromResult((Fault, Refusal));
+
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) => new(NextId);
 }

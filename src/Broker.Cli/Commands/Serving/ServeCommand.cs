@@ -4,6 +4,7 @@ using System.Runtime.ExceptionServices;
 using Broker.Cli.Output;
 using Broker.Server;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -56,13 +57,15 @@ internal sealed class ServeCommand : Command
     private static IHost Build(BrokerOptions options)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        ConsoleLogs.Add(builder.Logging, LogLevel.Information);
+        ConsoleLogs.Add(builder.Logging, LogLevel.Trace); // LoggerLevels filters, and can be changed at run time.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Invocation.StopLimit);
         builder.Services.AddSingleton(options);
         builder.Services.AddSingleton(services => new BrokerNode(
             options,
             BrokerEnvironment.Real(
-                TimeProvider.System, new Random(), services.GetRequiredService<ILoggerFactory>())));
+                TimeProvider.System,
+                new Random(),
+                new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information))));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         return builder.Build();

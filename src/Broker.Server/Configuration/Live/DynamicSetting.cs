@@ -1,3 +1,5 @@
+using Broker.Metadata;
+
 namespace Broker.Server.Configuration.Live;
 
 /// <summary>A setting that can be changed while brokers run.</summary>
@@ -18,8 +20,16 @@ public sealed class DynamicSetting
     /// <summary>The metadata leader goes by it, for everybody: it can't differ between brokers.</summary>
     public bool IsOfCluster { get; private init; }
 
+    /// <summary>The feature level from which every broker applies it.</summary>
+    internal int RequiredLevel { get; private init; } = FeatureLevel.BrokerConfigs;
+
     /// <summary>The options with that value; null if it is none that is allowed.</summary>
     public BrokerOptions? Set(BrokerOptions options, string value) => _with(options, value);
+
+    /// <summary>A setting that brokers below <see cref="FeatureLevel.ExtendedConfigs"/> ignore.</summary>
+    internal static DynamicSetting Extended(
+        SettingDefinition setting, Func<BrokerOptions, string, BrokerOptions?> with) =>
+        new(setting, with) { RequiredLevel = FeatureLevel.ExtendedConfigs };
 
     internal static DynamicSetting Of<T>(
         Setting<T> setting, Func<BrokerOptions, T, BrokerOptions> with, bool isOfCluster = false) =>

@@ -31,10 +31,26 @@ public static class DynamicSettings
             Settings.RebuildReplicas,
             (options, value) => options with { Rebuilds = options.Rebuilds with { IsOn = value } },
             isOfCluster: true),
+        DynamicSetting.Extended(SettingAlias.RollMs, (options, text) => SettingAlias.RollMs.Read(text) is TimeSpan age
+            ? options with { Topics = options.Topics with { SegmentTime = age } }
+            : null),
+        .. TopicDefaultSetting.All.Select(setting => DynamicSetting.Extended(setting, (options, text) =>
+            setting.Apply(options.Topics, text) is { } topics ? options with { Topics = topics } : null)),
+    ];
+
+    /// <summary>Never in a file: a leader reads its followers' rates from the metadata.</summary>
+    internal static readonly IReadOnlyList<DynamicSetting> Throttles =
+    [
+        Throttle(ReplicationThrottles.LeaderRate, "Bytes per second that this broker's throttled leaders send."),
+        Throttle(
+            ReplicationThrottles.FollowerRate,
+            "Bytes per second that each other broker sends to this broker's throttled followers."),
+        Throttle("replica.alter.log.dirs.io.max.bytes.per.second", "No effect: a broker has one log directory."),
     ];
 
     /// <summary>Null if there is none of that name, or it is read at the start only.</summary>
-    public static DynamicSetting? Find(string key) => All.FirstOrDefault(setting => setting.Key == key);
+    public static DynamicSetting? Find(string key) =>
+        All.Concat(Throttles).FirstOrDefault(setting => setting.Key == key);
 
     /// <summary>Null if a setting of that name can be changed there, or why not.</summary>
     internal static string? CheckName(string key, bool ofAllBrokers)
@@ -53,7 +69,8 @@ public static class DynamicSettings
                 + $"can be changed while brokers run is {string.Join(", ", All.Select(one => one.Key))}.";
         }
 
-        string nearest = NearestName.Of(key, Settings.All.Select(one => one.Key));
+        string nearest = NearestName.Of(
+            key, Settings.All.Select(one => one.Key).Concat(Throttles.Select(one => one.Key)));
         return $"There is no broker config '{key}'. Did you mean '{nearest}'?";
     }
 
@@ -74,6 +91,12 @@ public static class DynamicSettings
 
         BrokerOptionsRules.Check(changed, errors);
         return errors.Count == 0 ? null : string.Join(' ', errors);
+    }
+
+    private static DynamicSetting Throttle(string key, string meaning)
+    {
+        Setting<long> rate = SettingKind.Long(key, long.MaxValue, 0, long.MaxValue, meaning);
+        return DynamicSetting.Extended(rate, (options, text) => rate.Read(text) is null ? null : options);
     }
 
     private static DynamicSetting OfTopics<T>(Setting<T> setting, Func<TopicOptions, T, TopicOptions> with) =>

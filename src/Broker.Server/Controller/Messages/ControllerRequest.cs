@@ -20,6 +20,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(MarkDraining), "mark-draining")]
 [JsonDerivedType(typeof(AlterTopicConfigs), "alter-topic-configs")]
 [JsonDerivedType(typeof(AlterBrokerConfigs), "alter-broker-configs")]
+[JsonDerivedType(typeof(AlterGroupConfigs), "alter-group-configs")]
 internal abstract record ControllerRequest
 {
     /// <summary>The same, after a try whose outcome is not known.</summary>
@@ -66,6 +67,8 @@ internal sealed record RaiseFeatureLevel(int Level, bool ValidateOnly) : Control
 internal sealed record MarkDraining(BrokerId Broker, bool IsDraining, bool ValidateOnly) : ControllerRequest;
 
 internal sealed record AlterBrokerConfigs(BrokerConfigWish Wish, bool ValidateOnly) : ControllerRequest;
+
+internal sealed record AlterGroupConfigs(GroupConfigSpec Spec, bool ValidateOnly) : ControllerRequest;
 
 internal sealed record AlterTopicConfigs(ImmutableArray<TopicConfigWish> Wishes, bool ValidateOnly)
     : ControllerRequest;

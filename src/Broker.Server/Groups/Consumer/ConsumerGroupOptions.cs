@@ -1,3 +1,5 @@
+using System.Globalization;
+using Broker.Metadata;
 using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Groups.Consumer;
@@ -22,4 +24,19 @@ public sealed record ConsumerGroupOptions
     public bool CanUpgrade => Migration is MigrationPolicy.Bidirectional or MigrationPolicy.Upgrade;
 
     public bool CanDowngrade => Migration is MigrationPolicy.Bidirectional or MigrationPolicy.Downgrade;
+
+    /// <summary>These options, overridden by the configs that are set on the group.</summary>
+    internal ConsumerGroupOptions For(string group, ClusterImage image)
+    {
+        IReadOnlyDictionary<string, string> configs = image.ConfigsOfGroup(group);
+        return configs.Count == 0 ? this : this with
+        {
+            SessionTimeout = Time(GroupConfigTable.ConsumerSessionTimeoutMs) ?? SessionTimeout,
+            HeartbeatInterval = Time(GroupConfigTable.ConsumerHeartbeatIntervalMs) ?? HeartbeatInterval,
+        };
+
+        TimeSpan? Time(string name) => configs.TryGetValue(name, out string? text)
+            ? TimeSpan.FromMilliseconds(long.Parse(text, CultureInfo.InvariantCulture))
+            : null;
+    }
 }

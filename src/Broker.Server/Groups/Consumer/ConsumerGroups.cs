@@ -86,7 +86,7 @@ internal sealed partial class ConsumerGroups(
     {
         if (!_groups.TryGetValue(id, out LiveConsumerGroup? live))
         {
-            _groups.Add(id, live = new LiveConsumerGroup(id, resources.Groups.Consumers.SessionTimeout, due));
+            _groups.Add(id, live = new LiveConsumerGroup(id, SessionTimeoutOf(id), due));
             if (table.ConsumerOf(id) is { } group)
                 live.Sessions.Follow(group, Now);
         }
@@ -153,6 +153,7 @@ internal sealed partial class ConsumerGroups(
                 live.Seen = known.Shapes;
             else
                 live.Sessions.Bear(lost, Now + resources.Groups.Consumers.HeartbeatInterval);
+            live.Sessions.Timeout = SessionTimeoutOf(live.Id);
             live.Sessions.Follow(table.ConsumerOf(live.Id) ?? new ConsumerGroup(live.Id), Now);
             for (int i = 0; i < asks.Count; i++)
                 asks[i].Answer(Told(live, asks[i].Ask, answers[i], error));
@@ -163,6 +164,9 @@ internal sealed partial class ConsumerGroups(
         else
             Write(live, records, Tell);
     }
+
+    private TimeSpan SessionTimeoutOf(string id) =>
+        resources.Groups.Consumers.For(id, resources.Image()).SessionTimeout;
 
     private bool IsClassic(string id) => table.MetadataOf(id) is { Metadata.Members.Count: > 0 };
 

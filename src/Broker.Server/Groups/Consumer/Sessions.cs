@@ -11,6 +11,9 @@ internal sealed class Sessions(TimeSpan timeout)
 
     private readonly SortedDictionary<string, Session> _members = new(StringComparer.Ordinal);
 
+    /// <summary>The group's session timeout. A change applies to each member from its next heartbeat.</summary>
+    public TimeSpan Timeout { get; set; } = timeout;
+
     /// <summary>Nothing is due before.</summary>
     public TimeSpan Next { get; private set; } = Never;
 
@@ -22,7 +25,7 @@ internal sealed class Sessions(TimeSpan timeout)
             _members.Remove(gone);
         foreach (ConsumerMember member in group.Members.Values)
         {
-            TimeSpan own = member.Subscription.Classic?.SessionTimeout ?? timeout;
+            TimeSpan own = member.Subscription.Classic?.SessionTimeout ?? Timeout;
             if (!_members.TryGetValue(member.Id, out Session? session))
                 _members.Add(member.Id, session = new Session { End = Note(now + own) });
             session.Timeout = own;
@@ -40,7 +43,7 @@ internal sealed class Sessions(TimeSpan timeout)
     {
         if (!_members.TryGetValue(member, out Session? session))
             return;
-        session.End = now + session.Timeout;
+        session.End = Note(now + session.Timeout);
         session.Owned = owned ?? session.Owned;
     }
 

@@ -13,7 +13,8 @@ namespace Broker.Server.Handlers.Configs;
 internal static class BrokerConfigRequest
 {
     /// <summary>Null, or why the wish is none that can be granted.</summary>
-    public static string? Read(ConfigResource resource, BrokerOptions own, out BrokerConfigWish wish)
+    public static string? Read(
+        ConfigResource resource, BrokerOptions own, ClusterImage image, out BrokerConfigWish wish)
     {
         wish = null!;
         if (ReadBroker(resource.Name, out BrokerId broker) is { } noBroker)
@@ -21,14 +22,11 @@ internal static class BrokerConfigRequest
 
         // As any config that is not named, the mark goes back to its default where all is replaced.
         bool? isDraining = resource.ReplacesAll && broker != BrokerId.None ? false : null;
-        HashSet<string> named = [];
         List<ConfigChange> changes = [];
-        foreach (ConfigChange change in resource.Changes)
+        foreach (ConfigChange given in resource.Changes.Where(change => !DeletesNothing(change)))
         {
-            string? objection = named.Add(change.Name)
-                ? Check(change, broker)
-                : $"{change.Name} is named twice in the request.";
-            if (objection is not null)
+            ConfigChange change = Normalize(given, image.ConfigsOf(broker));
+            if (Check(change, broker) is { } objection)
                 return objection;
 
             if (change.Name != DrainingConfig.Name)
@@ -56,6 +54,26 @@ internal static class BrokerConfigRequest
         return isKnown ? null : $"'{resource}' is not the number of a broker.";
     }
 
+    // Tools delete keys without looking whether they are set. A near miss of a real key is still reported.
+    private static bool DeletesNothing(ConfigChange change) =>
+        change is { Operation: ConfigOperation.Delete, Name: not DrainingConfig.Name }
+        && DynamicSettings.Find(change.Name) is null
+        && ListenerSettings.Match(change.Name) is null
+        && !NearestName.IsMisspelling(
+            change.Name, DynamicSettings.All.Select(setting => setting.Key).Append(DrainingConfig.Name));
+
+    /// <summary>Puts the value in its stored form, and turns a list operation into a plain set.</summary>
+    private static ConfigChange Normalize(ConfigChange change, IReadOnlyDictionary<string, string> current)
+    {
+        if (change.Value is not { } value || DynamicSettings.Find(change.Name)?.Definition is not { } setting)
+            return change;
+        if (setting.Type != TopicConfigType.List || change.Operation is ConfigOperation.Set or ConfigOperation.Delete)
+            return change with { Value = ConfigValues.Normalize(setting.Type, value) };
+
+        string list = current.GetValueOrDefault(change.Name) ?? setting.Default ?? "";
+        return new ConfigChange(change.Name, ConfigOperation.Set, ConfigValues.Edit(list, change.Operation, value));
+    }
+
     private static string? Check(ConfigChange change, BrokerId broker)
     {
         string name = change.Name;
@@ -64,8 +82,7 @@ internal static class BrokerConfigRequest
             : DynamicSettings.CheckName(name, ofAllBrokers: broker == BrokerId.None);
         return unknown ?? (change.Operation switch
         {
-            ConfigOperation.Delete => null,
-            ConfigOperation.Set => change.Value is null ? $"{name}: no value is given." : null,
+            ConfigOperation.Set or ConfigOperation.Delete => null,
             _ => $"{name} is no list: it can be set and deleted only.",
         });
     }

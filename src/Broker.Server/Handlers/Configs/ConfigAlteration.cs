@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 
 namespace Broker.Server.Handlers.Configs;
 
 /// <summary>
-/// Changes configs of topics and brokers, as both AlterConfigs and IncrementalAlterConfigs want it. Any broker takes
+/// Changes configs of any resource, as both AlterConfigs and IncrementalAlterConfigs want it. Any broker takes
 /// it; each resource is answered for itself.
 /// </summary>
 internal sealed class ConfigAlteration(HandlerServices services)
@@ -18,12 +19,16 @@ internal sealed class ConfigAlteration(HandlerServices services)
     private static readonly (ErrorCode, string?) NoLeader =
         (ErrorCode.RequestTimedOut, "The metadata group has no leader that could be asked.");
 
+    private readonly LoggerConfigs _loggers = new(services.LoggerLevels, services.LiveOptions.Own.Id);
+
     /// <returns>An answer for each resource, in order.</returns>
     public async Task<IReadOnlyList<(ErrorCode Code, string? Message)>> AlterAsync(
         IReadOnlyList<ConfigResource> resources, bool validateOnly, CancellationToken cancellation)
     {
         // Names and levels are judged by an image that has all that was written down before this request came.
-        bool isCurrent = await services.Cluster.BarrierAsync(Limit, cancellation);
+        // Log levels are local, and are needed most when the metadata quorum is down.
+        bool isCurrent = resources.All(resource => resource.Type == ConfigResource.BrokerLogger)
+            || await services.Cluster.BarrierAsync(Limit, cancellation);
         HashSet<(sbyte, string)> twice = NamedTwice.In(resources.Select(resource => (resource.Type, resource.Name)));
         var answers = new (ErrorCode, string?)[resources.Count];
         var wishes = ImmutableArray.CreateBuilder<TopicConfigWish>();
@@ -35,6 +40,10 @@ internal sealed class ConfigAlteration(HandlerServices services)
                 answers[i] = objection;
             else if (resource.Type == ConfigResource.Broker)
                 answers[i] = await AlterBrokerAsync(resource, isCurrent, validateOnly, cancellation);
+            else if (resource.Type == ConfigResource.BrokerLogger)
+                answers[i] = _loggers.Alter(resource, validateOnly);
+            else if (resource.Type == ConfigResource.Group)
+                answers[i] = isCurrent ? await AlterGroupAsync(resource, validateOnly, cancellation) : NoLeader;
             else if (WishOf(resource, isCurrent, out answers[i]) is { } wish)
             {
                 wishes.Add(wish);
@@ -55,10 +64,22 @@ internal sealed class ConfigAlteration(HandlerServices services)
 
     private static (ErrorCode, string?)? Objection(ConfigResource resource, HashSet<(sbyte, string)> twice)
     {
-        if (resource.Type is not (ConfigResource.Topic or ConfigResource.Broker))
-            return (ErrorCode.InvalidRequest, "Only topics (2) and brokers (4) have configs.");
+        if (resource.Type is not (ConfigResource.Topic or ConfigResource.Broker or ConfigResource.BrokerLogger
+            or ConfigResource.Group))
+            return (ErrorCode.InvalidRequest, ConfigResource.UnknownType);
+        if (resource is { Type: ConfigResource.Group, Name: "" })
+            return (ErrorCode.InvalidRequest, ConfigResource.UnnamedGroup);
         if (twice.Contains((resource.Type, resource.Name)))
             return (ErrorCode.InvalidRequest, "The resource is named twice in the request.");
+
+        HashSet<string> named = [];
+        foreach (ConfigChange change in resource.Changes)
+        {
+            if (!named.Add(change.Name))
+                return (ErrorCode.InvalidRequest, $"Config '{change.Name}' is named twice in the request.");
+            if (change is { Value: null, Operation: not ConfigOperation.Delete })
+                return (ErrorCode.InvalidRequest, $"{change.Name}: no value is given.");
+        }
 
         ConfigChange? unknown = resource.Changes.FirstOrDefault(change => !Enum.IsDefined(change.Operation));
         return unknown is null
@@ -86,19 +107,44 @@ internal sealed class ConfigAlteration(HandlerServices services)
             : null;
     }
 
+    private async Task<(ErrorCode, string?)> AlterGroupAsync(
+        ConfigResource resource, bool validateOnly, CancellationToken cancellation)
+    {
+        // Checked here too, because a metadata leader of an older version cannot decode the request.
+        ClusterImage image = services.Cluster.Image;
+        if (GroupConfigPlanner.Require(image) is { } tooOld)
+            return RefusalCode.Of(ControllerFault.Refused, tooOld);
+
+        Dictionary<string, string> defaults = GroupConfigEntries.Defaults(services.LiveOptions.Own, image);
+        var spec = new GroupConfigSpec(resource.Name, resource.ReplacesAll, resource.Changes, defaults);
+        (ControllerFault fault, Refusal? refusal) = await services.Controller.AlterGroupConfigsAsync(
+            spec, validateOnly, Limit, cancellation);
+        return RefusalCode.Of(fault, refusal);
+    }
+
     private async Task<(ErrorCode, string?)> AlterBrokerAsync(
         ConfigResource resource, bool isCurrent, bool validateOnly, CancellationToken cancellation)
     {
         // Kafka's code for all that is wrong with a broker's configs; INVALID_CONFIG is for topics.
-        if (BrokerConfigRequest.Read(resource, services.LiveOptions.Own, out BrokerConfigWish wish) is { } objection)
+        ClusterImage image = services.Cluster.Image;
+        string? objection = BrokerConfigRequest.Read(
+            resource, services.LiveOptions.Own, image, out BrokerConfigWish wish);
+        if (objection is not null)
             return (ErrorCode.InvalidRequest, objection);
         if (!isCurrent)
             return NoLeader;
 
         // Said here too: see above. Whether a broker is to leave is older than the level.
         bool isOlder = wish is { Changes: [], IsDraining: not null };
-        if (!isOlder && BrokerConfigPlanner.Require(services.Cluster.Image) is { } tooOld)
+        if (!isOlder && BrokerConfigPlanner.Require(image) is { } tooOld)
             return RefusalCode.Of(ControllerFault.Refused, tooOld);
+
+        foreach (ConfigChange change in wish.Changes.Where(change => change.Operation == ConfigOperation.Set))
+        {
+            int level = DynamicSettings.Find(change.Name)!.RequiredLevel;
+            if (FeatureLevelPlanner.Require(image, level, $"Broker config '{change.Name}'") is { } unsupported)
+                return RefusalCode.Of(ControllerFault.Refused, unsupported);
+        }
 
         (ControllerFault fault, Refusal? refusal) = await services.Controller.AlterBrokerConfigsAsync(
             wish, validateOnly, Limit, cancellation);

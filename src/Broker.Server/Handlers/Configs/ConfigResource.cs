@@ -3,7 +3,7 @@ using Broker.Metadata;
 
 namespace Broker.Server.Handlers.Configs;
 
-/// <summary>A topic or a broker whose configs a client wants changed.</summary>
+/// <summary>A resource whose configs a client wants changed.</summary>
 /// <param name="ReplacesAll">What is not named goes back to its default.</param>
 internal sealed record ConfigResource(
     sbyte Type, string Name, bool ReplacesAll, ImmutableArray<ConfigChange> Changes)
@@ -11,4 +11,10 @@ internal sealed record ConfigResource(
     /// <summary>The numbers that Kafka has for what has configs.</summary>
     public const sbyte Topic = 2;
     public const sbyte Broker = 4;
+    public const sbyte BrokerLogger = 8;
+    public const sbyte ClientMetrics = 16;
+    public const sbyte Group = 32;
+
+    public const string UnknownType = "Only topics (2), brokers (4), broker loggers (8) and groups (32) have configs.";
+    public const string UnnamedGroup = "The group id must not be empty.";
 }

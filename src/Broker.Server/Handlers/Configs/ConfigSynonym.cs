@@ -1,7 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
-using Broker.Server.Configuration.Live;
 
 namespace Broker.Server.Handlers.Configs;
 
@@ -17,18 +16,29 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
     public const sbyte OnAllBrokers = 3;
     public const sbyte InConfiguration = 4;
     public const sbyte Default = 5;
+    public const sbyte OnLogger = 6;
+    public const sbyte OnGroup = 8;
 
     /// <param name="own">As the broker was started.</param>
     public static IEnumerable<ConfigSynonym> Of(SettingDefinition setting, BrokerOptions own, ClusterImage image)
     {
-        string key = setting.Key;
-        if (image.ConfigsOf(own.Id).TryGetValue(key, out string? onBroker))
-            yield return new ConfigSynonym(key, onBroker, OnBroker);
-        if (image.ConfigsOf(BrokerId.None).TryGetValue(key, out string? onAll))
-            yield return new ConfigSynonym(key, onAll, OnAllBrokers);
-        if (own.Given.TryGetValue(key, out string? given))
-            yield return new ConfigSynonym(key, given, InConfiguration);
+        string key = (setting as SettingAlias)?.Target ?? setting.Key;
+        (IReadOnlyDictionary<string, string>, sbyte)[] scopes =
+        [
+            (image.ConfigsOf(own.Id), OnBroker),
+            (image.ConfigsOf(BrokerId.None), OnAllBrokers),
+            (own.Given, InConfiguration),
+        ];
+        foreach ((IReadOnlyDictionary<string, string> values, sbyte source) in scopes)
+        {
+            foreach (string name in SettingAlias.NamesOf(key).Where(values.ContainsKey))
+                yield return new ConfigSynonym(name, values[name], source);
+        }
+
         if (setting.Default is not null)
-            yield return new ConfigSynonym(key, setting.Default, Default);
+            yield return new ConfigSynonym(setting.Key, setting.Default, Default);
     }
+
+    /// <summary>The value in the unit of the named config, of which this is a synonym.</summary>
+    public string? ValueFor(string config) => SettingAlias.Convert(Value, Name, config);
 }

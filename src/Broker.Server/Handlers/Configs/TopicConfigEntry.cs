@@ -8,7 +8,7 @@ namespace Broker.Server.Handlers.Configs;
 internal readonly record struct TopicConfigEntry(
     TopicConfigDefinition Definition, IReadOnlyList<ConfigSynonym> Synonyms)
 {
-    public string? Value => Synonyms[0].Value;
+    public string? Value => Synonyms[0].ValueFor(Definition.Name);
 
     public sbyte Source => Synonyms[0].Source;
 

@@ -51,6 +51,9 @@ public sealed class HandlerServices
 
     public required ILogger Logger { get; init; }
 
+    /// <summary>Null if the host replaced the broker's logger factory.</summary>
+    internal LoggerLevels? LoggerLevels { get; init; }
+
     public Meter Meter { get; init; } = new("Broker.Server");
 
     /// <summary>Needed by the handlers of group requests alone.</summary>
@@ -66,9 +69,10 @@ public sealed class HandlerServices
         () => InternalTopics.OffsetsWish(
             NewTopicId(),
             Options.Offsets.TopicPartitions,
-            Options.Offsets.TopicReplicas,
+            InternalReplicas(Settings.OffsetsReplicas, Options.Offsets.TopicReplicas),
             Options.Topics.MinInSyncReplicas),
-        "offsets.topic.replication.factor");
+        "offsets.topic.replication.factor",
+        Logger);
 
     internal InternalTopic TransactionsTopic => _transactionsTopic ??= new(
         Cluster,
@@ -77,9 +81,10 @@ public sealed class HandlerServices
         () => InternalTopics.TransactionsWish(
             NewTopicId(),
             Options.Transactions.TopicPartitions,
-            Options.Transactions.TopicReplicas,
+            InternalReplicas(Settings.TransactionReplicas, Options.Transactions.TopicReplicas),
             Options.Topics.MinInSyncReplicas),
-        "transaction.state.log.replication.factor");
+        "transaction.state.log.replication.factor",
+        Logger);
 
     internal Departure Departure
     {
@@ -103,6 +108,16 @@ public sealed class HandlerServices
         lock (_randomGate)
             return Random.Next(1, int.MaxValue);
     }
+
+    /// <summary>The replication factor of an internal topic for which none is configured.</summary>
+    internal int DefaultInternalReplicas =>
+        Math.Min(3, Voters?.Voters.Count is > 0 and int voters ? voters : Options.MetadataVoters.Count);
+
+    // An embedding program may have changed the option without going through the settings.
+    private int InternalReplicas(Setting<int> setting, int configured) =>
+        Options.Given.ContainsKey(setting.Key) || !configured.Equals(setting.Read(setting.Default!))
+            ? configured
+            : DefaultInternalReplicas;
 
     internal TopicId NewTopicId()
     {

@@ -36,7 +36,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
         HeartbeatAnswer answer = coordinator is null
             ? HeartbeatAnswer.Refuse(error, request.MemberId, why)
             : await coordinator.HeartbeatAsync(request.GroupId, AskOf(request, context));
-        Fill(exchange.Response, answer);
+        Fill(exchange.Response, request.GroupId, answer);
         return true;
     }
 
@@ -58,14 +58,15 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
             : null,
     };
 
-    private void Fill(ConsumerGroupHeartbeatResponse response, HeartbeatAnswer answer)
+    private void Fill(ConsumerGroupHeartbeatResponse response, string group, HeartbeatAnswer answer)
     {
         (response.ErrorCode, response.ErrorMessage) = (answer.Error, answer.Message);
         (response.MemberId, response.MemberEpoch) = (answer.MemberId, answer.Epoch);
         if (answer.Error != ErrorCode.None)
             return;
 
-        response.HeartbeatIntervalMs = (int)Services.Options.Groups.Consumers.HeartbeatInterval.TotalMilliseconds;
+        ConsumerGroupOptions options = Services.Options.Groups.Consumers.For(group, Services.Cluster.Image);
+        response.HeartbeatIntervalMs = (int)options.HeartbeatInterval.TotalMilliseconds;
         if (answer.Assigned is not { } assigned)
             return;
 

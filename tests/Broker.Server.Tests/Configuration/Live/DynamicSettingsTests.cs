@@ -29,6 +29,11 @@ public sealed class DynamicSettingsTests
             {
                 "true" => "false",
                 "false" => "true",
+                "delete" => "compact",
+                "CreateTime" => "LogAppendTime",
+                "producer" => "zstd",
+                "0.5" => "0.1",
+                _ when setting.Key.EndsWith(".level", StringComparison.Ordinal) => "5",
                 _ => "1048577",
             };
             if (setting.Definition == Settings.RebalanceRate || setting.Definition == Settings.MinInSyncReplicas)
@@ -41,6 +46,10 @@ public sealed class DynamicSettingsTests
         }
 
         static object[] Parts(BrokerOptions options) =>
-            [options.Topics, options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds];
+        [
+            options.Topics with { OtherDefaults = options.Topics.OtherDefaults.Clear() },
+            string.Join(',', options.Topics.OtherDefaults),
+            options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds,
+        ];
     }
 }

@@ -50,7 +50,11 @@ public sealed class AlterConfigsHandlerTests : IDisposable
     [InlineData(BrokerResource, "", Draining, Set, "true", ErrorCode.InvalidRequest, "name one")]
     [InlineData(Topic, "gone", "retention.ms", Set, "5", ErrorCode.UnknownTopicOrPartition, "no topic 'gone'")]
     [InlineData(Topic, "t", "retention.ms", 7, "5", ErrorCode.InvalidRequest, "no operation 7")]
-    [InlineData(8, "x", "y", Set, "z", ErrorCode.InvalidRequest, "Only topics (2) and brokers (4)")]
+    [InlineData(64, "x", "y", Set, "z", ErrorCode.InvalidRequest, "Only topics (2), brokers (4)")]
+    [InlineData(8, "x", "y", Set, "z", ErrorCode.InvalidRequest, "This is broker 1")]
+    [InlineData(32, "", "y", Set, "z", ErrorCode.InvalidRequest, "must not be empty")]
+    [InlineData(Topic, "t", "retention.ms", Set, null, ErrorCode.InvalidRequest, "no value")]
+    [InlineData(BrokerResource, "3", "log.retention.m", Delete, "", ErrorCode.InvalidRequest, "'log.retention.ms'?")]
     public async Task What_can_not_be_changed_is_refused_with_the_reason(
         sbyte type, string name, string config, sbyte operation, string? value, ErrorCode code, string reason)
     {

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+using static Broker.Metadata.TopicConfigDefinition;
+
+namespace Broker.Metadata;
+
+/// <summary>
+/// Every config that a group can have. A row in <see cref="All"/> makes a config settable and described. If the broker
+/// has a setting named "group." plus the config's name, that setting is its default.
+/// </summary>
+public static class GroupConfigTable
+{
+    public const string ConsumerHeartbeatIntervalMs = "consumer.heartbeat.interval.ms";
+    public const string ConsumerSessionTimeoutMs = "consumer.session.timeout.ms";
+
+    public static readonly ImmutableArray<TopicConfigDefinition> All =
+    [
+        Whole("consumer.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once."),
+        Whole(ConsumerHeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often consumer protocol members heartbeat."),
+        Whole(
+            ConsumerSessionTimeoutMs,
+            45_000,
+            1,
+            int.MaxValue,
+            "A consumer protocol member is removed after this long without a heartbeat."),
+    ];
+
+    /// <summary>Pairs of numeric configs of which the first must be less than the second.</summary>
+    internal static readonly ImmutableArray<(string Lower, string Upper)> Ordered =
+    [
+        (ConsumerHeartbeatIntervalMs, ConsumerSessionTimeoutMs),
+    ];
+
+    public static TopicConfigDefinition? Find(string name) => All.FirstOrDefault(config => config.Name == name);
+}
