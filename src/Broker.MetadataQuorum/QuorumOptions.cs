@@ -40,6 +40,9 @@ public sealed record QuorumOptions(
     /// </summary>
     public Incarnation Registered { get; init; } = Incarnation;
 
+    /// <summary>The cluster that the data directory has joined, if any. A member never bootstraps again.</summary>
+    public ClusterId Cluster { get; init; }
+
     /// <summary>At which feature level a cluster begins, if this broker founds it.</summary>
     public int FoundingLevel { get; init; } = FeatureLevel.Newest;
 

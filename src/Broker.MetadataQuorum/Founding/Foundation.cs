@@ -63,7 +63,7 @@ internal sealed class Foundation
     private bool MayVote(FounderNote note)
     {
         string? lost = note.Incarnation != _options.Incarnation ? "with another data directory"
-            : !_logFiles.Exist || !_environment.Files.FileExists(Voter.VotersPath(_options)) ? "its log is gone"
+            : !_environment.Files.DirectoryExists(_options.Directory) ? "its log is gone"
             : null;
         if (lost is not null)
         {
@@ -86,6 +86,12 @@ internal sealed class Foundation
         // Who was offered a place knows that there is a cluster.
         if (!_options.Voters.Contains(_options.Self) || note is { Founders.IsEmpty: true })
         {
+            return false;
+        }
+
+        if (!_options.Cluster.IsEmpty)
+        {
+            _environment.Log.VoteLost("it has no metadata log");
             return false;
         }
 

@@ -47,17 +47,22 @@ internal sealed class Seat : IAsyncDisposable
     {
         try
         {
+            // The stored voters, not the configured ones, decide whether a corrupt log can be repaired.
+            var stored = new VoterStore(_environment.Files, Voter.VotersPath(_options));
+            stored.Load();
+            Note(stored.Roll);
             Voter voter = Create();
             _voter = voter;
-            Note(voter.Roll);
             await voter.StartAsync(cancellation);
         }
         catch (MetadataLogDamagedException damage)
         {
-            if (_roll.Voters.Count == 1)
+            if (_roll.Voters.SetEquals([_options.Self]))
             {
                 throw new StorageException(
-                    $"{damage.Message}. No other broker votes, so nobody else has it: restore it from a copy", damage);
+                    $"{damage.Message}. No other broker votes, so nobody else has it: restore it from a copy, or "
+                    + "salvage it with 'broker recover'",
+                    damage);
             }
 
             if (_voter is { } voter)

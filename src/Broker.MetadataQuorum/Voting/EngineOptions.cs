@@ -9,7 +9,7 @@ internal static class EngineOptions
     public static WriteAheadLog.Options Log(QuorumOptions options) => new()
     {
         Location = options.Directory,
-        ChunkSize = 1 << 20,
+        ChunkSize = StoredEntries.DataPageSize,
         HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.Crc32,
 
         // Pages are written, with O_SYNC, not mapped: a full disk is then an error and not a SIGBUS.

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Broker.Storage;
 
 namespace Broker.MetadataQuorum;
@@ -9,8 +8,6 @@ namespace Broker.MetadataQuorum;
 /// </summary>
 internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider time)
 {
-    private const uint CheckpointVersion = 1;
-    private const int CheckpointSize = sizeof(uint) + 2 * sizeof(long);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
@@ -20,9 +17,12 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
     private readonly IReadOnlyList<string>[] _names = [[], [], []];
     private (long Committed, long Last)? _cut;
 
-    private string State => Path.Combine(directory, "state");
+    /// <summary>Called when a term, vote or promise cannot be written. The broker must stop.</summary>
+    public Action<Exception> Failed { get; init; } = _ => { };
 
-    private string Checkpoint => Path.Combine(directory, "checkpoint");
+    private string State => Path.Combine(directory, TermAndVote.FileName);
+
+    private string Checkpoint => Path.Combine(directory, LogBounds.FileName);
 
     /// <summary>True if a log was begun here: the files are there that DotNext keeps from the start.</summary>
     public bool Exist => files.FileExists(Checkpoint) && files.FileExists(State);
@@ -90,28 +90,15 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
             await Task.Delay(Pause, time, token);
         }
 
-        byte[] bytes = new byte[CheckpointSize];
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes, CheckpointVersion);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(4), committed);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(12), index - 1);
-        using IFile file = files.Open(Checkpoint, FileMode.Open);
-        file.Write(bytes, 0);
-        file.Flush();
+        WholeFile.Overwrite(files, Checkpoint, new LogBounds(committed, index - 1).Encode());
         _cut = (committed, index - 1);
     }
 
-    private (long Committed, long Last) ReadCheckpoint()
-    {
-        byte[] bytes = new byte[CheckpointSize];
-        using IFile file = files.Open(Checkpoint, FileMode.Open);
-        int read = file.Read(bytes, 0);
-        if (read != bytes.Length || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != CheckpointVersion)
-        {
-            throw new StorageException($"{Checkpoint} is not of the version that is known here");
-        }
+    /// <summary>Call once, after the log has been opened with these bounds.</summary>
+    public PromiseStore OpenPromises(LogBounds bounds) => new(files, directory, bounds, Failed);
 
-        return (
-            BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(4)),
-            BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(12)));
-    }
+    private (long Committed, long Last) ReadCheckpoint() =>
+        LogBounds.Decode(WholeFile.Read(files, Checkpoint)) is { } bounds
+            ? (bounds.Committed, bounds.Last)
+            : throw new StorageException($"{Checkpoint} is not of the version that is known here");
 }

@@ -21,16 +21,18 @@ namespace Broker.MetadataQuorum;
 //     applied, and who holds the second and goes by the one before the first could win by a majority that the second's
 //     does not meet;
 //   - what is on the disk is checked before any of it is applied: DotNext does both at the same time;
+//   - term, vote and last index also go to the promises file before a peer sees them, for LogVerifier;
 //   - a snapshot that a voter took is not counted as if it held what the leader counts at that moment.
 // One append at a time; the gate also keeps DotNext's flusher to one waiter, which is all that it can have.
 
 /// <summary>The metadata group's log: DotNext's, with every answer behind a flush.</summary>
-internal sealed class QuorumLog : WriteAheadLog, IAuditTrail<IRaftLogEntry>
+internal sealed class QuorumLog : WriteAheadLog, IPersistentState
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly LogFiles _files;
     private readonly DiskReserve _reserve;
     private readonly VoterStore _voters;
+    private readonly PromiseStore _promises;
     private long _lastDurable;
     private long _leadsIn = -1;
 
@@ -41,6 +43,8 @@ internal sealed class QuorumLog : WriteAheadLog, IAuditTrail<IRaftLogEntry>
         _files = files;
         _reserve = reserve;
         _voters = voters;
+        _reserve.EnsureSlice();
+        _promises = files.OpenPromises(new LogBounds(LastCommittedEntryIndex, LastEntryIndex));
         _files.FlushNames();
         _lastDurable = LastEntryIndex;
     }
@@ -51,7 +55,7 @@ internal sealed class QuorumLog : WriteAheadLog, IAuditTrail<IRaftLogEntry>
     /// <summary>The term of the last entry with which this voter began to lead; −1 before.</summary>
     public long LeadsIn => Volatile.Read(ref _leadsIn);
 
-    public long Term => ((IPersistentState)this).Term;
+    public long Term => _promises.State.Term;
 
     long IAuditTrail.LastEntryIndex => Volatile.Read(ref _lastDurable);
 
@@ -81,6 +85,30 @@ internal sealed class QuorumLog : WriteAheadLog, IAuditTrail<IRaftLogEntry>
         await ((IPersistentState)this).UpdateTermAsync(term, resetLastVote: true, token);
         await ((IPersistentState)this).UpdateVotedForAsync(
             ClusterMemberId.FromEndPoint(VoterAddress.Of(leader)), token);
+    }
+
+    bool IPersistentState.IsVotedFor(in ClusterMemberId id) => _promises.State.Vote is not { } vote || vote == id;
+
+    ValueTask<long> IPersistentState.IncrementTermAsync(ClusterMemberId member, CancellationToken token) =>
+        new(_promises.UpdateState(state => new TermAndVote(state.Term + 1, member)).Term);
+
+    ValueTask IPersistentState.UpdateTermAsync(long term, bool resetLastVote, CancellationToken token)
+    {
+        _promises.UpdateState(
+            state => new TermAndVote(term, resetLastVote && term != state.Term ? null : state.Vote));
+        return ValueTask.CompletedTask;
+    }
+
+    ValueTask IPersistentState.UpdateVotedForAsync(ClusterMemberId member, CancellationToken token)
+    {
+        _promises.UpdateState(state => state with { Vote = member });
+        return ValueTask.CompletedTask;
+    }
+
+    async ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
+    {
+        _promises.RaiseCommitIndex(Math.Min(endIndex, LastEntryIndex));
+        return await CommitAsync(endIndex, token);
     }
 
     /// <summary>The leader's own entries: proposals, and the one that opens its term.</summary>
@@ -130,6 +158,11 @@ internal sealed class QuorumLog : WriteAheadLog, IAuditTrail<IRaftLogEntry>
             }
 
             await AppendAsync(entry, startIndex, token);
+            if (entry.IsSnapshot)
+            {
+                _promises.SetInstalledIndex(startIndex);
+            }
+
             await MakeDurableAsync();
         }
         finally
@@ -237,6 +270,7 @@ internal sealed class QuorumLog : WriteAheadLog, IAuditTrail<IRaftLogEntry>
             }
 
             Volatile.Write(ref _lastDurable, Math.Min(index - 1, _lastDurable));
+            _promises.SetLastIndex(_lastDurable);
             await _files.CutAsync(index, LastEntryIndex, LastCommittedEntryIndex, token);
         }
     }
@@ -246,6 +280,7 @@ internal sealed class QuorumLog : WriteAheadLog, IAuditTrail<IRaftLogEntry>
     {
         await FlushAsync(CancellationToken.None);
         _files.FlushNames();
+        _promises.SetLastIndex(LastEntryIndex);
         Volatile.Write(ref _lastDurable, LastEntryIndex);
     }
 }

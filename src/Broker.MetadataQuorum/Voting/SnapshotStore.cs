@@ -26,6 +26,12 @@ internal sealed class SnapshotStore(IFileSystem files, string directory)
     public SnapshotEntry? LoadNewest()
     {
         DeleteDrafts();
+        return ReadNewest();
+    }
+
+    /// <summary>Like <see cref="LoadNewest"/>, but changes no file.</summary>
+    public SnapshotEntry? ReadNewest()
+    {
         string? newest = Names().LastOrDefault();
         if (newest is null)
         {

@@ -42,9 +42,10 @@ internal sealed class Voter : IAsyncDisposable
         _feed = feed;
         _voters = new VoterStore(environment.Files, VotersPath(options)) { Saved = votersSaved };
         _voters.Load();
+        new LogVerifier(environment.Files, options.Directory).Run();
         _machine = new ImageStateMachine(
             feed, new SnapshotStore(environment.Files, options.Directory), _voters, options.EntriesPerSnapshot);
-        var files = new LogFiles(environment.Files, options.Directory, environment.Time);
+        var files = new LogFiles(environment.Files, options.Directory, environment.Time) { Failed = environment.Fail };
         files.WriteAgain();
         _log = OpenLog(options, _machine, files, _voters);
         _cluster = new RaftCluster(EngineOptions.Cluster(options, environment, _voters, _listener))

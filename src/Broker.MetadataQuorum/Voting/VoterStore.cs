@@ -28,7 +28,8 @@ internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfi
     {
         if (_set is not { } set)
         {
-            byte[] content = SealedFile.Read(files, path) ?? throw new StorageException($"{path} is missing");
+            byte[] content = SealedFile.Read(files, path)
+                ?? throw new MetadataLogDamagedException($"{path} is missing");
             _set = set = VoterSet.Decode(content.AsSpan(sizeof(long)));
             _roll = new VoterRoll(BinaryPrimitives.ReadInt64LittleEndian(content), set.Voters);
         }

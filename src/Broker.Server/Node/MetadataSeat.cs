@@ -19,6 +19,7 @@ internal static class MetadataSeat
         ShortestElectionTimeout = options.Raft.MetadataElectionMin,
         LongestElectionTimeout = options.Raft.MetadataElectionMax,
         Reserve = reserve,
+        Cluster = directory.Cluster,
         Registered = directory.Incarnation,
         FoundingLevel = options.FoundingLevel,
     };
