@@ -8,6 +8,7 @@ public sealed partial class RaftCore
     private bool _isQuarantined;
     private bool _readmitted;
     private bool _lacksTailOnly;
+    private (Term Term, LogIndex Index)? _tailBound;
 
     public bool Abstains { get; private set; }
 
@@ -18,7 +19,7 @@ public sealed partial class RaftCore
     internal bool HasForgottenVotes { get; private set; }
 
     /// <summary>
-    /// Abstains because the power failed, and knows all that it ever promised but the end of its log. Where nobody can
+    /// Abstains after a crash, and knows all that it ever promised but the end of its log. Where nobody can
     /// be elected otherwise, all voters together can elect, such ones included.
     /// </summary>
     public bool IsLastResort => Abstains && _lacksTailOnly && !_isQuarantined;
@@ -35,7 +36,13 @@ public sealed partial class RaftCore
     /// </summary>
     public bool WasElectedByAll => _role is Leader { WasElectedByAll: true };
 
-    internal bool IsRelaxed { get; }
+    public bool IsRelaxed { get; }
+
+    /// <summary>
+    /// Whether the candidate's log is at least as up to date as this log can have been before it lost its tail.
+    /// </summary>
+    internal bool IsLostTailCoveredBy(in RaftMessage request) => IsLastResort && _tailBound is { } bound
+        && (request.PrevTerm > bound.Term || (request.PrevTerm == bound.Term && request.PrevIndex >= bound.Index));
 
     /// <summary>
     /// The own disk turns out to have lost what it had flushed: from now on this replica abstains, and a leader steps
@@ -81,6 +88,8 @@ public sealed partial class RaftCore
     private void BeginAbstaining(in RaftStart start)
     {
         HasForgottenVotes = start.HasForgottenVotes;
+        if (start is { IsRelaxed: false, TailBound: { } bound })
+            _tailBound = (start.Hard.Term, bound);
         bool lacksMore = start.Abstains || start.HasForgottenVotes;
         _lacksTailOnly = start.MayHaveLostTail && !lacksMore;
         if (lacksMore || start.MayHaveLostTail)

@@ -29,10 +29,15 @@ public readonly record struct RaftStart(HardState Hard, LogIndex Commit, bool Ab
     public bool IsRelaxed { get; init; }
 
     /// <summary>
-    /// The power failed under it, and it may lack the end of what it acknowledged, and nothing else: it abstains, but
-    /// stands and votes where all voters do, see docs/decisions/0012.
+    /// After a crash it may lack the end of what it acknowledged, and nothing else: it abstains, but
+    /// stands and votes where all voters do, see docs/decisions/0012 and 0026.
     /// </summary>
     public bool MayHaveLostTail { get; init; }
+
+    /// <summary>
+    /// With <see cref="MayHaveLostTail"/>: no lost entry had a higher index. Null if that is unknown.
+    /// </summary>
+    public LogIndex? TailBound { get; init; }
 
     /// <summary>
     /// A configuration that is known to be committed, be its entry before the log's first or behind its last. Null: the

@@ -34,7 +34,8 @@ internal sealed class Elector(RaftCore core, Outbox outbox)
             To = request.From,
             Term = granted || (core.Abstains && isNew) ? request.Term : term,
             Rejected = !granted,
-            Abstains = core.Abstains && isNew,
+            Abstains = AbstainsFrom(request, granted) && isNew,
+            LacksTailOnly = core.IsLastResort,
         });
         return granted;
     }
@@ -54,7 +55,8 @@ internal sealed class Elector(RaftCore core, Outbox outbox)
             To = request.From,
             Term = hard.Term,
             Rejected = !granted,
-            Abstains = core.Abstains,
+            Abstains = AbstainsFrom(request, granted),
+            LacksTailOnly = core.IsLastResort,
         });
         return granted;
     }
@@ -69,4 +71,8 @@ internal sealed class Elector(RaftCore core, Outbox outbox)
         return request.PrevTerm > log.LastTerm
             || (request.PrevTerm == log.LastTerm && request.PrevIndex >= log.LastIndex);
     }
+
+    /// <summary>A vote that the replica would also have granted with its lost tail counts in full.</summary>
+    private bool AbstainsFrom(in RaftMessage request, bool granted) =>
+        core.Abstains && !(granted && core.IsLostTailCoveredBy(request));
 }

@@ -9,7 +9,7 @@ namespace Broker.Raft;
 /// </summary>
 internal sealed class Candidate(RaftCore core, bool forced) : RoleState(core)
 {
-    private readonly Ballot _ballot = new(core.Configuration, core.Self);
+    private readonly Ballot _ballot = new(core.Configuration, core.Self, core.IsRelaxed);
     private readonly int _timeout = core.DrawElectionTimeout();
     private int _ticks;
 
@@ -40,7 +40,8 @@ internal sealed class Candidate(RaftCore core, bool forced) : RoleState(core)
         switch (message.Kind)
         {
             case MessageKind.VoteReply:
-                Count(message.From, !message.Rejected, message.Abstains);
+                _ballot.Record(message);
+                Decide();
                 return LogChange.None;
             case MessageKind.Append or MessageKind.Heartbeat:
                 return Follow(message);
@@ -64,6 +65,11 @@ internal sealed class Candidate(RaftCore core, bool forced) : RoleState(core)
     private void Count(BrokerId voter, bool granted, bool abstains)
     {
         _ballot.Record(voter, granted, abstains);
+        Decide();
+    }
+
+    private void Decide()
+    {
         if (_ballot.IsWon)
             Core.BecomeLeader(byAll: !_ballot.IsWonByMajority);
         else if (_ballot.IsLost)

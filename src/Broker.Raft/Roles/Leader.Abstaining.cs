@@ -28,11 +28,11 @@ internal sealed partial class Leader
     /// did so in this term, and would not vote for anybody without that entry since. So whoever asked that follower for
     /// its vote before, in a later term, has not won and will not. Whoever lost the end of its log alone need not wait
     /// for that where all voters elected this leader: it was counted for nothing behind that entry, and for nothing
-    /// before it that is left and not here.
+    /// before it that is left and not here. The same holds for every leader of a group that is not relaxed.
     /// </summary>
     private bool MayCountOnceFilled(FollowerProgress follower) =>
         follower.Abstains && follower.AbstainsBefore >= _termStart
-        && ((WasElectedByAll && follower.LacksTailOnly)
+        && (((WasElectedByAll || !Core.IsRelaxed) && follower.LacksTailOnly)
             || Core.Configuration.ReachedByBlocking(_flushed) >= follower.AbstainsBefore.Value);
 
     /// <summary>

@@ -10,7 +10,7 @@ namespace Broker.Raft;
 /// </summary>
 internal sealed class PreCandidate(RaftCore core) : RoleState(core)
 {
-    private readonly Ballot _ballot = new(core.Configuration, core.Self);
+    private readonly Ballot _ballot = new(core.Configuration, core.Self, core.IsRelaxed);
     private readonly int _timeout = core.DrawElectionTimeout();
     private int _ticks;
 
@@ -38,7 +38,8 @@ internal sealed class PreCandidate(RaftCore core) : RoleState(core)
         switch (message.Kind)
         {
             case MessageKind.PreVoteReply when message.Rejected || message.Term == Core.CurrentTerm.Next():
-                Count(message.From, !message.Rejected, message.Abstains);
+                _ballot.Record(message);
+                Decide();
                 return LogChange.None;
             case MessageKind.Append or MessageKind.Heartbeat or MessageKind.TimeoutNow:
                 return Follow(message);
@@ -79,6 +80,11 @@ internal sealed class PreCandidate(RaftCore core) : RoleState(core)
     private void Count(BrokerId voter, bool granted, bool abstains)
     {
         _ballot.Record(voter, granted, abstains);
+        Decide();
+    }
+
+    private void Decide()
+    {
         if (_ballot.IsWon)
             Core.BecomeCandidate(forced: false);
         else if (_ballot.IsLost)

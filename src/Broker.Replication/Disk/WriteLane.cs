@@ -245,6 +245,7 @@ internal sealed class WriteLane : IDisposable
             Unlist(round.Owner);
         }
 
+        log.RecordProgress(outcome.LastIndex);
         if (round.Owner.Log.TakeMaintenance())
             log.Maintain();
 

@@ -20,6 +20,14 @@ internal sealed partial class GroupOwner
         PublishStatus();
     }
 
+    private void LogElectionByAll()
+    {
+        if (_core.IsRelaxed)
+            _context.Log.ElectedByAll(Id, _core.CurrentTerm, Log.Log.LastIndex, Log.Log.NextOffset);
+        else
+            _context.Log.ElectedWithUncertainTails(Id, _core.CurrentTerm, Log.Log.NextOffset);
+    }
+
     private void Readmitted()
     {
         _context.Log.Readmitted(Id);

@@ -344,7 +344,7 @@ internal sealed partial class GroupOwner
             _context.Metrics.CountElected();
             _context.Log.Elected(Id, _core.CurrentTerm);
             if (_core.WasElectedByAll)
-                _context.Log.ElectedByAll(Id, _core.CurrentTerm, Log.Log.LastIndex, Log.Log.NextOffset);
+                LogElectionByAll();
         }
         else if (led)
         {

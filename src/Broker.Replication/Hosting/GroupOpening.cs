@@ -37,7 +37,8 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
             {
                 HasForgottenVotes = forgot,
                 IsRelaxed = spec.IsRelaxed,
-                MayHaveLostTail = MayHaveLostTail(spec, log, known),
+                MayHaveLostTail = MayHaveLostTail(spec, log, known) || log.Recovery.HasUncertainTail,
+                TailBound = log.Recovery.TailBound,
                 Committed = groupLog.Configurations.Restored,
                 Configurations = groupLog.Configurations.TakeAll(),
             };
@@ -73,6 +74,8 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         if (spec.IsRelaxed && environment.Power is null)
             throw new InvalidOperationException($"{spec.Id} is relaxed, and nobody says whether the power failed.");
 
+        if (log.Recovery is { HasUncertainTail: true, Damage: null })
+            context.Log.UncertainTail(spec.Id, log.LastIndex, log.NextOffset);
         if (!known.LostPower)
             return false;
 

@@ -78,6 +78,17 @@ internal static partial class ReplicationLog
     public static partial void ElectedByAll(
         this ILogger log, PartitionId partition, Term term, LogIndex index, Offset offset);
 
+    [LoggerMessage(3140, LogLevel.Warning,
+        "{Partition}: the log ends at entry {Index}, offset {Offset}, and may have lost acknowledged entries after it. "
+        + "The replica abstains until it has caught up. If the partition has no leader, start all of its replicas")]
+    public static partial void UncertainTail(this ILogger log, PartitionId partition, LogIndex index, Offset offset);
+
+    [LoggerMessage(3141, LogLevel.Warning,
+        "{Partition}: elected in term {Term} after comparing the logs of all voters; the log continues at offset "
+        + "{Offset}. No acknowledged record is lost unless every replica that stored it was corrupt")]
+    public static partial void ElectedWithUncertainTails(
+        this ILogger log, PartitionId partition, Term term, Offset offset);
+
     [LoggerMessage(3118, LogLevel.Error, "{Partition}: read again in the background, and damaged: {Damage}")]
     public static partial void ScrubMetDamage(this ILogger log, PartitionId partition, LogDamage damage);
 

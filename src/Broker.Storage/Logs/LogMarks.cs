@@ -41,6 +41,8 @@ internal sealed class LogMarks
     /// </summary>
     public void LowerBelow(LogIndex index)
     {
+        if (_journal.Progress.Find(_group) >= index)
+            _journal.Progress.RecordLog(_group, index - 1);
         if (_journal.Get(_group).Mark < index)
             return;
         _journal.RecordMark(_group, index - 1);

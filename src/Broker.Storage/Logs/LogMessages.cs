@@ -14,7 +14,7 @@ internal static partial class LogMessages
         TimeSpan elapsed);
 
     [LoggerMessage(1002, LogLevel.Warning,
-        "Cut a torn tail of {Bytes} bytes off the log of {Group} behind entry {Last}: its write had not finished")]
+        "Cut a torn tail of {Bytes} incomplete or corrupt bytes off the log of {Group} after entry {Last}")]
     public static partial void CutTornTail(this ILogger logger, PartitionId group, long bytes, LogIndex last);
 
     [LoggerMessage(1003, LogLevel.Error,

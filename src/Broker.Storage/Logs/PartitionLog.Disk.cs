@@ -37,6 +37,11 @@ public sealed partial class PartitionLog
     /// <summary>DISK. The planner has flushed what was collected: publishes it.</summary>
     public void Flushed(in WriteOutcome outcome) => _writer.Flushed(outcome);
 
+    /// <summary>
+    /// DISK. Call before entries up to this index are acknowledged, so that recovery notices if they disappear.
+    /// </summary>
+    public void RecordProgress(LogIndex stored) => _resources.Journal.Progress.RecordLog(Group, stored);
+
     /// <summary>Any thread. New settings of the topic: the next round of writes goes by them.</summary>
     public void Configure(LogOptions options) => _given = options;
 
@@ -144,6 +149,7 @@ public sealed partial class PartitionLog
         _writer.SecureBeginning();
 
         // A gap that a half-durable deletion leaves is told from damage by the log start.
+        _resources.Journal.RecordLogStart(Group, start, Offset.Zero);
         _resources.Journal.Flush();
         lock (_state.Gate)
         {

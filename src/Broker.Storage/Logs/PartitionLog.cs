@@ -114,6 +114,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>OWNER. The leader has filled the log up to its commit index: what was lost is here again.</summary>
     public void Healed()
     {
+        _resources.Journal.RecordUncertainTail(Group, false);
         lock (_state.Gate)
         {
             if (_state.Damage is null)

@@ -5,7 +5,7 @@ namespace Broker.Storage;
 /// <summary>
 /// Opens what is on disk. Segments but the last are believed by what their successor's header says of them; the last is
 /// walked from the last point that is known to be durable. What is missing at or below the highest mark was promised
-/// and is damage; what is missing beyond it is a torn tail, and is cut off.
+/// and is damage; a bad tail beyond it is cut off, and <see cref="TailCheck"/> decides whether that may be a loss.
 /// </summary>
 internal sealed class LogRecovery
 {
@@ -19,6 +19,7 @@ internal sealed class LogRecovery
     private readonly GroupState _known;
     private readonly SegmentChain _chain;
     private readonly DamagedFiles _damaged;
+    private readonly TailCheck _tail;
     private long _scannedEntries;
     private long _scannedBytes;
     private long _tornBytes;
@@ -36,6 +37,7 @@ internal sealed class LogRecovery
         _known = resources.Journal.Get(group);
         _mark = _known.Mark;
         _damaged = new DamagedFiles(resources.FileSystem, resources.OpenFiles, files.Directory);
+        _tail = new TailCheck(resources.Journal, group);
         _chain = new SegmentChain(resources, files.Directory, group, incarnation);
     }
 
@@ -44,6 +46,9 @@ internal sealed class LogRecovery
         List<Segment> segments = _chain.Read(
             _known.LogStartIndex, out string? broken, out IReadOnlyList<string> beyond);
         DropLeftovers();
+        if (_chain.EndsEarly)
+            _tail.BeforeDroppingSegments();
+        CheckFirstSegment(segments, ref broken);
         LogDamage? damage = CheckSuspect(segments, ref broken);
         foreach (string name in beyond)
             _damaged.Move(name);
@@ -59,6 +64,7 @@ internal sealed class LogRecovery
         _files.FlushDirectory();
         if (damage is not null)
             Remember(damage, isNews: segments.Count > 0 || damage.At != _known.DamagedAt);
+        _tail.Finish(_state.LastIndex);
 
         return new RecoveryReport
         {
@@ -68,6 +74,8 @@ internal sealed class LogRecovery
             EntriesScanned = _scannedEntries,
             BytesScanned = _scannedBytes,
             TornBytes = _tornBytes,
+            HasUncertainTail = _tail.IsUncertain,
+            TailBound = _tail.Bound,
             Damage = damage,
             ComesBack = segments.Count == 0 && broken is null && _damaged.Names.Count == 0 && _known.IsLogForgotten,
             SetAside = _damaged.Names,
@@ -100,6 +108,33 @@ internal sealed class LogRecovery
             return;
         _resources.Journal.RecordDamage(_group, damage.At);
         _resources.Journal.Flush();
+    }
+
+    /// <summary>
+    /// Retention makes the log start durable before it deletes a segment, so a log that begins after its log start has
+    /// lost its first segments. The rest is set aside, and a leader replicates the log again.
+    /// </summary>
+    private void CheckFirstSegment(List<Segment> segments, ref string? broken)
+    {
+        if (segments.Count == 0 || segments[0].Header.PreviousFirstIndex == LogIndex.Zero)
+            return;
+
+        Segment first = segments[0];
+        if (first.FirstIndex <= LogIndex.Max(_known.LogStartIndex, segments[^1].Header.LogStartIndex))
+            return;
+
+        if (_known.Term == Term.Zero)
+        {
+            // The log start was lost with the vote journal.
+            _resources.Journal.RecordLogStart(_group, first.FirstIndex, first.FirstOffset);
+            return;
+        }
+
+        broken = $"the segment before {Path.GetFileName(first.Path)} is missing";
+        Remember(new LogDamage(_state.FirstIndex, _files.Directory, 0, broken), isNews: true);
+        foreach (Segment segment in segments)
+            _damaged.Move(Path.GetFileName(segment.Path));
+        segments.Clear();
     }
 
     /// <summary>
@@ -207,10 +242,19 @@ internal sealed class LogRecovery
 
     private void CutTail(Segment last, IFile file, long bytes, LogDamage? damage)
     {
+        // Recorded first: after the cut, another recovery would find a log that looks intact.
         if (damage is not null)
-            _damaged.Copy(Path.GetFileName(last.Path));
+        {
+            Remember(damage, isNews: true);
+        }
         else
+        {
+            _tail.BeforeCutting(file, last.End);
             _tornBytes = bytes;
+        }
+
+        if (damage is not null || _tail.WasStored(last.LastIndex + 1))
+            _damaged.Copy(Path.GetFileName(last.Path));
         file.SetLength(last.Length);
         file.FlushWithMetadata();
     }

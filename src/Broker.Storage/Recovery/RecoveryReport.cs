@@ -16,8 +16,14 @@ public sealed record RecoveryReport
 
     public required long BytesScanned { get; init; }
 
-    /// <summary>What was cut off the end because its write had not finished.</summary>
+    /// <summary>Incomplete or corrupt bytes that were cut off beyond the last flush mark.</summary>
     public required long TornBytes { get; init; }
+
+    /// <summary>This recovery or an earlier one cut or missed entries that may have been acknowledged.</summary>
+    public bool HasUncertainTail { get; init; }
+
+    /// <summary>The highest index that an uncertain tail can have reached; null if unknown.</summary>
+    public LogIndex? TailBound { get; init; }
 
     public required LogDamage? Damage { get; init; }
 

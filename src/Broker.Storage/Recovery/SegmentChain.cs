@@ -11,6 +11,9 @@ internal sealed class SegmentChain(
     /// </summary>
     public IReadOnlyList<string> Superseded { get; private set; } = [];
 
+    /// <summary>Whether the last reading left out files at the end of the log.</summary>
+    public bool EndsEarly { get; private set; }
+
     /// <summary>
     /// The segments from the log's beginning on that follow on each other. What a later header says of a segment is put
     /// into it; the last one's end is unknown yet.
@@ -62,6 +65,7 @@ internal sealed class SegmentChain(
             }
         }
 
+        EndsEarly = at < links.Count;
         beyond = [.. links.Where((_, i) => i < start || i >= at).Select(link => link.Name)];
         return chain;
     }

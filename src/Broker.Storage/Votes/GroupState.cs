@@ -39,7 +39,12 @@ public readonly record struct GroupState
 
     /// <summary>
     /// The power failed, or a flush did, since the replica was filled last: what it wrote and did not flush is gone.
-    /// Means something to relaxed groups only.
+    /// A relaxed group may have lost records; for any group, the <see cref="ProgressFile"/> may be stale.
     /// </summary>
     public bool LostPower { get; init; }
+
+    /// <summary>
+    /// Recovery cut or missed entries that this replica may have acknowledged, and it has not caught up since.
+    /// </summary>
+    public bool HasUncertainTail { get; init; }
 }

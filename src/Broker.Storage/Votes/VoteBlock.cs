@@ -19,6 +19,7 @@ internal static class VoteBlock
     // A version that does not know it takes the group for one that has not been taken in, which is safe.
     private const int TakenIn = 2;
     private const int LostPower = 4;
+    private const int UncertainTail = 8;
 
     public static int PaddedLength(int records) =>
         (HeaderSize + (records * RecordSize) + Sector - 1) / Sector * Sector;
@@ -94,7 +95,8 @@ internal static class VoteBlock
     }
 
     private static int FlagsOf(GroupState? known) =>
-        known is not { } state ? Forgotten : (state.IsTakenIn ? TakenIn : 0) | (state.LostPower ? LostPower : 0);
+        known is not { } state ? Forgotten : (state.IsTakenIn ? TakenIn : 0) | (state.LostPower ? LostPower : 0)
+            | (state.HasUncertainTail ? UncertainTail : 0);
 
     private static GroupState ReadState(ReadOnlySpan<byte> from) => new()
     {
@@ -107,5 +109,6 @@ internal static class VoteBlock
         LogStartOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(from[56..])),
         DamagedAt = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[64..])),
         LostPower = (BinaryPrimitives.ReadInt32LittleEndian(from[28..]) & LostPower) != 0,
+        HasUncertainTail = (BinaryPrimitives.ReadInt32LittleEndian(from[28..]) & UncertainTail) != 0,
     };
 }

@@ -5,6 +5,20 @@ namespace Broker.Storage;
 /// <content>What a replica has lost of its log, and that it was made up for.</content>
 public sealed partial class VoteJournal
 {
+    /// <summary>Sets or clears <see cref="GroupState.HasUncertainTail"/>.</summary>
+    internal void RecordUncertainTail(PartitionId group, bool isUncertain)
+    {
+        lock (_gate)
+            Put(group, StateOf(group) with { HasUncertainTail = isUncertain });
+    }
+
+    /// <summary>The log lost its end: entries that replace it must not be treated as committed.</summary>
+    internal void LowerCommit(PartitionId group, LogIndex last)
+    {
+        lock (_gate)
+            Put(group, StateOf(group) with { Commit = LogIndex.Min(StateOf(group).Commit, last) });
+    }
+
     /// <summary>The first damaged entry, or 0 once the log was filled again.</summary>
     public void RecordDamage(PartitionId group, LogIndex at)
     {
@@ -60,6 +74,25 @@ public sealed partial class VoteJournal
                 IsTakenIn = state.IsTakenIn,
                 DamagedAt = LogIndex.Zero + 1,
             });
+        }
+    }
+
+    // Without its newest blocks, or without the newer file's content, a journal still reads as a valid older one.
+    private void CheckForRollback(string directory, VoteSlot newest)
+    {
+        (long generation, long sequence) = Progress.Load(newest.Generation, _states.ContainsKey);
+        if ((generation, sequence).CompareTo((newest.Generation, newest.LastSequence)) > 0)
+        {
+            throw new VoteJournalDamagedException(
+                $"the vote journal in {directory} ends at block {newest.LastSequence} of generation "
+                + $"{newest.Generation}, but block {sequence} of generation {generation} was flushed");
+        }
+
+        for (int slot = 0; slot < _slots.Length; slot++)
+        {
+            bool isObsolete = generation == newest.Generation && slot != (generation & 1);
+            if (_slots[slot].Length < SmallestSlot && !isObsolete)
+                throw new VoteJournalDamagedException($"{PathOf(directory, slot)} is truncated");
         }
     }
 }

@@ -10,8 +10,8 @@ namespace Broker.Storage;
 /// Two files of a fixed, written size stand for a reserve: votes stay writable on a full disk. One is appended to; when
 /// it is full, a snapshot of all groups goes into the other under the next generation, and that one is appended to.
 /// Each block is written twice, one copy behind the other: a bad sector costs nothing. A block is flushed before the
-/// next is written, so a block that is missing before a later one was lost, and that is reported. What no checksum can
-/// tell from a torn write is the loss of both copies of the very last block.
+/// next is written, so a block that is missing before a later one was lost, and that is reported. The loss of the
+/// last blocks is detected through the <see cref="ProgressFile"/>.
 /// </remarks>
 public sealed partial class VoteJournal : IDisposable
 {
@@ -34,7 +34,10 @@ public sealed partial class VoteJournal : IDisposable
     {
         _incarnation = incarnation;
         _slots = [fileSystem.Open(PathOf(directory, 0), mode), fileSystem.Open(PathOf(directory, 1), mode)];
+        Progress = new ProgressFile(fileSystem, directory, incarnation);
     }
+
+    internal ProgressFile Progress { get; }
 
     /// <summary>Makes an empty journal, durable on return. Only for a data directory that never voted.</summary>
     public static VoteJournal Create(IFileSystem fileSystem, string directory, Incarnation incarnation)
@@ -167,11 +170,13 @@ public sealed partial class VoteJournal : IDisposable
     {
         lock (_gate)
             Put(group, StateOf(group) with { Mark = index, Commit = index });
+        Progress.RecordLog(group, index);
     }
 
     /// <summary>Drops a group. Only after the committed deletion of its topic.</summary>
     public void Forget(PartitionId group)
     {
+        Progress.Forget(group);
         lock (_gate)
         {
             if (_states.Remove(group))
@@ -235,6 +240,7 @@ public sealed partial class VoteJournal : IDisposable
     {
         foreach (IFile slot in _slots)
             slot.Dispose();
+        Progress.Dispose();
     }
 
     private static string PathOf(string directory, int slot) => Path.Combine(directory, $"journal.{slot}");
@@ -256,6 +262,7 @@ public sealed partial class VoteJournal : IDisposable
         _generation = newest.Generation;
         if (ReferenceEquals(newest, slots[(int)((_generation + 1) & 1)]))
             throw new VoteJournalDamagedException($"the vote journal's files in {directory} have changed places");
+        CheckForRollback(directory, newest);
     }
 
     private GroupState StateOf(PartitionId group) => _states.GetValueOrDefault(group, GroupState.Empty);
@@ -302,6 +309,7 @@ public sealed partial class VoteJournal : IDisposable
         }
 
         WriteTwice(slot, _end, (_generation, _sequence), _batch);
+        Progress.RecordBlock(_generation, _sequence);
         _end += 2 * length;
         _sequence++;
     }
@@ -322,12 +330,14 @@ public sealed partial class VoteJournal : IDisposable
         long generation = _generation + 1;
         IFile slot = _slots[generation & 1];
         int length = VoteBlock.PaddedLength(all.Count);
+        Fill(slot, SmallestSlot);
         if (slot.Length < 8L * length)
             Grow(slot, 16L * length, atLeast: 2L * length);
         WriteTwice(slot, 0, (generation, 0), all);
         _generation = generation;
         _sequence = 1;
         _end = 2 * length;
+        Progress.RecordGeneration(generation);
     }
 
     private void WriteTwice(
