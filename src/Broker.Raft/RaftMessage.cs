@@ -77,8 +77,8 @@ public readonly record struct RaftMessage
     public long Abstention { get; init; }
 
     /// <summary>
-    /// A reply that <see cref="Abstains"/>: what may be lost is the end of a log that was never flushed, and nothing
-    /// else. Only in relaxed groups.
+    /// A reply: the sender may have lost the end of its log, and nothing else. On a granted vote without
+    /// <see cref="Abstains"/>, the candidate's log covers whatever was lost.
     /// </summary>
     public bool LacksTailOnly { get; init; }
 

@@ -42,6 +42,8 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
                 Committed = groupLog.Configurations.Restored,
                 Configurations = groupLog.Configurations.TakeAll(),
             };
+            if (forgot && spec.IsOnlyReplica)
+                start = RecoverVoteFromLog(start, log);
             var core = new RaftCore(
                 context.Self, spec.Voters, start, new PartitionLogView(log), context.Options.Raft, loop.Random);
             var replica = new Replica(spec.Id, log, context.Options);
@@ -67,6 +69,22 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         IFileSystem files = environment.Storage.FileSystem;
         files.DeleteDirectory(directory);
         files.FlushDirectory(Path.GetDirectoryName(directory)!);
+    }
+
+    /// <summary>A sole voter has voted only for itself, so its intact log can replace a lost vote journal.</summary>
+    private RaftStart RecoverVoteFromLog(RaftStart start, PartitionLog log)
+    {
+        ConfigurationEntry? latest = start.Configurations is [.., var last] ? last : start.Committed;
+        if (log.Damage is not null || latest?.Configuration.AllVoters is not [var voter] || voter != context.Self)
+            return start;
+
+        return start with
+        {
+            Hard = start.Hard.Term < log.LastTerm ? new HardState(log.LastTerm, voter) : start.Hard,
+            Abstains = false,
+            HasForgottenVotes = false,
+            MayHaveLostTail = true,
+        };
     }
 
     private bool MayHaveLostTail(ReplicaSpec spec, PartitionLog log, in GroupState known)

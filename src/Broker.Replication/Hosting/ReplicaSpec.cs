@@ -34,4 +34,7 @@ public sealed record ReplicaSpec
     /// nor leads nor counts until a leader has filled it. Then the vote journal knows, and this means nothing any more.
     /// </summary>
     public bool Abstains { get; init; }
+
+    /// <summary>The metadata lists no other replica, so no leader can end <see cref="Abstains"/>.</summary>
+    public bool IsOnlyReplica { get; init; }
 }

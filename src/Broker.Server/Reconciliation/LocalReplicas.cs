@@ -23,6 +23,7 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
             Log = ReplicaPort.OptionsOf(assignment.Settings),
             CampaignAtOnce = assignment.IsPreferred,
             Abstains = assignment.LostItsPast,
+            IsOnlyReplica = assignment.IsOnlyReplica,
             IsRelaxed = assignment.Settings.IsRelaxed,
         };
         return new ReplicaPort(await host.StartAsync(spec, machines.MachineOf(assignment, partition)));

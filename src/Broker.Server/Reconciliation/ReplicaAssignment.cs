@@ -21,4 +21,8 @@ internal sealed record ReplicaAssignment(
     ImmutableArray<BrokerId> Voters,
     bool IsPreferred,
     TopicSettings Settings,
-    bool LostItsPast);
+    bool LostItsPast)
+{
+    /// <summary>No other broker has a replica of the partition or is about to get one.</summary>
+    public bool IsOnlyReplica { get; init; }
+}

@@ -44,7 +44,10 @@ internal sealed record ReplicaPlan(
                     partition.Original,
                     partition.Original[0] == self,
                     settings,
-                    image.IsPredecessors(partition, self)));
+                    image.IsPredecessors(partition, self))
+                {
+                    IsOnlyReplica = partition.Replicas.Length == 1,
+                });
             }
         }
 
