@@ -9,7 +9,7 @@ namespace Broker.Cli.Commands.Cluster;
 //   1 something is wrong: a broker that has replicas is down or silent, a partition lacks something, or nobody leads
 //     the metadata group. Much of it passes by itself, and --watch waits for that
 //   3 nothing is wrong with any partition, but a voter of the metadata group is down, and has no replicas that could be
-//     waited for, or has lost its vote with its disk: the next one may be one too many. That does not pass by itself,
+//     waited for, or has not rejoined after losing its disk: the next one may be one too many. That needs an operator,
 //     so --watch ends. (2 is a command line that makes no sense.)
 
 /// <summary>What is wrong with a cluster, what somebody has to see to, and what is worth a note.</summary>
@@ -33,6 +33,9 @@ internal sealed class ClusterHealth
     /// <summary>Why nobody tells who votes on the metadata; null if somebody does.</summary>
     public required string? QuorumSilent { get; init; }
 
+    /// <summary>Why the metadata voters have no majority; null if they have one, or it is unknown.</summary>
+    public string? QuorumLost { get; init; }
+
     /// <summary>Taken for alive by the others, and not answering; with the reason.</summary>
     public required IReadOnlyDictionary<BrokerId, string> Silent { get; init; }
 
@@ -46,6 +49,7 @@ internal sealed class ClusterHealth
 
     public int ExitCode =>
         Ailments.Count > 0 || Down.Count > 0 || Silent.Count > 0 || QuorumSilent is not null ? Wrong
+        : QuorumLost is not null ? Wrong
         : VotersDown.Count > 0 || VotesLost.Count > 0 ? Warned
         : Healthy;
 
@@ -68,6 +72,7 @@ internal sealed class ClusterHealth
         VotersDown = VotersDown.Select(broker => broker.Value),
         VotesLost = VotesLost.Select(broker => broker.Value),
         QuorumSilent,
+        QuorumLost,
         Silent = Silent.OrderBy(broker => broker.Key).Select(
             broker => new { Broker = broker.Key.Value, Why = broker.Value }),
         Partitions = Ailments.Select(ailment => ailment.ForMachines()),
@@ -76,10 +81,16 @@ internal sealed class ClusterHealth
         LevelToFinalize = NewLevel,
     };
 
-    private void PrintText()
+    private void PrintQuorum()
     {
-        foreach (BrokerId broker in Down)
-            Console.WriteLine($"broker {broker} is down");
+        if (QuorumLost is not null)
+        {
+            Console.WriteLine(
+                $"metadata quorum lost: {QuorumLost}. Topics cannot be changed and brokers cannot join. Start those "
+                + "voters with their data; if it is gone for good, see broker recover --help");
+            return;
+        }
+
         if (QuorumSilent is not null)
         {
             Console.WriteLine(
@@ -96,10 +107,16 @@ internal sealed class ClusterHealth
         foreach (BrokerId voter in VotesLost)
         {
             Console.WriteLine(
-                $"warning: broker {voter} is to vote on the metadata and has lost its vote: take it (broker cluster "
-                + $"voters remove {voter}) and give it back (broker cluster voters add {voter})");
+                $"warning: metadata voter {voter} lost its log and has not rejoined the quorum yet. If this persists, "
+                + $"run broker cluster voters remove {voter}, then broker cluster voters add {voter}");
         }
+    }
 
+    private void PrintText()
+    {
+        foreach (BrokerId broker in Down)
+            Console.WriteLine($"broker {broker} is down");
+        PrintQuorum();
         foreach ((BrokerId broker, string why) in Silent.OrderBy(broker => broker.Key))
             Console.WriteLine($"broker {broker} does not answer: {why}");
         foreach (Leaver leaver in Leavers)

@@ -49,6 +49,7 @@ internal sealed class ClusterHealthCommand()
             VotersDown = NotAmong(brokers, voters.Select(voter => voter.Broker)),
             VotesLost = Voteless(brokers, voters),
             QuorumSilent = quorumSilent,
+            QuorumLost = QuorumLoss(voters),
             Silent = survey.Silent,
             Leavers = LeaversOf(draining, topics),
             Features = await FeaturesAsync(client, token),
@@ -65,6 +66,19 @@ internal sealed class ClusterHealthCommand()
         [.. voters.Where(voter => voter.LogEnd < 0 && alive.Any(broker => broker.Id == voter.Broker))
             .Select(voter => voter.Broker)];
 
+    private static string? QuorumLoss(IReadOnlyList<QuorumReplica> voters)
+    {
+        BrokerId[] missing = [.. voters.Where(voter => voter.LogEnd < 0).Select(voter => voter.Broker)];
+        return missing.Length > 0 && 2 * missing.Length >= voters.Count
+            ? $"{missing.Length} of {voters.Count} voters ({string.Join(", ", missing)}) are unreachable or have "
+                + "lost their metadata log"
+            : null;
+    }
+
+    private static bool IsDoubtful(IReadOnlyList<BrokerDescription> alive, QuorumDescription quorum) =>
+        Voteless(alive, quorum.Voters).Length > 0
+        || (quorum.Leader == BrokerId.None && QuorumLoss(quorum.Voters) is null);
+
     // A voter that does not answer in time looks like one without a vote: it is asked again before that is said.
     private static async Task<(IReadOnlyList<QuorumReplica> Voters, string? Silent)> VotersAsync(
         BrokerClient client, IReadOnlyList<BrokerDescription> alive, CancellationToken token)
@@ -72,13 +86,13 @@ internal sealed class ClusterHealthCommand()
         try
         {
             QuorumDescription quorum = await client.Quorum.DescribeAsync(token);
-            for (int i = 0; i < Doubts && Voteless(alive, quorum.Voters).Length > 0; i++)
+            for (int i = 0; i < Doubts && IsDoubtful(alive, quorum); i++)
             {
                 await Task.Delay(Pause, token);
                 quorum = await client.Quorum.DescribeAsync(token);
             }
 
-            return (quorum.Voters, null);
+            return (quorum.Voters, quorum.Leader == BrokerId.None ? "it has no leader" : null);
         }
         catch (Exception e) when (e is RequestException or UnreachableException)
         {
