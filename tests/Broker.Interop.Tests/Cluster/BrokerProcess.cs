@@ -19,6 +19,9 @@ internal sealed partial class BrokerProcess(int id, string configuration, string
 
     public string Http => http;
 
+    /// <summary>A command prefix that executes the broker in place, such as <c>nsenter</c>.</summary>
+    public IReadOnlyList<string> Launcher { get; init; } = [];
+
     public int ProcessId => _process!.Id;
 
     public bool IsRunning => _process is { HasExited: false };
@@ -37,7 +40,8 @@ internal sealed partial class BrokerProcess(int id, string configuration, string
     /// <param name="executable">Of which version; this one if not said.</param>
     public void Start(string? executable = null)
     {
-        var start = new ProcessStartInfo(executable ?? Tree.Executable, ["serve", "--config", configuration])
+        string[] command = [.. Launcher, executable ?? Tree.Executable, "serve", "--config", configuration];
+        var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
