@@ -56,6 +56,20 @@ public sealed class LeadershipReporterTests
         Assert.False(reporter.HasUnsaid);
     });
 
+    [Fact]
+    public void A_leadership_whose_notification_was_missed_is_still_reported() => OneThread.Run(async () =>
+    {
+        TopicImage topic = await CreateTopicAsync();
+        LeadershipReport report = Report(topic, 1);
+        var reporter = new LeadershipReporter(_ => report) { Led = () => [new PartitionId(topic.Id, 0)] };
+        LeadershipReport[] Sweep() => [.. Enumerable.Range(0, LeadershipReporter.BeatsPerSweep)
+            .SelectMany(_ => reporter.Take(Bench.Group.Image))];
+
+        Assert.Contains(report, Sweep());
+        Bench.Group.Commit(new LeadershipReported([report]));
+        Assert.Empty(Sweep());
+    });
+
     private static LeadershipReport Report(TopicImage topic, params int[] inSync) => new(
         topic.Id, 0, new Term(1), topic.Partitions[0].Replicas[0], [.. inSync.Select(id => new BrokerId(id))]);
 
