@@ -12,7 +12,9 @@ public static class ListenerSettings
     [
         SettingKind.Address(
             "listeners.NAME.bind", null, "Where Kafka clients are listened for; at least one listener is needed."),
-        SettingKind.Address("listeners.NAME.advertised", "", "What clients are told to connect to; empty: as bound."),
+        SettingKind.Address(
+            "listeners.NAME.advertised", "",
+            "Where clients connect; empty: as bound, with the advertised peer host in place of a wildcard."),
     ];
 
     /// <summary>The listener's name and the pattern, if the key is one of a listener's.</summary>

@@ -35,7 +35,7 @@ public static class Settings
 
     public static readonly Setting<HostAndPort?> PeerAdvertised = SettingKind.Address(
         "peer.advertised", "",
-        "Where other brokers reach this one; empty: as bound.");
+        "Where other brokers reach this one; empty: as bound, with this broker's host in place of a wildcard.");
 
     public static readonly Setting<HostAndPort?> HttpBind = SettingKind.Address(
         "http.bind", "",
@@ -43,7 +43,7 @@ public static class Settings
 
     public static readonly Setting<IReadOnlyList<MetadataVoter>> Voters = SettingKind.Voters(
         "metadata.voters",
-        "The voters of the metadata group at the first start of the cluster; afterwards the group's own log rules.");
+        "The initial metadata voters. After the cluster's first start the list only supplies peer addresses.");
 
     public static readonly Setting<bool> Rehearsal = SettingKind.Flag(
         "start.rehearsal.enable", true,
