@@ -10,7 +10,7 @@ namespace Broker.Server.Transactions.Rules;
 //   Empty, Complete*     → Ongoing                        the first partition is added
 //   Ongoing              → Ongoing                        one more partition
 //   Ongoing              → PrepareCommit, PrepareAbort    EndTxn
-//   Ongoing              → PrepareAbort, next epoch       InitProducerId, or its time is over: the producer is fenced
+//   Ongoing              → PrepareAbort, next epoch       InitProducerId, or its time is over: the old epoch is fenced
 //   PrepareCommit        → CompleteCommit                 all partitions have their markers
 //   PrepareAbort         → CompleteAbort
 //   Empty, Complete*     → PrepareAbort, next epoch       a producer that renews its epoch has begun nothing
@@ -45,10 +45,13 @@ internal static class TransactionRules
             return TransactionDecision.Refuse(ErrorCode.ProducerFenced);
         if (state.IsEnding)
             return TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions);
-        if (isBehind)
+        if (isBehind && state.Epoch <= LastEpochGiven)
             return new TransactionDecision(ErrorCode.None, null);
         if (state.Status == TransactionStatus.Ongoing)
-            return new TransactionDecision(ErrorCode.ConcurrentTransactions, Fence(state, now));
+        {
+            return new TransactionDecision(
+                ErrorCode.ConcurrentTransactions, expected is null ? Fence(state, now) : Interrupt(state, now));
+        }
 
         short lastEpoch = expected?.Epoch ?? -1;
         if (state.Epoch < LastEpochGiven)
@@ -138,7 +141,7 @@ internal static class TransactionRules
         if (state is { Status: not (TransactionStatus.Ongoing or TransactionStatus.Empty) }
             && IsBehind(state, (producer, epoch)))
         {
-            return Repeat(state, commit);
+            return Repeat(state, commit, fresh);
         }
 
         ErrorCode error = Check(state, producer, epoch);
@@ -163,7 +166,7 @@ internal static class TransactionRules
 
     /// <summary>The time of a transaction is over; null if there is none to end.</summary>
     public static TransactionState? TimeOut(TransactionState state, long now) =>
-        state.Status == TransactionStatus.Ongoing ? Fence(state, now) : null;
+        state.Status == TransactionStatus.Ongoing ? Interrupt(state, now) : null;
 
     /// <summary>Every partition has its marker.</summary>
     public static TransactionState Complete(TransactionState state, long now) => state with
@@ -197,6 +200,10 @@ internal static class TransactionRules
     private static TransactionState Fence(TransactionState state, long now) =>
         Prepare(state, (short)(state.Epoch + 1), commit: false, now) with { LastEpoch = -1 };
 
+    // No other producer has claimed the id, so this one may obtain the next epoch by aborting or by InitProducerId.
+    private static TransactionState Interrupt(TransactionState state, long now) =>
+        Fence(state, now) with { LastEpoch = state.Epoch };
+
     private static TransactionState Prepare(TransactionState state, short epoch, bool commit, long now) => state with
     {
         Status = commit ? TransactionStatus.PrepareCommit : TransactionStatus.PrepareAbort,
@@ -211,13 +218,19 @@ internal static class TransactionRules
         had.Epoch >= 0 && had.Epoch == state.LastEpoch
         && had.Producer == (state.Epoch == 0 ? state.Previous : state.Producer);
 
-    private static TransactionDecision Repeat(TransactionState state, bool commit)
+    private static TransactionDecision Repeat(TransactionState state, bool commit, ProducerId? fresh)
     {
         if (state.IsCommit != commit)
             return TransactionDecision.Refuse(ErrorCode.InvalidTxnState);
-        return state.IsEnding
-            ? TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions)
-            : new TransactionDecision(ErrorCode.None, null);
+        if (state.IsEnding)
+            return TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions);
+        if (state.Epoch <= LastEpochGiven)
+            return new TransactionDecision(ErrorCode.None, null);
+
+        // An interrupted transaction used up the last epoch.
+        return fresh is { } next
+            ? TransactionDecision.Write(state with { Producer = next, Epoch = 0, Previous = state.Producer })
+            : NeedsProducerId;
     }
 
     private static ErrorCode Check(TransactionState? state, ProducerId producer, short epoch)

@@ -113,6 +113,12 @@ public sealed class TransactionRulesProperties
                 decision = TransactionRules.Init(_state, Id, 100, expected, new ProducerId(_nextId++), _now);
             }
 
+            if (who is { } interrupted && Resumes(interrupted, decision))
+            {
+                _phase = decision.Next is null ? _phase : Phase.Idle;
+                return;
+            }
+
             if (who is { } named && !Holds(named))
             {
                 // Only the answer that was lost may be given again, to the one that it was for.
@@ -128,7 +134,7 @@ public sealed class TransactionRulesProperties
             {
                 case Phase.Open:
                     Assert.Equal(ErrorCode.ConcurrentTransactions, decision.Error);
-                    Fence();
+                    Fence(who);
                     break;
                 case Phase.Ending:
                     Assert.Equal(ErrorCode.ConcurrentTransactions, decision.Error);
@@ -151,7 +157,20 @@ public sealed class TransactionRulesProperties
             (_holder, _behind, _isFenced) = (given, to, false);
         }
 
-        private void Fence() => (_phase, _commits, _isFenced, _behind) = (Phase.Ending, false, true, null);
+        private void Fence(Given? mayResume) =>
+            (_phase, _commits, _isFenced, _behind) = (Phase.Ending, false, true, mayResume);
+
+        // A producer whose transaction was aborted without a successor gets an epoch that nobody has had.
+        private bool Resumes(Given who, in TransactionDecision decision)
+        {
+            if (!_isFenced || who != _behind || _phase != Phase.Ended)
+                return false;
+
+            Assert.Equal(ErrorCode.None, decision.Error);
+            Take(decision);
+            Give(who);
+            return true;
+        }
 
         private void Add(Given who, int part)
         {
@@ -212,6 +231,9 @@ public sealed class TransactionRulesProperties
                     _state, who.Producer, who.Epoch, commit, new ProducerId(_nextId++), _now);
             }
 
+            if (!commit && Resumes(who, decision))
+                return;
+
             bool isRepeated = who == _behind && _phase is Phase.Ending or Phase.Ended;
             if (!Holds(who) && !isRepeated)
             {
@@ -253,7 +275,7 @@ public sealed class TransactionRulesProperties
             if (next is null)
                 return;
             Take(TransactionDecision.Write(next));
-            Fence();
+            Fence(_holder);
         }
 
         private void Complete()
