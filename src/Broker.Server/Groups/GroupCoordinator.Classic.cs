@@ -62,20 +62,31 @@ internal sealed partial class GroupCoordinator
     }
 
     /// <summary>Either an error of the whole, or one outcome for each.</summary>
-    public (ErrorCode Error, IReadOnlyList<ErrorCode> Outcomes) Leave(
+    public async Task<(ErrorCode Error, IReadOnlyList<ErrorCode> Outcomes)> LeaveAsync(
         string group, IReadOnlyList<LeavingMember> leaving)
     {
+        Task<ErrorCode>[] removals;
         lock (_gate)
         {
             if (Check() is var error && error != ErrorCode.None)
                 return (error, []);
-            if (_consumers.IsLive(group))
-                return (ErrorCode.None, [.. leaving.Select(member => _consumers.Leave(group, member))]);
+            if (!_consumers.IsLive(group))
+            {
+                LiveGroup live = _groups.Get(group);
+                IReadOnlyList<ErrorCode> outcomes = live.Group.Leave(leaving, _groups.Now);
+                _groups.Settle(live);
+                return (ErrorCode.None, outcomes);
+            }
 
-            LiveGroup live = _groups.Get(group);
-            IReadOnlyList<ErrorCode> outcomes = live.Group.Leave(leaving, _groups.Now);
-            _groups.Settle(live);
-            return (ErrorCode.None, outcomes);
+            removals = [.. leaving.Select(member => _consumers.LeaveAsync(group, member))];
         }
+
+        List<ErrorCode> results = [];
+        foreach (Task<ErrorCode> removal in removals)
+            results.Add(await removal);
+
+        // Clients retry a coordinator error only when it is reported for the whole request.
+        ErrorCode failure = results.Find(each => each is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable);
+        return (failure, failure == ErrorCode.None ? results : []);
     }
 }

@@ -1,6 +1,8 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
+using Broker.Server.Groups.Log;
 using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Groups;
@@ -67,6 +69,16 @@ internal sealed partial class GroupCoordinator
             return ErrorCode.None;
         return member.Subscription.Classic is null ? ErrorCode.StaleMemberEpoch : ErrorCode.IllegalGeneration;
     }
+
+    /// <summary>
+    /// A commit can race with the heartbeat that raises the member's epoch. It is safe for partitions that the member
+    /// has owned ever since the epoch that it names (KIP-1251).
+    /// </summary>
+    private bool OwnsSinceClaimedEpoch(ConsumerGroup group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets) =>
+        group.Members.TryGetValue(claim.MemberId, out ConsumerMember? member)
+        && claim.Generation < member.Holding.Epoch
+        && offsets.All(offset => _topics.Current.Shapes.TryGetValue(offset.Partition.Topic, out TopicShape topic)
+            && member.Holding.EpochOf(new PartitionId(topic.Id, offset.Partition.Partition)) <= claim.Generation);
 
     private void Expire(LiveConsumerGroup live)
     {

@@ -67,7 +67,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         {
             ErrorCode error = Check();
             if (error == ErrorCode.None)
-                error = CheckCommit(group, claim, isTransactional: false);
+                error = CheckCommit(group, claim, offsets, isTransactional: false);
             return error == ErrorCode.None && batch.Length > 0 ? AppendAsync(batch) : Task.FromResult(error);
         }
     }
@@ -93,7 +93,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         {
             ErrorCode error = Check();
             if (error == ErrorCode.None)
-                error = CheckCommit(group, claim, isTransactional: true);
+                error = CheckCommit(group, claim, offsets, isTransactional: true);
             append = error == ErrorCode.None
                 ? AppendAsync(batch, term => TransactionFault.OfOffsets(
                     _partition.CheckOpen(transaction.Producer, transaction.Epoch, token, term)))
@@ -267,10 +267,17 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     }
 
     // Who is no member needs no group, and a group that has no generation has no members.
-    private ErrorCode CheckCommit(string group, MemberClaim claim, bool isTransactional)
+    private ErrorCode CheckCommit(
+        string group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets, bool isTransactional)
     {
         if (_table.ConsumerOf(group) is { Members.IsEmpty: false } consumer)
         {
+            // A producer that was given only the group id sends no member.
+            if (isTransactional && claim is { Generation: -1, MemberId.Length: 0, InstanceId: null })
+                return ErrorCode.None;
+            if (OwnsSinceClaimedEpoch(consumer, claim, offsets))
+                return ErrorCode.None;
+
             // A producer's transaction knows of no epochs.
             ErrorCode claimed = Check(consumer, claim);
             return isTransactional && claimed == ErrorCode.StaleMemberEpoch ? ErrorCode.IllegalGeneration : claimed;

@@ -73,7 +73,8 @@ internal static class Admission
         return (Update(group, member, ask), null);
     }
 
-    private static Holding Anew(Holding holding) => holding with { Epoch = 0, PreviousEpoch = 0 };
+    private static Holding Anew(Holding holding) =>
+        holding with { Epoch = 0, PreviousEpoch = 0, Since = AssignmentEpochs.None };
 
     private static ConsumerGroup Update(ConsumerGroup group, ConsumerMember member, HeartbeatAsk ask)
     {
@@ -89,6 +90,7 @@ internal static class Admission
                 Holding = member.Holding with
                 {
                     Epoch = epoch,
+                    Since = AssignmentEpochs.None,
                     State = MemberState.Stable,
                     Revoking = PartitionSet.Empty,
                 },

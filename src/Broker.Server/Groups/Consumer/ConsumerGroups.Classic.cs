@@ -41,23 +41,27 @@ internal sealed partial class ConsumerGroups
         return ClassicDialect.MustJoinAgain(group, member) ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 
-    /// <summary>Answered before it is written: where that fails its session ends.</summary>
-    public ErrorCode Leave(string id, LeavingMember leaving)
+    /// <summary>Completes when the removal is committed, so that the group can be deleted right after.</summary>
+    public async Task<ErrorCode> LeaveAsync(string id, LeavingMember leaving)
     {
-        ConsumerMember? member = leaving is { MemberId.Length: 0, InstanceId: { } instance }
+        ConsumerMember? member = leaving.InstanceId is { } instance
             ? table.ConsumerOf(id)?.FindInstance(instance)
             : table.ConsumerOf(id)?.Members.GetValueOrDefault(leaving.MemberId);
-        if (member?.Subscription.Classic is null)
+        if (member is null)
             return ErrorCode.UnknownMemberId;
 
-        _ = AskAsync(id, new HeartbeatAsk
+        // Admin clients remove members of either protocol, static ones by their instance id alone.
+        if (leaving.MemberId.Length > 0 && leaving.MemberId != member.Id)
+            return ErrorCode.FencedInstanceId;
+
+        HeartbeatAnswer result = await AskAsync(id, new HeartbeatAsk
         {
             MemberId = member.Id,
             Epoch = -1,
             ClientId = member.Subscription.ClientId,
             ClientHost = member.Subscription.ClientHost,
         });
-        return ErrorCode.None;
+        return result.Error;
     }
 
     private static async Task<JoinAnswer> AnswerAsync(Task<HeartbeatAnswer> answer, JoinAsk ask) =>

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Server.Groups.Consumer;
 
 /// <summary>What a member has, and since when. A partition is in the holding of one member at most.</summary>
@@ -14,5 +16,17 @@ internal sealed record Holding(
 
     public static readonly Holding Nothing = new(0, 0, MemberState.Stable, PartitionSet.Empty, PartitionSet.Empty);
 
-    public Holding Enter(int epoch) => epoch == Epoch ? this : this with { Epoch = epoch, PreviousEpoch = Epoch };
+    public AssignmentEpochs Since { get; init; } = AssignmentEpochs.None;
+
+    /// <summary>The oldest member epoch with which an offset of the partition may be committed.</summary>
+    public int EpochOf(PartitionId partition) => Since.Find(partition) ?? Epoch;
+
+    /// <param name="epoch">The member's next epoch, or its current one.</param>
+    /// <param name="retained">The partitions that it owns without interruption.</param>
+    public Holding Enter(int epoch, PartitionSet retained) => this with
+    {
+        Epoch = epoch,
+        PreviousEpoch = epoch == Epoch ? PreviousEpoch : Epoch,
+        Since = new AssignmentEpochs(retained.Select(partition => (partition, EpochOf(partition))), epoch),
+    };
 }

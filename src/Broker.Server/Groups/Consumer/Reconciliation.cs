@@ -34,7 +34,7 @@ internal static class Reconciliation
         if (leaving.Count > 0 && (owned is null || owned.Overlaps(leaving)))
         {
             // There is more to give up: in another epoch, so that nothing is committed any more of what is gone.
-            return holding.Enter(wasRevoking ? holding.Epoch + 1 : holding.Epoch) with
+            return holding.Enter(wasRevoking ? holding.Epoch + 1 : holding.Epoch, holding.Assigned) with
             {
                 State = MemberState.Revoking,
                 Assigned = kept,
@@ -43,7 +43,7 @@ internal static class Reconciliation
         }
 
         PartitionSet free = member.Target.Where(each => kept.Contains(each) || isFree(each));
-        return holding.Enter(epoch) with
+        return holding.Enter(epoch, kept) with
         {
             State = free.Count == member.Target.Count ? MemberState.Stable : MemberState.Waiting,
             Assigned = free,

@@ -12,7 +12,7 @@ namespace Broker.Server.Handlers.Groups;
 internal sealed class LeaveGroupHandler(HandlerServices services)
     : MessageHandler<LeaveGroupRequest, LeaveGroupResponse>(ApiKey.LeaveGroup, services)
 {
-    protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
+    protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (LeaveGroupRequest request, LeaveGroupResponse response) = (exchange.Request, exchange.Response);
         IReadOnlyList<LeavingMember> leaving = context.Version < 3
@@ -20,14 +20,15 @@ internal sealed class LeaveGroupHandler(HandlerServices services)
             : [.. request.Members.Select(member => new LeavingMember(member.MemberId, member.GroupInstanceId))];
         response.ErrorCode = GroupFinder.Find(Services, request.GroupId, out GroupCoordinator? coordinator);
         if (coordinator is null)
-            return ValueTask.FromResult(true);
+            return true;
 
-        (response.ErrorCode, IReadOnlyList<ErrorCode> outcomes) = coordinator.Leave(request.GroupId, leaving);
+        (response.ErrorCode, IReadOnlyList<ErrorCode> outcomes) =
+            await coordinator.LeaveAsync(request.GroupId, leaving);
         if (context.Version < 3)
         {
             if (response.ErrorCode == ErrorCode.None)
                 response.ErrorCode = outcomes[0];
-            return ValueTask.FromResult(true);
+            return true;
         }
 
         for (int i = 0; i < outcomes.Count; i++)
@@ -37,6 +38,6 @@ internal sealed class LeaveGroupHandler(HandlerServices services)
             entry.ErrorCode = outcomes[i];
         }
 
-        return ValueTask.FromResult(true);
+        return true;
     }
 }

@@ -109,6 +109,7 @@ internal static class MemberForms
             ConsumerGroupCurrentMemberAssignmentValue.OwnedPartitions entry = value.AssignedPartitions.Add();
             entry.TopicId = topic.Key;
             entry.Partitions.AddRange(topic);
+            entry.AssignmentEpochs = EpochsOf(holding, topic);
         }
 
         foreach (IGrouping<TopicId, int> topic in holding.Revoking.ByTopic())
@@ -116,6 +117,7 @@ internal static class MemberForms
             ConsumerGroupCurrentMemberAssignmentValue.RevokedPartitions entry = value.PartitionsPendingRevocation.Add();
             entry.TopicId = topic.Key;
             entry.Partitions.AddRange(topic);
+            entry.AssignmentEpochs = EpochsOf(holding, topic);
         }
 
         return value;
@@ -126,5 +128,23 @@ internal static class MemberForms
         value.PreviousMemberEpoch,
         (MemberState)value.State,
         PartitionSet.Of(value.AssignedPartitions.Select(each => (each.TopicId, each.Partitions))),
-        PartitionSet.Of(value.PartitionsPendingRevocation.Select(each => (each.TopicId, each.Partitions))));
+        PartitionSet.Of(value.PartitionsPendingRevocation.Select(each => (each.TopicId, each.Partitions))))
+    {
+        Since = new AssignmentEpochs(
+            [
+                .. value.AssignedPartitions.SelectMany(t => Pair(t.TopicId, t.Partitions, t.AssignmentEpochs)),
+                .. value.PartitionsPendingRevocation.SelectMany(t => Pair(t.TopicId, t.Partitions, t.AssignmentEpochs)),
+            ],
+            value.MemberEpoch),
+    };
+
+    // An absent field means the member's current epoch. Older brokers skip the tag and omit it.
+    private static List<int>? EpochsOf(Holding holding, IGrouping<TopicId, int> topic)
+    {
+        List<int> epochs = [.. topic.Select(index => holding.EpochOf(new PartitionId(topic.Key, index)))];
+        return epochs.TrueForAll(epoch => epoch == holding.Epoch) ? null : epochs;
+    }
+
+    private static IEnumerable<(PartitionId, int)> Pair(TopicId topic, List<int> partitions, List<int>? epochs) =>
+        partitions.Zip(epochs ?? [], (index, epoch) => (new PartitionId(topic, index), epoch));
 }
