@@ -69,7 +69,14 @@ internal sealed class OneBroker(HostAndPort address)
             {
                 ApiKey = (short)api.Key,
                 MinVersion = api.MinVersion,
-                MaxVersion = api.MaxVersion,
+
+                // Later versions identify topics by id, and the recorder responds by name.
+                MaxVersion = api.Key switch
+                {
+                    ApiKey.Produce => 12,
+                    ApiKey.OffsetCommit or ApiKey.OffsetFetch => 9,
+                    _ => api.MaxVersion,
+                },
             });
         }
 

@@ -15,13 +15,12 @@ using PartitionAnswer = Broker.Protocol.Messages.ProduceResponse.PartitionProduc
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// Produce, versions 3 to 12; 0 to 2 are advertised for old librdkafkas and answered with UNSUPPORTED_VERSION in the
+/// Produce, versions 3 to 13; 0 to 2 are advertised for old librdkafkas and answered with UNSUPPORTED_VERSION in the
 /// body.
 /// Each partition is answered for itself. All batches are queued at their partitions before this returns for the first
 /// time, so that the connection's next request can begin; those of a transaction wait at their partition's gate, in
 /// their order.
-/// A partition that does not know an idempotent producer takes nothing but its first sequence, where Kafka takes any:
-/// so a producer that outlives its topic is refused once in the next topic of that name, and has to begin again.
+/// Version 13 identifies topics by id. For producers that outlive a topic see <see cref="UnknownProducers"/>.
 /// With acks=0 nothing is answered, and an error closes the connection: the one way to tell such a client.
 /// </summary>
 internal sealed class ProduceHandler(HandlerServices services)
@@ -34,6 +33,10 @@ internal sealed class ProduceHandler(HandlerServices services)
 
     /// <summary>From here on writing adds a partition to the transaction (KIP-890, part 2).</summary>
     private const short FirstThatJoins = 12;
+
+    private const short FirstById = 13;
+
+    private readonly UnknownProducers _unknownProducers = new();
 
     private readonly LateBatches _late = new(services);
 
@@ -168,13 +171,15 @@ internal sealed class ProduceHandler(HandlerServices services)
             if (data.PartitionData.Count == 0)
                 continue;
 
-            TopicImage? topic = Services.Cluster.Image.FindTopic(data.Name);
-            PartitionAnswer answer = Add(exchange.Response, data.Name, data.PartitionData[0].Index);
+            TopicImage? topic = Resolve(data, context);
+            PartitionAnswer answer = Add(exchange.Response, data, data.PartitionData[0].Index);
             ProduceRequest.PartitionProduceData part = data.PartitionData[0];
-            if (Begin(topic, part, answer) is { } partition)
+            if (Begin(topic, part, answer, context) is { } partition)
             {
                 ProduceBatch batch = BatchOf(exchange.Request, part, context, isAlone: true);
-                Fill(answer, await partition.ProduceAsync(batch, AcksOf(exchange), DeadlineOf(exchange)), context);
+                batch = _unknownProducers.Admit(context.Session, partition.Id, batch);
+                ProduceOutcome outcome = await partition.ProduceAsync(batch, AcksOf(exchange), DeadlineOf(exchange));
+                Fill(answer, _unknownProducers.Defer(context.Session, partition.Id, batch, outcome), context);
             }
         }
     }
@@ -185,17 +190,17 @@ internal sealed class ProduceHandler(HandlerServices services)
         (short acks, long deadline) = (AcksOf(exchange), DeadlineOf(exchange));
         foreach (ProduceRequest.TopicProduceData data in exchange.Request.TopicData)
         {
-            TopicImage? topic = Services.Cluster.Image.FindTopic(data.Name);
+            TopicImage? topic = Resolve(data, context);
             ProduceResponse.TopicProduceResponse answers = exchange.Response.Responses.Add();
-            answers.Name = data.Name;
+            (answers.Name, answers.TopicId) = (data.Name, data.TopicId);
             foreach (ProduceRequest.PartitionProduceData part in data.PartitionData)
             {
                 PartitionAnswer answer = answers.PartitionResponses.Add();
                 answer.Index = part.Index;
-                if (Begin(topic, part, answer) is { } partition)
+                if (Begin(topic, part, answer, context) is { } partition)
                 {
                     ProduceBatch batch = BatchOf(exchange.Request, part, context, isAlone: false);
-                    queued.Add((answer, ProduceAsync(partition, batch, acks, deadline)));
+                    queued.Add((answer, ProduceAsync(context.Session, partition, batch, acks, deadline)));
                 }
             }
         }
@@ -204,15 +209,33 @@ internal sealed class ProduceHandler(HandlerServices services)
             Fill(answer, await outcome, context);
     }
 
-    private static async Task<ProduceOutcome> ProduceAsync(
-        IPartition partition, ProduceBatch batch, short acks, long deadline) =>
-        await partition.ProduceAsync(batch, acks, deadline);
+    private async Task<ProduceOutcome> ProduceAsync(
+        ClientSession session, IPartition partition, ProduceBatch batch, short acks, long deadline)
+    {
+        batch = _unknownProducers.Admit(session, partition.Id, batch);
+        ProduceOutcome outcome = await partition.ProduceAsync(batch, acks, deadline);
+        return _unknownProducers.Defer(session, partition.Id, batch, outcome);
+    }
+
+    /// <summary>Also fills in the name of a topic given by id: forwarding and leader hints use names.</summary>
+    private TopicImage? Resolve(ProduceRequest.TopicProduceData data, in RequestContext context)
+    {
+        if (context.Version < FirstById)
+            return Services.Cluster.Image.FindTopic(data.Name);
+
+        TopicImage? topic = Services.Cluster.Image.FindTopic(data.TopicId);
+        data.Name = topic?.Name ?? "";
+        return topic;
+    }
 
     /// <summary>The partition to produce to, or null and the reason in the answer.</summary>
-    private IPartition? Begin(TopicImage? topic, ProduceRequest.PartitionProduceData part, PartitionAnswer answer)
+    private IPartition? Begin(
+        TopicImage? topic, ProduceRequest.PartitionProduceData part, PartitionAnswer answer, in RequestContext context)
     {
         (answer.BaseOffset, answer.LogAppendTimeMs, answer.LogStartOffset) = (-1, -1, -1);
         answer.ErrorCode = PartitionFinder.Find(Services, topic, part.Index, out IPartition? partition);
+        if (topic is null && context.Version >= FirstById)
+            answer.ErrorCode = ErrorCode.UnknownTopicId;
         if (topic is not null && InternalTopics.IsInternal(topic.Name))
         {
             (answer.ErrorCode, answer.ErrorMessage) = (ErrorCode.InvalidTopicException, "The topic is internal.");
@@ -228,10 +251,10 @@ internal sealed class ProduceHandler(HandlerServices services)
         return partition;
     }
 
-    private static PartitionAnswer Add(ProduceResponse response, string topic, int partition)
+    private static PartitionAnswer Add(ProduceResponse response, ProduceRequest.TopicProduceData topic, int partition)
     {
         ProduceResponse.TopicProduceResponse answers = response.Responses.Add();
-        answers.Name = topic;
+        (answers.Name, answers.TopicId) = (topic.Name, topic.TopicId);
         PartitionAnswer answer = answers.PartitionResponses.Add();
         answer.Index = partition;
         return answer;
@@ -239,7 +262,9 @@ internal sealed class ProduceHandler(HandlerServices services)
 
     private static short AcksOf(Answers exchange) => exchange.Request.Acks == -1 ? (short)-1 : (short)1;
 
-    private long DeadlineOf(Answers exchange) => Services.Deadlines.After(Patience.Of(exchange.Request.TimeoutMs));
+    private long DeadlineOf(Answers exchange) => Services.Deadlines.After(exchange.Request.Acks == -1
+        ? Patience.Of(exchange.Request.TimeoutMs)
+        : Patience.AtLeastDefault(exchange.Request.TimeoutMs));
 
     private static ProduceBatch BatchOf(
         ProduceRequest request, ProduceRequest.PartitionProduceData part, in RequestContext context, bool isAlone)
@@ -317,7 +342,7 @@ internal sealed class ProduceHandler(HandlerServices services)
         {
             foreach (ProduceRequest.PartitionProduceData part in data.PartitionData)
             {
-                PartitionAnswer answer = Add(exchange.Response, data.Name, part.Index);
+                PartitionAnswer answer = Add(exchange.Response, data, part.Index);
                 (answer.BaseOffset, answer.ErrorCode, answer.ErrorMessage) = (-1, refusal.Code, refusal.Message);
             }
         }

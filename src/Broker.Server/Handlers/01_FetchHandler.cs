@@ -15,7 +15,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// Fetch, versions 4 to 16, by topic name up to 12 and by topic id from 13 on. Waits for min_bytes until max_wait;
+/// Fetch, versions 4 to 18, by topic name up to 12 and by topic id from 13 on. Waits for min_bytes until max_wait;
 /// the first
 /// batch is returned however large it is. A fetch names all that it wants, or what is new of a session's partitions
 /// (KIP-227); both are a round of parts, and answered the same way. Who names a rack may be sent to a replica that

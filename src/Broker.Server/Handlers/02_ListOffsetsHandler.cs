@@ -10,15 +10,18 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// ListOffsets, versions 1 to 9. Only the leader answers, and a fresh one only once it knows its high watermark:
+/// ListOffsets, versions 0 to 11. Only the leader answers, and a fresh one only once it knows its high watermark:
 /// OFFSET_NOT_AVAILABLE until then, LEADER_NOT_AVAILABLE before version 5 (KIP-207). There is no tier: its end is -1.
+/// Version 0 returns a list, here of one offset.
 /// </summary>
 internal sealed class ListOffsetsHandler(HandlerServices services)
     : MessageHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets, services)
 {
+    private const long Latest = -1;
     private const long MaxTimestamp = -3;
     private const long EarliestLocal = -4;
     private const long LatestTiered = -5;
+    private const long EarliestPendingUpload = -6;
 
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
@@ -56,8 +59,13 @@ internal sealed class ListOffsetsHandler(HandlerServices services)
             return;
         }
 
+        var epoch = new Term(part.CurrentLeaderEpoch);
         OffsetOutcome outcome = await partition.LookUpAsync(
-            part.Timestamp, new Term(part.CurrentLeaderEpoch), readCommitted);
+            part.Timestamp == EarliestPendingUpload ? LatestTiered : part.Timestamp, epoch, readCommitted);
+
+        // Version 0 has no "not found": a time after the last record gives the end of the log.
+        if (version == 0 && outcome is { Fault: PartitionFault.None, Offset.Value: < 0 })
+            outcome = await partition.LookUpAsync(Latest, epoch, readCommitted);
         answer.ErrorCode = outcome.Fault switch
         {
             PartitionFault.LeaderNotReady when version < 5 => ErrorCode.LeaderNotAvailable,
@@ -69,6 +77,8 @@ internal sealed class ListOffsetsHandler(HandlerServices services)
             answer.Timestamp = outcome.Timestamp;
             answer.Offset = outcome.Offset.Value;
             answer.LeaderEpoch = outcome.Epoch.Value;
+            if (version == 0 && part.MaxNumOffsets > 0)
+                answer.OldStyleOffsets.Add(outcome.Offset.Value);
         }
     }
 
@@ -77,7 +87,8 @@ internal sealed class ListOffsetsHandler(HandlerServices services)
         MaxTimestamp => 7,
         EarliestLocal => 8,
         LatestTiered => 9,
-        < LatestTiered => short.MaxValue,
+        EarliestPendingUpload => 11,
+        < EarliestPendingUpload => short.MaxValue,
         _ => 0,
     };
 }

@@ -10,7 +10,7 @@ using Broker.Server.Partitions;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// Metadata, versions 0 to 12. Answered from this broker's image, overlaid with newer leaders that its own replicas
+/// Metadata, versions 0 to 13. Answered from this broker's image, overlaid with newer leaders that its own replicas
 /// know of.
 /// Only brokers that live are listed; a partition whose leader is dead or not known has leader -1 and
 /// LEADER_NOT_AVAILABLE, unless so few of its replicas live that it can have none: then one of those is shown, which
@@ -21,6 +21,8 @@ namespace Broker.Server.Handlers;
 internal sealed class MetadataHandler(HandlerServices services)
     : MessageHandler<MetadataRequest, MetadataResponse>(ApiKey.Metadata, services)
 {
+    private const short FirstWithNullNames = 12;
+
     private static readonly TimeSpan AutoCreatePatience = TimeSpan.FromSeconds(2);
 
     // A wait for a leader must not hold back what else the connection carries.
@@ -31,7 +33,7 @@ internal sealed class MetadataHandler(HandlerServices services)
     {
         (MetadataRequest request, MetadataResponse response) = (exchange.Request, exchange.Response);
         bool wantsAll = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0);
-        if (!wantsAll && Services.Options.Topics.AutoCreate && request.AllowAutoTopicCreation)
+        if (!wantsAll && AutoCreates(request))
             await CreateMissingAsync(request.Topics!, context.Session.Closed);
 
         IClusterView cluster = Services.Cluster;
@@ -50,11 +52,35 @@ internal sealed class MetadataHandler(HandlerServices services)
         }
         else
         {
-            foreach (MetadataRequest.MetadataRequestTopic wish in request.Topics!)
-                FillWish(response.Topics.Add(), wish, image, request);
+            foreach (MetadataRequest.MetadataRequestTopic wish in request.Topics!.DistinctBy(t => (t.Name, t.TopicId)))
+                FillWish(response.Topics.Add(), wish, image, request, context.Version);
         }
 
         return true;
+    }
+
+    private bool AutoCreates(MetadataRequest request) =>
+        request.AllowAutoTopicCreation && Services.Options.Topics.AutoCreate;
+
+    /// <summary>
+    /// Whether a partition created with the topic is about to elect its first leader. Kafka assigns leaders at
+    /// creation, so clients do not expect a new topic without them. Partitions that were added later, or that have a
+    /// replica down, do not hide the rest of the topic.
+    /// </summary>
+    private bool IsBeingCreated(TopicImage topic)
+    {
+        IClusterView cluster = Services.Cluster;
+        for (int i = 0; i < topic.Partitions.Count; i++)
+        {
+            PartitionImage partition = topic.Partitions[i];
+            if (partition.Term == Term.Zero && partition.CreatedAt == topic.Partitions[0].CreatedAt
+                && cluster.LeaderOf(topic, i).Leader == BrokerId.None && partition.Replicas.All(cluster.IsAlive))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private static IReadOnlyCollection<TopicImage> Asked(MetadataRequest request, bool all, ClusterImage image)
@@ -87,15 +113,19 @@ internal sealed class MetadataHandler(HandlerServices services)
         MetadataResponse.MetadataResponseTopic entry,
         MetadataRequest.MetadataRequestTopic wish,
         ClusterImage image,
-        MetadataRequest request)
+        MetadataRequest request,
+        short version)
     {
         if (Find(image, wish) is { } topic)
         {
-            FillTopic(entry, topic, request);
+            if (AutoCreates(request) && IsBeingCreated(topic))
+                (entry.Name, entry.TopicId, entry.ErrorCode) = (topic.Name, topic.Id, ErrorCode.LeaderNotAvailable);
+            else
+                FillTopic(entry, topic, request);
             return;
         }
 
-        entry.Name = wish.Name ?? "";
+        entry.Name = IsById(wish) && version >= FirstWithNullNames ? null : wish.Name ?? "";
         entry.TopicId = wish.TopicId;
         if (IsById(wish))
             entry.ErrorCode = ErrorCode.UnknownTopicId;
@@ -130,6 +160,8 @@ internal sealed class MetadataHandler(HandlerServices services)
     {
         ClusterImage image = Services.Cluster.Image;
         ImmutableArray<TopicWish> missing = [.. topics
+            .Where(topic => !IsById(topic))
+            .DistinctBy(topic => topic.Name)
             .Where(topic => topic.Name is { } name && image.FindTopic(name) is null && TopicNames.Check(name) is null
                 && !InternalTopics.IsInternal(name))
             .Select(topic => new TopicWish(topic.Name!, Services.NewTopicId(), -1, -1, [], []))];

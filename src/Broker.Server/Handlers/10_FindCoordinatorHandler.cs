@@ -20,6 +20,8 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
 {
     private const sbyte Group = 0;
     private const sbyte Transaction = 1;
+    private const sbyte Share = 2;
+    private const short FirstWithShare = 6;
 
     private static readonly Coordinator None =
         new(ErrorCode.CoordinatorNotAvailable, null, BrokerId.None, new HostAndPort("", -1));
@@ -36,9 +38,12 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
         if (topic is not null)
             await Services.Cluster.SettleAsync([topic], context.Session.Closed);
 
+        bool isKnownType = request.KeyType is Group or Transaction
+            || (request.KeyType == Share && context.Version >= FirstWithShare);
+        Coordinator? invalid = isKnownType ? null : None with { Error = ErrorCode.InvalidRequest };
         if (context.Version < 4)
         {
-            Coordinator found = Find(topic, request.Key, context.Listener);
+            Coordinator found = invalid ?? Find(topic, request.Key, context.Listener);
             (response.ErrorCode, response.NodeId) = (found.Error, found.Node);
             (response.Host, response.Port) = (found.Address.Host, found.Address.Port);
             response.ErrorMessage = context.Version >= 1 ? found.Message ?? reason : null;
@@ -47,7 +52,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
 
         foreach (string key in request.CoordinatorKeys)
         {
-            Coordinator found = Find(topic, key, context.Listener);
+            Coordinator found = invalid ?? Find(topic, key, context.Listener);
             FindCoordinatorResponse.Coordinator entry = response.Coordinators.Add();
             (entry.Key, entry.NodeId) = (key, found.Node);
             (entry.Host, entry.Port) = (found.Address.Host, found.Address.Port);

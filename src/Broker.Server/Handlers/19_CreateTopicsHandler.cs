@@ -54,6 +54,9 @@ internal sealed class CreateTopicsHandler(HandlerServices services)
         if (twice.Contains(topic.Name))
             return (ErrorCode.InvalidRequest, $"Topic '{topic.Name}' is named twice in the request.");
 
+        if (topic.Name == DescribeQuorumHandler.MetadataTopic)
+            return (ErrorCode.InvalidRequest, $"The name '{topic.Name}' is reserved for the metadata log.");
+
         if (InternalTopics.IsInternal(topic.Name))
             return (ErrorCode.InvalidTopicException, "The topic is internal: it is created when it is first needed.");
 

@@ -63,12 +63,13 @@ internal sealed class DeleteTopicsHandler(HandlerServices services)
         foreach (DeleteTopicsRequest.DeleteTopicState state in exchange.Request.Topics)
         {
             DeleteTopicsResponse.DeletableTopicResult result = results.Add();
+            (result.Name, result.TopicId) = (state.Name, state.TopicId);
             if (state.Name is { } name && state.TopicId.IsEmpty)
                 ResolveName(result, name, image);
-            else if (state.Name is null)
+            else if (state.Name is null && !state.TopicId.IsEmpty)
                 ResolveId(result, state.TopicId, image);
             else
-                (result.ErrorCode, result.ErrorMessage) = (ErrorCode.InvalidRequest, "Name and id are both given.");
+                (result.ErrorCode, result.ErrorMessage) = (ErrorCode.InvalidRequest, "Give either a name or an id.");
         }
 
         HashSet<TopicId> twice = NamedTwice.In(results.Where(result => !result.TopicId.IsEmpty).Select(r => r.TopicId));

@@ -8,7 +8,7 @@ using Broker.Server.Partitions;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// DescribeLogDirs, versions 1 to 4: the one data directory of the broker that is asked, with its replicas. A replica's
+/// DescribeLogDirs, versions 1 to 5: the one data directory of the broker that is asked, with its replicas. A replica's
 /// size is that of its log's files; it never lags behind itself, and none is on its way to another directory.
 /// </summary>
 internal sealed class DescribeLogDirsHandler(HandlerServices services)
@@ -19,6 +19,7 @@ internal sealed class DescribeLogDirsHandler(HandlerServices services)
     {
         DescribeLogDirsResponse.DescribeLogDirsResult result = exchange.Response.Results.Add();
         result.LogDir = Services.Options.DataDirectory;
+        result.IsCordoned = Services.Cluster.Image.IsDraining(Services.Cluster.Self);
         (result.TotalBytes, result.UsableBytes) = Services.DiskSpace();
         if (exchange.Request.Topics is { } topics)
             AddAsked(result, topics);

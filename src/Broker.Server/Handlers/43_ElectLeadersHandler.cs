@@ -18,6 +18,7 @@ internal sealed class ElectLeadersHandler(HandlerServices services)
     : MessageHandler<ElectLeadersRequest, ElectLeadersResponse>(ApiKey.ElectLeaders, services)
 {
     private const sbyte Preferred = 0;
+    private const sbyte Unclean = 1;
     private const string OnlyPreferred =
         "Only preferred leaders are elected: a replica that lacks acknowledged records can't lead, by no election.";
 
@@ -25,7 +26,7 @@ internal sealed class ElectLeadersHandler(HandlerServices services)
     {
         ElectLeadersRequest request = exchange.Request;
         TimeSpan patience = Patience.Of(request.TimeoutMs);
-        if (request.ElectionType != Preferred)
+        if (request.ElectionType is not (Preferred or Unclean))
         {
             Refuse(exchange);
             return true;
@@ -33,6 +34,12 @@ internal sealed class ElectLeadersHandler(HandlerServices services)
 
         bool isCurrent = await Services.Cluster.BarrierAsync(patience, context.Session.Closed);
         List<(string Topic, PartitionId Id)> asked = Resolve(request.TopicPartitions, Services.Cluster.Image);
+        if (request.ElectionType == Unclean)
+        {
+            ReportUnclean(exchange, asked, isCurrent);
+            return true;
+        }
+
         ImmutableArray<ElectionOutcome> outcomes = await Services.Elections.ElectPreferredAsync(
             [.. asked.Select(each => each.Id)], patience, context.Session.Closed);
         bool isAll = request.TopicPartitions is null;
@@ -44,6 +51,21 @@ internal sealed class ElectLeadersHandler(HandlerServices services)
         }
 
         return true;
+    }
+
+    // Nothing is elected: a partition either has a leader or has no replica that may become one.
+    private void ReportUnclean(Answers exchange, List<(string Topic, PartitionId Id)> partitions, bool isCurrent)
+    {
+        ClusterImage image = Services.Cluster.Image;
+        foreach ((string topic, PartitionId id) in partitions)
+        {
+            if (image.FindPartition(id) is null)
+                Add(exchange.Response, topic, id.Index, Of(ElectionOutcome.UnknownPartition, isCurrent));
+            else if (Services.Cluster.LeaderOf(image.FindTopic(id.Topic)!, id.Index).Leader == BrokerId.None)
+                Add(exchange.Response, topic, id.Index, (ErrorCode.EligibleLeadersNotAvailable, OnlyPreferred));
+            else if (exchange.Request.TopicPartitions is not null)
+                Add(exchange.Response, topic, id.Index, (ErrorCode.ElectionNotNeeded, "The partition has a leader."));
+        }
     }
 
     private static void Refuse(Answers exchange)

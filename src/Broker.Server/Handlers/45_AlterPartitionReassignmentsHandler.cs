@@ -12,7 +12,7 @@ using Result = Broker.Protocol.Messages.AlterPartitionReassignmentsResponse.Reas
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// AlterPartitionReassignments, version 0. Any broker takes it; answers when the wish is written down, and
+/// AlterPartitionReassignments, versions 0 and 1. Any broker takes it; answers when the wish is written down, and
 /// ListPartitionReassignments tells how it goes. A cancellation is a way back, which takes its time like the way there:
 /// until it is over, the partition is listed as being reassigned.
 /// </summary>
@@ -23,6 +23,15 @@ internal sealed class AlterPartitionReassignmentsHandler(HandlerServices service
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         AlterPartitionReassignmentsRequest request = exchange.Request;
+        exchange.Response.AllowReplicationFactorChange = request.AllowReplicationFactorChange;
+        if (!request.AllowReplicationFactorChange
+            && !await Services.Cluster.BarrierAsync(Patience.Of(request.TimeoutMs), context.Session.Closed))
+        {
+            (exchange.Response.ErrorCode, exchange.Response.ErrorMessage) =
+                RefusalCode.Of(ControllerFault.NoController, null);
+            return true;
+        }
+
         HashSet<(string, int)> twice = NamedTwice.In(request.Topics.SelectMany(
             topic => topic.Partitions.Select(partition => (topic.Name, partition.PartitionIndex))));
         var asked = new List<Result>();
@@ -42,6 +51,12 @@ internal sealed class AlterPartitionReassignmentsHandler(HandlerServices service
                     continue;
                 }
 
+                if (!request.AllowReplicationFactorChange && FactorChange(topic.Name, partition) is { } change)
+                {
+                    (result.ErrorCode, result.ErrorMessage) = (ErrorCode.InvalidReplicationFactor, change);
+                    continue;
+                }
+
                 asked.Add(result);
                 wishes.Add(new ReassignmentWish(
                     topic.Name, partition.PartitionIndex, partition.Replicas?.ToImmutableArray()));
@@ -57,5 +72,21 @@ internal sealed class AlterPartitionReassignmentsHandler(HandlerServices service
         }
 
         return true;
+    }
+
+    /// <summary>Describes how the target changes the replication factor; null if it does not.</summary>
+    private string? FactorChange(string name, AlterPartitionReassignmentsRequest.ReassignablePartition target)
+    {
+        if (target.Replicas is not { } replicas || Services.Cluster.Image.FindTopic(name) is not { } topic
+            || (uint)target.PartitionIndex >= (uint)topic.Partitions.Count)
+        {
+            return null;
+        }
+
+        PartitionImage partition = topic.Partitions[target.PartitionIndex];
+        int factor = partition.Replicas.Except(partition.Removing).Count();
+        return factor == replicas.Count
+            ? null
+            : $"The replication factor would change from {factor} to {replicas.Count}, which the request disallows.";
     }
 }

@@ -19,7 +19,8 @@ internal sealed class ListPartitionReassignmentsHandler(HandlerServices services
     protected override async ValueTask<bool> AnswerAsync(Listing exchange, RequestContext context)
     {
         ListPartitionReassignmentsRequest request = exchange.Request;
-        if (!await Services.Cluster.BarrierAsync(Patience.Of(request.TimeoutMs), context.Session.Closed))
+        TimeSpan timeout = Patience.AtLeastDefault(request.TimeoutMs);
+        if (!await Services.Cluster.BarrierAsync(timeout, context.Session.Closed))
         {
             exchange.Response.ErrorCode = ErrorCode.RequestTimedOut;
             exchange.Response.ErrorMessage = "The metadata group has no leader that could be asked.";

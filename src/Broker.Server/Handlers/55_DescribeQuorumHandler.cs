@@ -17,7 +17,7 @@ namespace Broker.Server.Handlers;
 internal sealed class DescribeQuorumHandler(HandlerServices services)
     : MessageHandler<DescribeQuorumRequest, DescribeQuorumResponse>(ApiKey.DescribeQuorum, services)
 {
-    private const string MetadataTopic = "__cluster_metadata";
+    internal const string MetadataTopic = "__cluster_metadata";
 
     protected override async ValueTask<bool> AnswerAsync(
         Exchange<DescribeQuorumRequest, DescribeQuorumResponse> exchange, RequestContext context)

@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Controller;
@@ -8,7 +7,7 @@ using Broker.Server.Handlers.Dispatch;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// DescribeCluster, versions 0 to 1. The controller's endpoints cannot be asked for: clients reach the metadata
+/// DescribeCluster, versions 0 to 2. The controller's endpoints cannot be asked for: clients reach the metadata
 /// leader through
 /// any broker.
 /// </summary>
@@ -16,6 +15,7 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
     : MessageHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, services)
 {
     private const sbyte Brokers = 1;
+    private const sbyte Controllers = 2;
 
     protected override ValueTask<bool> AnswerAsync(
         Exchange<DescribeClusterRequest, DescribeClusterResponse> exchange, RequestContext context)
@@ -26,7 +26,9 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
         response.ClusterId = cluster.Image.ClusterId.ToString();
         if (request.EndpointType != Brokers)
         {
-            response.ErrorCode = ErrorCode.UnsupportedEndpointType;
+            response.ErrorCode = request.EndpointType == Controllers
+                ? ErrorCode.MismatchedEndpointType
+                : ErrorCode.UnsupportedEndpointType;
             response.ErrorMessage = "Only the brokers' endpoints can be described.";
             return ValueTask.FromResult(true);
         }
@@ -35,13 +37,21 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
         if (request.IncludeClusterAuthorizedOperations)
             response.ClusterAuthorizedOperations = AuthorizedOperations.OfCluster;
 
-        foreach ((BrokerRegistration broker, HostAndPort address) in BrokerAddresses.Alive(cluster, context.Listener))
+        foreach (BrokerRegistration broker in cluster.Image.Brokers.Values)
         {
+            bool isFenced = !cluster.IsAlive(broker.Id);
+            if ((isFenced && !request.IncludeFencedBrokers)
+                || BrokerAddresses.On(broker, context.Listener) is not { } address)
+            {
+                continue;
+            }
+
             DescribeClusterResponse.DescribeClusterBroker entry = response.Brokers.Add();
             entry.BrokerId = broker.Id;
             entry.Host = address.Host;
             entry.Port = address.Port;
             entry.Rack = broker.Rack;
+            entry.IsFenced = isFenced;
         }
 
         return ValueTask.FromResult(true);

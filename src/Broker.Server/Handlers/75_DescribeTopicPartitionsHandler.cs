@@ -27,6 +27,14 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
             ? image.Topics.Keys
             : request.Topics.Select(topic => topic.Name).Distinct().Order(StringComparer.Ordinal);
 
+        if (cursor is not null
+            && (cursor.PartitionIndex < 0 || (request.Topics.Count > 0 && !names.Contains(cursor.TopicName))))
+        {
+            foreach (DescribeTopicPartitionsRequest.TopicRequest topic in request.Topics)
+                exchange.Response.Topics.Add(new() { Name = topic.Name, ErrorCode = ErrorCode.InvalidRequest });
+            return ValueTask.FromResult(true);
+        }
+
         int room = Math.Clamp(request.ResponsePartitionLimit, 1, LargestPage);
         foreach (string name in names)
         {
@@ -34,7 +42,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
             if (order < 0)
                 continue;
 
-            int first = order == 0 ? Math.Max(cursor!.PartitionIndex, 0) : 0;
+            int first = order == 0 ? cursor!.PartitionIndex : 0;
             if (!Fill(exchange.Response, name, image.FindTopic(name), first, ref room))
                 break;
         }

@@ -6,8 +6,8 @@ using Broker.Server.Handlers.Dispatch;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// AddRaftVoter, version 0. The broker has to run and follow the metadata; where it listens is known from its
-/// registration, so the request's listeners are not looked at.
+/// AddRaftVoter, versions 0 and 1. The broker has to run and follow the metadata; where it listens is known from its
+/// registration, so the request's listeners are not looked at. The response always waits for the commit.
 /// </summary>
 internal sealed class AddRaftVoterHandler(HandlerServices services, IMetadataVoters voters)
     : MessageHandler<AddRaftVoterRequest, AddRaftVoterResponse>(ApiKey.AddRaftVoter, services)

@@ -75,7 +75,7 @@ public interface IPartition
     /// <summary>Its group as this replica sees it, for people who look; null while it has none.</summary>
     ValueTask<GroupView?> ViewAsync(CancellationToken cancellation);
 
-    /// <summary>The producers with an id that a leader knows, as what is committed says; in the order of their
+    /// <summary>The producers with an id that this replica knows, as what is committed says; in the order of their
     /// ids.</summary>
     Task<ProducersOutcome> ProducersAsync();
 

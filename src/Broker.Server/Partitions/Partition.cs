@@ -225,7 +225,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             : new EpochEndOutcome(PartitionFault.NotLeader, PartitionReads.NoEpochEnd));
 
     public Task<ProducersOutcome> ProducersAsync() =>
-        _replica is { } replica && _status is { IsLeader: true }
+        _replica is { } replica
             ? new ProducersQuestion(Producers).AskAsync(replica)
             : Task.FromResult(new ProducersOutcome(PartitionFault.NotLeader, []));
 
@@ -276,6 +276,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             {
                 TransactionalId = batch.TransactionalId,
                 JoinsTransaction = batch.JoinsTransaction,
+                MayStartSequence = batch.MayStartSequence,
             };
         }
         catch (ProtocolException unreadable)

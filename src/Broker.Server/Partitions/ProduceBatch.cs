@@ -17,4 +17,7 @@ public readonly record struct ProduceBatch(SharedBuffer Buffer, int Start, int L
 
     /// <summary>A transactional batch adds its partition to the transaction (KIP-890, part 2).</summary>
     public bool JoinsTransaction { get; init; }
+
+    /// <summary>No unacknowledged batch precedes it, so an unknown producer may start at its sequence.</summary>
+    public bool MayStartSequence { get; init; }
 }

@@ -16,6 +16,9 @@ public readonly record struct ProduceOutcome(PartitionFault Fault)
     /// <summary>For the client, where there is more to say than the fault does.</summary>
     public string? Message { get; init; }
 
+    /// <summary>The sequence is out of order only because the partition has no state for the producer.</summary>
+    public bool IsProducerUnknown { get; init; }
+
     /// <summary>The record that is to blame, counted within the batch; -1 if it is the batch.</summary>
     public int BadRecord { get; init; } = -1;
 }

@@ -30,6 +30,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private RecordBatchHeader _header;
     private int _requiredReplicas;
     private bool _leaderOnly;
+    private bool _mayStartSequence;
     private TransactionToken _token;
     private ProduceOutcome _success;
     private int _answered;
@@ -58,6 +59,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _header = header;
         _length = batch.Length;
         _leaderOnly = terms.Acks != -1;
+        _mayStartSequence = batch.MayStartSequence;
         _token = terms.Token;
         _requiredReplicas = _leaderOnly ? 1 : partition.Settings.MinInSyncReplicas;
         _success = default;
@@ -117,6 +119,11 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             {
                 case SequenceVerdict.Duplicate:
                     return Repeat(original);
+                case SequenceVerdict.OutOfOrder when !Target.Producers.Contains(batch.Producer):
+                    if (_mayStartSequence)
+                        break;
+                    End(new ProduceOutcome(PartitionFault.OutOfOrderSequence) { IsProducerUnknown = true });
+                    return ProposalStep.Done;
                 case SequenceVerdict.OutOfOrder:
                     return Refuse(PartitionFault.OutOfOrderSequence);
                 case SequenceVerdict.NotOfTransaction:

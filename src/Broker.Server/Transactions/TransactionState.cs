@@ -47,6 +47,9 @@ internal sealed record TransactionState(string Id)
     /// </summary>
     public long Number { get; init; } = -1;
 
+    /// <summary>When this producer's last transaction began, in Unix milliseconds; -1 if it has begun none.</summary>
+    public long StartTime => Status == TransactionStatus.Empty ? -1 : Number;
+
     /// <summary>As whom the producer goes on.</summary>
     public (ProducerId Producer, short Epoch) Heir => Next == ProducerId.None ? (Producer, Epoch) : (Next, (short)0);
 

@@ -26,10 +26,11 @@ public sealed class ApiVersionsHandlerTests : IDisposable
         ApiVersionsResponse response = await _bench.AskAsync(request, version);
         Assert.Equal(ErrorCode.None, response.ErrorCode);
         Assert.Equal(
-            "0:0-12 1:4-16 2:1-9 3:0-12 8:2-9 9:1-9 10:0-6 11:0-9 12:0-4 13:0-5 14:0-5 15:0-5 16:0-5 18:0-4 "
-            + "19:2-7 20:1-7 21:0-2 22:0-5 23:2-4 24:0-3 25:0-3 26:0-5 28:0-5 32:1-4 33:0-2 35:1-4 37:0-3 42:0-2 "
-            + "43:0-2 44:0-1 45:0-0 46:0-0 47:0-0 55:0-2 57:0-2 60:0-1 61:0-0 65:0-0 66:0-0 68:0-1 69:0-1 75:0-0 "
-            + "80:0-0 81:0-0",
+            "0:0-13 1:4-18 2:0-11 3:0-13 8:1-10 9:1-10 10:0-6 11:0-9 12:0-4 13:0-5 14:0-5 15:0-6 16:0-5 18:0-4 "
+            + "19:2-7 20:1-6 21:0-2 22:0-5 23:2-4 24:0-5 25:0-4 26:0-5 27:1-2 28:0-5 29:1-3 30:1-3 31:1-3 "
+            + "32:1-4 33:0-2 35:1-5 37:0-3 42:0-2 43:0-2 44:0-1 45:0-1 46:0-0 47:0-0 "
+            + "55:0-2 57:0-2 60:0-2 61:0-0 65:0-0 66:0-2 68:0-1 69:0-1 75:0-0 "
+            + "80:0-1 81:0-0",
             string.Join(' ', response.ApiKeys.Select(api => $"{api.ApiKey}:{api.MinVersion}-{api.MaxVersion}")));
     }
 
@@ -41,7 +42,7 @@ public sealed class ApiVersionsHandlerTests : IDisposable
     {
         var request = new ApiVersionsRequest { ClientSoftwareName = "c", ClientSoftwareVersion = "1" };
         ApiVersionsResponse response = await _bench.AskAsync(request, version);
-        string[] expected = told ? ["broker.version 1-6", "transaction.version 1-2", "group.version 1-1"] : [];
+        string[] expected = told ? ["broker.version 1-7", "transaction.version 1-2", "group.version 1-1"] : [];
         Assert.Equal(
             expected,
             response.SupportedFeatures.Select(feature => $"{feature.Name} {feature.MinVersion}-{feature.MaxVersion}"));
@@ -82,8 +83,8 @@ public sealed class ApiVersionsHandlerTests : IDisposable
     [InlineData(1000, 0, "1000")]
     [InlineData(17, 0, "SaslHandshake")]
     [InlineData(-1, 0, "-1")]
-    [InlineData(3, 13, "0 to 12")]
-    [InlineData(1, 3, "4 to 16")]
+    [InlineData(3, 14, "0 to 13")]
+    [InlineData(1, 3, "4 to 18")]
     public void What_is_not_served_is_objected_to_by_name(short key, short version, string names) =>
         Assert.Contains(names, _bench.Dispatcher.Objection(key, version), StringComparison.Ordinal);
 

@@ -138,7 +138,7 @@ public sealed class DescribeHandlersTests : IDisposable
     public async Task The_controllers_endpoints_are_not_told()
     {
         DescribeClusterResponse response = await _bench.AskAsync(new DescribeClusterRequest { EndpointType = 2 }, 1);
-        Assert.Equal(ErrorCode.UnsupportedEndpointType, response.ErrorCode);
+        Assert.Equal(ErrorCode.MismatchedEndpointType, response.ErrorCode);
     }
 
     [Fact]

@@ -66,11 +66,11 @@ public sealed class ElectLeadersHandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task An_unclean_election_is_refused_and_nobody_is_asked()
+    public async Task An_unknown_election_type_is_refused_and_nobody_is_asked()
     {
         _bench.Cluster.AddTopic("orders", 1);
         ElectLeadersRequest request = Request(("orders", [0]));
-        request.ElectionType = 1;
+        request.ElectionType = 2;
 
         ElectLeadersResponse response = await _bench.AskAsync(request, 2);
 

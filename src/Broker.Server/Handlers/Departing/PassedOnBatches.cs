@@ -10,6 +10,9 @@ namespace Broker.Server.Handlers.Departing;
 /// <summary>Some of a client's batches as a request to the broker that leads them, and its answers.</summary>
 internal static class PassedOnBatches
 {
+    /// <summary>The newest Produce version that brokers of every release serve.</summary>
+    private const short MaxVersion = 12;
+
     public static ReadOnlyMemory<byte> Write(
         IEnumerable<AnsweredBatch> batches, ProduceRequest request, in RequestContext context)
     {
@@ -28,8 +31,9 @@ internal static class PassedOnBatches
         }
 
         using var writer = new ProtocolWriter();
-        context.Header.Write(writer);
-        passedOn.Write(writer, context.Version);
+        short version = Math.Min(context.Version, MaxVersion);
+        RequestHeader.For(ApiKey.Produce, version, context.Header.CorrelationId, context.Header.ClientId).Write(writer);
+        passedOn.Write(writer, version);
         return writer.ToArray();
     }
 
@@ -57,9 +61,10 @@ internal static class PassedOnBatches
     private static void Read(ReadOnlyMemory<byte> body, IEnumerable<AnsweredBatch> batches, in RequestContext context)
     {
         var reader = new ProtocolReader(body);
-        ResponseHeader.Read(ref reader, context.Header.Api!, context.Version);
+        short version = Math.Min(context.Version, MaxVersion);
+        ResponseHeader.Read(ref reader, context.Header.Api!, version);
         var response = new ProduceResponse();
-        response.Read(ref reader, context.Version);
+        response.Read(ref reader, version);
         foreach ((AnsweredBatch asked, PartitionAnswer found) in batches.Zip(
             response.Responses.SelectMany(topic => topic.PartitionResponses)))
         {

@@ -1,3 +1,4 @@
+using Broker.Server.Handlers.Acls;
 using Broker.Server.Handlers.Configs;
 using Broker.Server.Handlers.Groups;
 using Broker.Server.Handlers.Transactions;
@@ -36,7 +37,11 @@ public static class HandlerTable
             new AddPartitionsToTxnHandler(services),
             new AddOffsetsToTxnHandler(services),
             new EndTxnHandler(services),
+            new WriteTxnMarkersHandler(services),
             new TxnOffsetCommitHandler(services),
+            new DescribeAclsHandler(services),
+            new CreateAclsHandler(services),
+            new DeleteAclsHandler(services),
             new DescribeConfigsHandler(services),
             new AlterConfigsHandler(services),
             new DescribeLogDirsHandler(services),

@@ -13,30 +13,35 @@ using PartitionAnswer = Broker.Protocol.Messages.OffsetCommitResponse.OffsetComm
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// OffsetCommit, versions 2 to 9, by members and by clients that are none. What of a request can be committed is
+/// OffsetCommit, versions 1 to 10, by members and by clients that are none. What of a request can be committed is
 /// committed with one append, and answered when it is applied. A retention of its own (2 to 4) is not kept. An outcome
 /// that is not known is COORDINATOR_NOT_AVAILABLE, which clients try again: a commit does no harm twice.
+/// The commit time of version 1 is ignored. Version 10 identifies topics by id.
 /// </summary>
 internal sealed class OffsetCommitHandler(HandlerServices services)
     : MessageHandler<OffsetCommitRequest, OffsetCommitResponse>(ApiKey.OffsetCommit, services)
 {
+    private const short FirstById = 10;
+
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         OffsetCommitRequest request = exchange.Request;
         var records = new List<OffsetRecord>();
         var accepted = new List<PartitionAnswer>();
         var refused = new List<PartitionAnswer>();
+        bool byId = context.Version >= FirstById;
+        ClusterImage cluster = Services.Cluster.Image;
         long now = Services.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (OffsetCommitRequest.OffsetCommitRequestTopic topic in request.Topics)
         {
-            TopicImage? image = Services.Cluster.Image.FindTopic(topic.Name);
+            TopicImage? image = byId ? cluster.FindTopic(topic.TopicId) : cluster.FindTopic(topic.Name);
             OffsetCommitResponse.OffsetCommitResponseTopic answers = exchange.Response.Topics.Add();
-            answers.Name = topic.Name;
+            (answers.Name, answers.TopicId) = (topic.Name, topic.TopicId);
             foreach (OffsetCommitRequest.OffsetCommitRequestPartition part in topic.Partitions)
             {
                 PartitionAnswer answer = answers.Partitions.Add();
                 answer.PartitionIndex = part.PartitionIndex;
-                answer.ErrorCode = OffsetCheck.Of(
+                answer.ErrorCode = byId && image is null ? ErrorCode.UnknownTopicId : OffsetCheck.Of(
                     image, part.PartitionIndex, part.CommittedMetadata, Services.Options.Offsets);
                 if (answer.ErrorCode == ErrorCode.OffsetMetadataTooLarge)
                     refused.Add(answer);
@@ -46,7 +51,7 @@ internal sealed class OffsetCommitHandler(HandlerServices services)
                 accepted.Add(answer);
                 records.Add(new OffsetRecord(
                     request.GroupId,
-                    new TopicPartition(topic.Name, part.PartitionIndex),
+                    new TopicPartition(image!.Name, part.PartitionIndex),
                     new CommittedOffset(
                         part.CommittedOffset, part.CommittedLeaderEpoch, part.CommittedMetadata ?? "", now)));
             }

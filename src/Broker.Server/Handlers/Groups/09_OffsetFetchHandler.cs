@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
@@ -11,13 +12,16 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// OffsetFetch, versions 1 to 9, of several groups from 8 on. Linearizable. A partition without an offset is answered
+/// OffsetFetch, versions 1 to 10, of several groups from 8 on. Linearizable. A partition without an offset is answered
 /// with -1; one for which a transaction may bring another, with UNSTABLE_OFFSET_COMMIT where stable ones are asked for
 /// (KIP-447). Who asks as a member of a group of the newer protocol (9) has to be one, in the epoch that it says.
+/// Version 10 identifies topics by id.
 /// </summary>
 internal sealed class OffsetFetchHandler(HandlerServices services)
     : MessageHandler<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch, services)
 {
+    private const short FirstById = 10;
+
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (OffsetFetchRequest request, OffsetFetchResponse response) = (exchange.Request, exchange.Response);
@@ -32,14 +36,7 @@ internal sealed class OffsetFetchHandler(HandlerServices services)
         }
 
         foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in request.Groups)
-        {
-            await FillAsync(
-                response.Groups.Add(),
-                group.GroupId,
-                Named(group.Topics?.Select(topic => (topic.Name, topic.PartitionIndexes))),
-                request.RequireStable,
-                ClaimOf(group));
-        }
+            await FillAsync(response.Groups.Add(), group, request.RequireStable, context.Version >= FirstById);
 
         return true;
     }
@@ -77,23 +74,56 @@ internal sealed class OffsetFetchHandler(HandlerServices services)
 
     private async ValueTask FillAsync(
         OffsetFetchResponse.OffsetFetchResponseGroup entry,
-        string group,
-        TopicPartition[]? wanted,
+        OffsetFetchRequest.OffsetFetchRequestGroup group,
         bool requireStable,
-        MemberClaim? claim)
+        bool byId)
     {
-        (entry.ErrorCode, IReadOnlyList<FetchedOffset> offsets) = await FetchAsync(group, wanted, claim);
-        entry.GroupId = group;
+        ClusterImage image = Services.Cluster.Image;
+        TopicPartition[]? wanted = group.Topics is null ? null : Named(
+            from topic in @group.Topics
+            let name = byId ? image.FindTopic(topic.TopicId)?.Name : topic.Name
+            where name is not null
+            select (name, topic.PartitionIndexes));
+        (entry.ErrorCode, IReadOnlyList<FetchedOffset> offsets) =
+            await FetchAsync(group.GroupId, wanted, ClaimOf(group));
+        entry.GroupId = group.GroupId;
+        if (byId && entry.ErrorCode == ErrorCode.None)
+            AddUnknownIds(entry, group, image);
         foreach (IGrouping<string, FetchedOffset> topic in offsets.GroupBy(found => found.Partition.Topic))
         {
+            TopicId id = image.FindTopic(topic.Key)?.Id ?? TopicId.Empty;
+            if (byId && id.IsEmpty)
+                continue;
+
             OffsetFetchResponse.OffsetFetchResponseTopics told = entry.Topics.Add();
-            told.Name = topic.Key;
+            (told.Name, told.TopicId) = (topic.Key, id);
             foreach (FetchedOffset found in topic)
             {
                 OffsetFetchResponse.OffsetFetchResponsePartitions part = told.Partitions.Add();
                 part.PartitionIndex = found.Partition.Partition;
                 (part.CommittedOffset, part.CommittedLeaderEpoch, part.Metadata, part.ErrorCode) =
                     Told(found, requireStable);
+            }
+        }
+    }
+
+    private static void AddUnknownIds(
+        OffsetFetchResponse.OffsetFetchResponseGroup entry,
+        OffsetFetchRequest.OffsetFetchRequestGroup group,
+        ClusterImage image)
+    {
+        foreach (OffsetFetchRequest.OffsetFetchRequestTopics topic in group.Topics ?? [])
+        {
+            if (image.FindTopic(topic.TopicId) is not null)
+                continue;
+
+            OffsetFetchResponse.OffsetFetchResponseTopics result = entry.Topics.Add();
+            result.TopicId = topic.TopicId;
+            foreach (int index in topic.PartitionIndexes)
+            {
+                OffsetFetchResponse.OffsetFetchResponsePartitions part = result.Partitions.Add();
+                (part.PartitionIndex, part.CommittedOffset, part.Metadata) = (index, -1, "");
+                part.ErrorCode = ErrorCode.UnknownTopicId;
             }
         }
     }

@@ -10,13 +10,15 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// DescribeGroups, versions 0 to 5. A group of which nothing is known is shown as dead, without an error; one of the
+/// DescribeGroups, versions 0 to 6. A group of which nothing is known is shown as dead, without an error; one of the
 /// newer protocol as if its members had been given their assignments by one of them, so that tools that know no other
-/// way see it too.
+/// way see it too. From version 6 on both are GROUP_ID_NOT_FOUND (KIP-1043).
 /// </summary>
 internal sealed class DescribeGroupsHandler(HandlerServices services)
     : MessageHandler<DescribeGroupsRequest, DescribeGroupsResponse>(ApiKey.DescribeGroups, services)
 {
+    private const short FirstWithNotFound = 6;
+
     protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         foreach (string id in exchange.Request.Groups)
@@ -31,6 +33,14 @@ internal sealed class DescribeGroupsHandler(HandlerServices services)
                 coordinator.Look(groups => (groups.DescribeConsumer(id), groups.Describe(id)));
             if (entry.ErrorCode != ErrorCode.None)
                 continue;
+
+            if (context.Version >= FirstWithNotFound
+                && (found.Newer is not null || found.Classic.State == GroupState.Dead))
+            {
+                (entry.ErrorCode, entry.GroupState) = (ErrorCode.GroupIdNotFound, nameof(GroupState.Dead));
+                entry.ErrorMessage = $"Group {id} {(found.Newer is null ? "not found" : "is not a classic group")}.";
+                continue;
+            }
 
             GroupMetadata? group = found.Newer is { } newer ? ClassicForm(newer) : found.Classic.Metadata;
             entry.GroupState = found.Newer?.State.ToString() ?? found.Classic.State.ToString();

@@ -36,5 +36,5 @@ internal sealed class ListGroupsHandler(HandlerServices services)
         IsAmong(request.StatesFilter, group.State) && IsAmong(request.TypesFilter, group.Type);
 
     private static bool IsAmong(List<string> wanted, string found) =>
-        wanted.Count == 0 || wanted.Contains(found, StringComparer.OrdinalIgnoreCase);
+        wanted.Count == 0 || wanted.Exists(each => each.Trim().Equals(found, StringComparison.OrdinalIgnoreCase));
 }

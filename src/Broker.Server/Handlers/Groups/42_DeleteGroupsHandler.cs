@@ -13,7 +13,7 @@ internal sealed class DeleteGroupsHandler(HandlerServices services)
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
-        foreach (string group in exchange.Request.GroupsNames)
+        foreach (string group in exchange.Request.GroupsNames.Distinct())
         {
             DeleteGroupsResponse.DeletableGroupResult result = exchange.Response.Results.Add();
             result.GroupId = group;

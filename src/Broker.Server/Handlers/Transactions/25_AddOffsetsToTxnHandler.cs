@@ -9,7 +9,7 @@ using Broker.Server.Transactions;
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// AddOffsetsToTxn, versions 0 to 3: the group's partition of __consumer_offsets is added like any other.
+/// AddOffsetsToTxn, versions 0 to 4: the group's partition of __consumer_offsets is added like any other.
 /// </summary>
 internal sealed class AddOffsetsToTxnHandler(HandlerServices services)
     : MessageHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(ApiKey.AddOffsetsToTxn, services)

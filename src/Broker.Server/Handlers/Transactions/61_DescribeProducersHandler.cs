@@ -12,7 +12,7 @@ using PartitionAnswer = Broker.Protocol.Messages.DescribeProducersResponse.Parti
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// DescribeProducers, version 0, of partitions that this broker leads (KIP-664): what their committed log says, so that
+/// DescribeProducers, version 0, at any replica (KIP-664): what its committed log says, so that
 /// a transaction that hangs can be found.
 /// </summary>
 internal sealed class DescribeProducersHandler(HandlerServices services)
@@ -30,6 +30,8 @@ internal sealed class DescribeProducersHandler(HandlerServices services)
                 PartitionAnswer answer = answers.Partitions.Add();
                 answer.PartitionIndex = index;
                 answer.ErrorCode = PartitionFinder.Find(Services, topic, index, out IPartition? partition);
+                if (topic is null && TopicNames.Check(wanted.Name) is not null)
+                    answer.ErrorCode = ErrorCode.InvalidTopicException;
                 if (partition is not null)
                     Fill(answer, await partition.ProducersAsync());
                 if (answer.ErrorCode != ErrorCode.None)

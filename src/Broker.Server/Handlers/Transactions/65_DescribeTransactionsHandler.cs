@@ -36,8 +36,7 @@ internal sealed class DescribeTransactionsHandler(HandlerServices services)
     {
         entry.TransactionState = state.Status.ToString();
         entry.TransactionTimeoutMs = state.Timeout;
-        bool isOpen = state.IsEnding || state.Status == TransactionStatus.Ongoing;
-        entry.TransactionStartTimeMs = isOpen ? state.Number : -1;
+        entry.TransactionStartTimeMs = state.StartTime;
         (entry.ProducerId, entry.ProducerEpoch) = (state.Producer, state.Epoch);
         DescribeTransactionsResponse.TopicData? topic = null;
         foreach (TopicPartition partition in state.Partitions)

@@ -1,5 +1,7 @@
+using System.Text.RegularExpressions;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Groups.Consumer;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Transactions;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
@@ -8,7 +10,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// ListTransactions, version 0: the ids that this broker coordinates, narrowed by state and producer id (KIP-664).
+/// ListTransactions, versions 0 to 2: the ids that this broker coordinates, filtered by state and producer id
+/// (KIP-664), by age (from 1 on) and by a pattern (from 2 on).
 /// </summary>
 internal sealed class ListTransactionsHandler(HandlerServices services)
     : MessageHandler<ListTransactionsRequest, ListTransactionsResponse>(ApiKey.ListTransactions, services)
@@ -16,12 +19,20 @@ internal sealed class ListTransactionsHandler(HandlerServices services)
     protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (ListTransactionsRequest request, ListTransactionsResponse response) = (exchange.Request, exchange.Response);
+        Regex? pattern = null;
+        if (request.TransactionalIdPattern is { Length: > 0 } text && !TopicPattern.TryParse(text, out pattern))
+        {
+            response.ErrorCode = ErrorCode.InvalidRegularExpression;
+            return ValueTask.FromResult(true);
+        }
+
+        long now = Services.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var wanted = new HashSet<TransactionStatus>();
         foreach (string filter in request.StateFilters)
         {
             if (Enum.TryParse(filter, out TransactionStatus status) && status.ToString() == filter)
                 wanted.Add(status);
-            else
+            else if (filter is not ("Dead" or "PrepareEpochFence")) // Valid in Kafka, never reached here.
                 response.UnknownStateFilters.Add(filter);
         }
 
@@ -33,7 +44,9 @@ internal sealed class ListTransactionsHandler(HandlerServices services)
             foreach (TransactionState state in states)
             {
                 bool isWanted = (request.StateFilters.Count == 0 || wanted.Contains(state.Status))
-                    && (request.ProducerIdFilters.Count == 0 || request.ProducerIdFilters.Contains(state.Producer));
+                    && (request.ProducerIdFilters.Count == 0 || request.ProducerIdFilters.Contains(state.Producer))
+                    && (request.DurationFilter < 0 || now - state.StartTime > request.DurationFilter)
+                    && (pattern is null || pattern.IsMatch(state.Id));
                 if (isWanted)
                     Add(response, state);
             }

@@ -66,6 +66,9 @@ public sealed class ProducerTable
         return epoch < known.Window.Epoch ? SequenceVerdict.StaleEpoch : SequenceVerdict.Accept;
     }
 
+    /// <summary>The producer's newest epoch in the log; null for an unknown producer.</summary>
+    public short? EpochOf(ProducerId producer) => _producers.GetValueOrDefault(producer)?.Window.Epoch;
+
     /// <summary>Of the newest coordinator that has ended a transaction of this producer here; -1: none has.</summary>
     public int CoordinatorEpochOf(ProducerId producer) =>
         _producers.TryGetValue(producer, out Producer? known) ? known.Window.CoordinatorEpoch : -1;

@@ -32,6 +32,8 @@ internal sealed class ProducersQuestion(ProducerTable table) : Proposal
     protected override void Completed(LogIndex index) =>
         throw new InvalidOperationException("Nothing was appended that could be committed.");
 
-    protected override void Failed(ProposalFailure failure) =>
-        _answer.SetResult(new ProducersOutcome(PartitionFault.NotLeader, []));
+    // A follower's owner rejects every proposal, which is as good a turn to read the table as Prepare.
+    protected override void Failed(ProposalFailure failure) => _answer.SetResult(failure == ProposalFailure.NotLeader
+        ? new ProducersOutcome(PartitionFault.None, table.CommittedState())
+        : new ProducersOutcome(PartitionFault.NotLeader, []));
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Handlers.Departing;
@@ -15,11 +16,15 @@ internal sealed class FakeOtherBrokers : IOtherBrokers
     /// <summary>The answer gets lost on its way.</summary>
     public bool LosesAnswers { get; set; }
 
+    /// <summary>The API version of the last forwarded request.</summary>
+    public short LastVersion { get; private set; }
+
     public async ValueTask<PeerReply> AskAsync(BrokerId broker, ReadOnlyMemory<byte> request, TimeSpan patience)
     {
         if (!Benches.TryGetValue(broker.Value, out HandlerBench? bench))
             return new PeerReply(PeerCallStatus.Unavailable, default);
 
+        LastVersion = BinaryPrimitives.ReadInt16BigEndian(request.Span[sizeof(short)..]);
         var passedOn = new PassedOnRequests(bench.Dispatcher, NullLogger.Instance);
         ReadOnlyMemory<byte> body = await passedOn.AnswerAsync(Caller, request);
         return LosesAnswers ? new PeerReply(PeerCallStatus.Lost, default) : new PeerReply(PeerCallStatus.Ok, body);

@@ -46,6 +46,19 @@ public sealed class LateBatchesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_batch_sent_by_topic_id_is_forwarded_in_a_version_that_older_brokers_serve()
+    {
+        Lead(0, 1);
+        ProduceRequest request = Producing(-1, (0, "a"));
+        request.TopicData[0].TopicId = _topic.Id;
+
+        ProduceResponse.TopicProduceResponse result = (await _leaving.AskAsync(request, 13)).Responses[0];
+
+        Assert.Equal((_topic.Id, 40), (result.TopicId, result.PartitionResponses[0].BaseOffset));
+        Assert.Equal(12, _leaving.Others.LastVersion);
+    }
+
+    [Fact]
     public async Task They_are_written_by_the_new_leader_once_it_is_known()
     {
         Task<ProduceResponse> asked = _leaving.AskAsync(Producing(-1, (0, "a"), (1, "a")), WithoutLeaders);
