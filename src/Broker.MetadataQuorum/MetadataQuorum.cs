@@ -18,6 +18,8 @@ public sealed class MetadataQuorum : IMetadataLog, IMetadataVoters, IMetadataPee
     private readonly SeatSurvey _survey;
     private readonly VoterChanges _changes;
     private readonly VoterDesk _desk;
+    private readonly ImageAudit _audit;
+    private readonly Task _auditing;
     private readonly CancellationTokenSource _stopping = new();
     private Follower? _follower;
     private int _disposed;
@@ -32,6 +34,9 @@ public sealed class MetadataQuorum : IMetadataLog, IMetadataVoters, IMetadataPee
         _survey = new SeatSurvey(environment, _seat);
         _changes = new VoterChanges(options, environment, _feed, _seat, _survey);
         _desk = new VoterDesk(options, environment, _feed, _seat, _survey, _changes);
+        _audit = new ImageAudit(options, environment, _feed);
+        _feed.Subscribe(_audit);
+        _auditing = _audit.RunAsync(_stopping.Token);
     }
 
     public MetadataLeadership Leadership => _feed.Leadership;
@@ -93,8 +98,11 @@ public sealed class MetadataQuorum : IMetadataLog, IMetadataVoters, IMetadataPee
 
     public void Subscribe(IMetadataSubscriber subscriber) => _feed.Subscribe(subscriber);
 
-    public ValueTask<QuorumDescription> DescribeAsync(CancellationToken cancellation) =>
-        _desk.DescribeAsync(cancellation);
+    public async ValueTask<QuorumDescription> DescribeAsync(CancellationToken cancellation)
+    {
+        Task<IReadOnlyList<BrokerId>> diverged = _audit.FindDivergedAsync(cancellation);
+        return await _desk.DescribeAsync(cancellation) with { Diverged = await diverged };
+    }
 
     public ValueTask<VoterOutcome> AddAsync(BrokerId broker, TimeSpan patience, CancellationToken cancellation) =>
         _desk.AddAsync(broker, patience, cancellation);
@@ -117,6 +125,7 @@ public sealed class MetadataQuorum : IMetadataLog, IMetadataVoters, IMetadataPee
         }
 
         await _stopping.CancelAsync();
+        await _auditing;
         if (_follower is { } follower)
         {
             await follower.DisposeAsync();
@@ -144,8 +153,8 @@ public sealed class MetadataQuorum : IMetadataLog, IMetadataVoters, IMetadataPee
         {
             return PeerCodec.KindOf(request) switch
             {
-                PeerQuestion.Standing => PeerCodec.Standing(
-                    _foundation.Standing with { Cluster = _feed.Image.ClusterId }),
+                PeerQuestion.Standing => DescribeStanding(),
+                PeerQuestion.ImageHash => await _audit.RespondAsync(request, cancellation),
                 PeerQuestion.Follow when IsVoter => await NewsAsync(PeerCodec.ReadPoint(request), cancellation),
                 PeerQuestion.Barrier when IsVoter => PeerCodec.Barrier(await LeaderBarrierAsync(cancellation)),
                 PeerQuestion.Seat => await ReportAsync(SeatCodec.ReadQuestion(request), cancellation),
@@ -180,6 +189,17 @@ public sealed class MetadataQuorum : IMetadataLog, IMetadataVoters, IMetadataPee
         }
 
         _follower = new Follower(_options, _environment, _feed, _seat, _survey);
+    }
+
+    // A member of a cluster must never look empty, not even while it starts or after it has lost its log: voters with
+    // new disks would bootstrap a second cluster.
+    private byte[] DescribeStanding()
+    {
+        Standing standing = _foundation.Standing;
+        ClusterId cluster = _options.Cluster.IsEmpty ? _feed.Image.ClusterId : _options.Cluster;
+        return standing.Kind == StandingKind.Empty && !cluster.IsEmpty
+            ? []
+            : PeerCodec.Standing(standing with { Cluster = cluster });
     }
 
     private async ValueTask<byte[]> ReportAsync(VoterRoll told, CancellationToken cancellation)

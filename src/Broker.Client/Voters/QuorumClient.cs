@@ -42,7 +42,10 @@ public sealed class QuorumClient
                 .. quorum.Observers.OrderBy(observer => observer.ReplicaId)
                     .Select(observer => new QuorumReplica(observer.ReplicaId, observer.LogEndOffset)),
             ]
-        );
+        )
+        {
+            Diverged = [.. quorum.Diverged],
+        };
     }
 
     /// <summary>Makes a running broker a voter; returns when it is one.</summary>

@@ -14,4 +14,8 @@ public sealed record QuorumDescription(
     long HighWatermark,
     IReadOnlyList<QuorumReplica> Voters,
     IReadOnlyList<QuorumReplica> Observers
-);
+)
+{
+    /// <summary>The brokers whose metadata differs from the other brokers' at the same log index.</summary>
+    public IReadOnlyList<BrokerId> Diverged { get; init; } = [];
+}

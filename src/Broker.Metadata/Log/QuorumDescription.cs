@@ -8,4 +8,8 @@ namespace Broker.Metadata;
 /// <param name="Applied">The last entry that is applied here.</param>
 /// <param name="Members">Voters and observers, by id.</param>
 public sealed record QuorumDescription(
-    MetadataLeadership Leadership, long Applied, ImmutableArray<QuorumMember> Members);
+    MetadataLeadership Leadership, long Applied, ImmutableArray<QuorumMember> Members)
+{
+    /// <summary>The brokers whose image at <see cref="Applied"/> differs from the most common one.</summary>
+    public IReadOnlyList<BrokerId> Diverged { get; init; } = [];
+}

@@ -20,4 +20,7 @@ internal enum PeerQuestion
 
     /// <summary>To the leader: change the voters.</summary>
     Change = 6,
+
+    /// <summary>Requests the hash of the image at an index. Older versions return an empty response.</summary>
+    ImageHash = 7,
 }
