@@ -13,6 +13,7 @@ RootCommand root = new(
 {
     new ServeCommand(),
     new DevCommand(),
+    new RecoverCommand(),
     new Command("topic", "Create, list, describe, alter and delete topics, and delete their oldest records")
     {
         new CreateTopicCommand(),

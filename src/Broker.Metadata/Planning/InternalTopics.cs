@@ -55,9 +55,13 @@ public static class InternalTopics
         ? settings
         : settings with
         {
-            MinInSyncReplicas = Math.Min(settings.MinInSyncReplicas, FewestReplicas(topic)),
+            MinInSyncReplicas = Math.Min(settings.MinInSyncReplicas, FewestVoters(topic)),
             MaxMessageBytes = Math.Max(settings.MaxMessageBytes, TopicSettings.Default.MaxMessageBytes),
         };
+
+    // After a recovery, the target of a reassignment includes brokers that have not been replaced yet.
+    private static int FewestVoters(TopicImage topic) =>
+        topic.Partitions.Min(partition => Math.Min(partition.Original.Length, partition.Target.Length));
 
     internal static int FewestReplicas(TopicImage topic) => topic.Partitions.Min(partition => partition.Target.Length);
 

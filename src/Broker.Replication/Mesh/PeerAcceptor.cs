@@ -128,6 +128,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
                 return null;
 
             Handshake.Hello hello = ReadHello(connection, frame);
+            context.ClusterObserver?.Invoke(context.Self.Cluster, hello.From.Cluster);
             string? refusal = Handshake.Refusal(context.Self, hello)
                 ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From);
             if (refusal is null && hello.Lane == PeerLane.Metadata && directory.Streams is null)

@@ -72,6 +72,7 @@ internal sealed class PeerDialer(PeerMeshContext context)
 
     private PeerIdentity Accept(in Handshake.Welcome welcome, BrokerId target, HostAndPort address)
     {
+        context.ClusterObserver?.Invoke(context.Self.Cluster, welcome.From.Cluster);
         string? refusal = welcome.Refusal;
         if (refusal is null && target != BrokerId.None && welcome.From.Broker != target)
             refusal = $"there is broker {welcome.From.Broker}, not broker {target}";

@@ -51,6 +51,9 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     /// <summary>Takes the metadata lane's connections from now on; the stream is the taker's to dispose.</summary>
     public void AcceptStreams(Action<PeerIdentity, Stream> taker) => _directory.Streams = taker;
 
+    /// <summary>Reports this broker's and the peer's cluster id at every handshake. Call before starting.</summary>
+    public void ObserveClusters(Action<ClusterId, ClusterId> observer) => _context.ClusterObserver = observer;
+
     /// <summary>Hears of sessions from now on.</summary>
     public void Observe(IPeerObserver observer)
     {

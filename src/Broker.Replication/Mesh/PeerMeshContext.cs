@@ -1,3 +1,4 @@
+using Broker.Model;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
@@ -16,6 +17,9 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
     public PeerMeshOptions Options { get; } = options;
 
     public PeerFramePool Frames { get; } = new();
+
+    /// <summary>Receives this broker's and the peer's cluster id at every handshake, refused or not.</summary>
+    public Action<ClusterId, ClusterId>? ClusterObserver { get; set; }
 
     public ToldRefusals Refusals { get; } = new();
 

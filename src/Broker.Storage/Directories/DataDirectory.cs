@@ -10,6 +10,7 @@ namespace Broker.Storage;
 // ROOT/votes/                        terms, votes and flushed marks of all partition groups
 // ROOT/metadata/                     the metadata group's
 // ROOT/topics/<topic id>/<index>/    one replica's log
+// ROOT/recovery/                     the state of a recovery from the loss of a majority (Broker.Server)
 // ROOT/rehearsal/                    what a start tries out (Broker.Cli); gone when the broker is ready
 // ROOT/damaged/votes-<n>/            votes that were lost, as they were found; kept
 // ROOT/damaged/metadata-<n>/         the metadata group's, found damaged; kept
@@ -94,6 +95,12 @@ public sealed class DataDirectory : IDisposable
                 + $"{cluster}; correct metadata.voters, or give this broker another data.dir.");
         }
 
+        ReplaceCluster(cluster);
+    }
+
+    /// <summary>Moves this directory to a cluster that was recovered from its own; durable on return.</summary>
+    public void ReplaceCluster(ClusterId cluster)
+    {
         _identity = _identity with { Cluster = cluster };
         Write(_files, Root, _identity);
     }

@@ -15,6 +15,8 @@ internal sealed class NodeUnderTest(BrokerOptions options, ILoggerFactory logger
 
     public BrokerId Id => options.Id;
 
+    public BrokerOptions Options => options;
+
     public HostAndPort Address => options.Listeners[0].Bind;
 
     public BrokerNode? Current { get; private set; }
@@ -29,10 +31,11 @@ internal sealed class NodeUnderTest(BrokerOptions options, ILoggerFactory logger
     /// <summary>What ended it, once it has ended other than by being told to.</summary>
     public Exception? Failure { get; private set; }
 
-    public void Start()
+    public void Start(Action<FaultyFiles>? inject = null)
     {
         _stop = new CancellationTokenSource();
         Files = new FaultyFiles();
+        inject?.Invoke(Files);
         Failure = null;
         Current = new BrokerNode(options, Environment());
         _running = RunAsync(Current, Files, _stop.Token);
@@ -91,6 +94,7 @@ internal sealed class NodeUnderTest(BrokerOptions options, ILoggerFactory logger
         return real with
         {
             Files = files,
+            MetadataStore = new MetadataStore(files, TimeProvider.System),
             BootId = Boot ?? real.BootId,
             OpenMetadataLog = async (seat, channel, fatal, cancellation) =>
             {

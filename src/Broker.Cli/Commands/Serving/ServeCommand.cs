@@ -44,7 +44,7 @@ internal sealed class ServeCommand : Command
             ExceptionDispatchInfo.Throw(failure);
     }
 
-    private static BrokerOptions Load(FileInfo config, string[] settings)
+    internal static BrokerOptions Load(FileInfo config, string[] settings)
     {
         string json = File.ReadAllText(config.FullName);
         IEnumerable<KeyValuePair<string, string>> environment = Environment.GetEnvironmentVariables()

@@ -1,0 +1,13 @@
+using Broker.Model;
+
+namespace Broker.Metadata;
+
+/// <summary>Offline access to a metadata log. The caller holds the data directory's lock.</summary>
+public interface IMetadataStore
+{
+    /// <summary>Reads all it can of the log, or of a copy that was set aside if that is more recent.</summary>
+    StoredMetadata Read(string directory);
+
+    /// <summary>Sets the log aside and, on a voter, starts a new one from the given state. Repeatable.</summary>
+    void Replace(string directory, BrokerId self, Incarnation incarnation, StoredMetadata metadata);
+}

@@ -1,0 +1,108 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Storage;
+
+namespace Broker.MetadataQuorum;
+
+/// <summary>Salvages and replaces the metadata log of a stopped broker.</summary>
+public sealed class MetadataStore(IFileSystem files, TimeProvider time) : IMetadataStore
+{
+    private const string VotersFile = "voters";
+
+    public StoredMetadata Read(string directory)
+    {
+        string kept = Path.Combine(Path.GetDirectoryName(directory)!, "damaged");
+        return (files.DirectoryExists(kept) ? files.ListDirectories(kept) : [])
+            .Where(name => name.StartsWith(Path.GetFileName(directory) + "-", StringComparison.Ordinal))
+            .Select(name => Path.Combine(kept, name))
+            .Prepend(directory)
+            .Where(files.DirectoryExists)
+            .Select(Salvage)
+            .MaxBy(metadata => metadata.Position) ?? StoredMetadata.None;
+    }
+
+    public void Replace(string directory, BrokerId self, Incarnation incarnation, StoredMetadata metadata)
+    {
+        if (files.DirectoryExists(directory))
+            KeptDirectories.MoveDamaged(files, directory);
+
+        bool votes = metadata.Voters.Contains(self);
+        if (votes)
+            Create(directory, metadata);
+
+        // This also flushes the parent directory.
+        new FounderFile(files, new QuorumOptions(directory, self, incarnation, metadata.Voters))
+            .Write(new FounderNote(votes ? NoteStage.Begun : NoteStage.Left, incarnation, []));
+    }
+
+    private void Create(string directory, StoredMetadata metadata)
+    {
+        (long term, long index) = metadata.Position;
+        files.CreateDirectory(directory);
+        new VoterStore(files, Path.Combine(directory, VotersFile)).Save(new VoterSet([.. metadata.Voters]), index);
+        new SnapshotStore(files, directory).Save(new SnapshotEntry(index, term, ImageCodec.Encode(metadata.Image)));
+        new LogFiles(files, directory, time).Create();
+        WholeFile.Overwrite(files, Path.Combine(directory, LogBounds.FileName), new LogBounds(index, index).Encode());
+        WholeFile.Overwrite(files, Path.Combine(directory, TermAndVote.FileName), new TermAndVote(term, null).Encode());
+    }
+
+    private StoredMetadata Salvage(string directory)
+    {
+        var feed = new ImageFeed(keptBytes: 0);
+        SnapshotEntry? snapshot = ReadSnapshot(directory);
+        if (snapshot is not null)
+            feed.Load(ImageCodec.Decode(new ReadOnlySequence<byte>(snapshot.Image)));
+
+        var entries = new StoredEntries(files, directory);
+        long term = snapshot?.Term ?? 0;
+        long last = ReadLastIndex(directory);
+        for (long index = (snapshot?.Index ?? 0) + 1; index <= last; index++)
+        {
+            // A lower term marks the remains of a truncated tail.
+            if (entries.Read(index) is not { } entry || entry.Term < term)
+                break;
+
+            term = entry.Term;
+            if (entry is { IsConfiguration: false, Payload.Length: > 0 })
+                feed.Apply(RecordCodec.Decode(new ReadOnlySequence<byte>(entry.Payload)), entry.Payload, index);
+        }
+
+        return feed.Image.ClusterId.IsEmpty
+            ? StoredMetadata.None
+            : new StoredMetadata(feed.Image, term, ReadVoters(directory));
+    }
+
+    private long ReadLastIndex(string directory)
+    {
+        long? stored = LogBounds.Decode(WholeFile.Read(files, Path.Combine(directory, LogBounds.FileName)))?.Last;
+        long? promised = Promises.Decode(WholeFile.Read(files, Path.Combine(directory, Promises.FileName)))?.LastIndex;
+        return stored is null ? long.MaxValue : Math.Max(stored.Value, promised ?? 0);
+    }
+
+    private SnapshotEntry? ReadSnapshot(string directory)
+    {
+        try
+        {
+            return new SnapshotStore(files, directory).ReadNewest();
+        }
+        catch (MetadataLogDamagedException)
+        {
+            // The entries may still reach back to the start.
+            return null;
+        }
+    }
+
+    private ImmutableArray<BrokerId> ReadVoters(string directory)
+    {
+        try
+        {
+            return [.. new VoterStore(files, Path.Combine(directory, VotersFile)).Load().Voters];
+        }
+        catch (MetadataLogDamagedException)
+        {
+            return [];
+        }
+    }
+}

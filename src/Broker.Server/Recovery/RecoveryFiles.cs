@@ -1,0 +1,81 @@
+using System.Buffers.Binary;
+using Broker.Model;
+using Broker.Storage;
+
+namespace Broker.Server.Recovery;
+
+/// <summary>The checksummed files in <c>recovery/</c> of a data directory. Changes are atomic and durable.</summary>
+internal sealed class RecoveryFiles(IFileSystem files, string root)
+{
+    /// <summary>The <see cref="RecoveryRequest"/>, until the recovery is complete.</summary>
+    public const string Pending = "pending";
+
+    /// <summary>The lost metadata voters that have not been added again.</summary>
+    public const string LostVoters = "lost-voters";
+
+    /// <summary>The id of a cluster that was recovered without this data directory.</summary>
+    public const string Fenced = "fenced";
+
+    // Format version and CRC-32C.
+    private const int HeaderSize = 8;
+
+    private readonly string _directory = Path.Combine(root, "recovery");
+
+    public static string InventoryOf(BrokerId survivor) => $"inventory-{survivor}";
+
+    public string PathOf(string name) => Path.Combine(_directory, name);
+
+    public bool Exists(string name) => files.FileExists(PathOf(name));
+
+    /// <summary>Returns null if the file is missing or corrupt.</summary>
+    public byte[]? TryRead(string name)
+    {
+        if (!Exists(name))
+            return null;
+
+        using IFile file = files.Open(PathOf(name), FileMode.Open);
+        byte[] bytes = new byte[file.Length];
+        bool isIntact = file.Read(bytes, 0) > HeaderSize && FormatVersion.IsWhole(
+            BinaryPrimitives.ReadInt32LittleEndian(bytes),
+            BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(sizeof(int))),
+            bytes.AsSpan(HeaderSize),
+            PathOf(name));
+        return isIntact ? bytes[HeaderSize..] : null;
+    }
+
+    /// <exception cref="DataDirectoryException">The file is missing or corrupt.</exception>
+    public byte[] Read(string name) => TryRead(name) ?? throw new DataDirectoryException(
+        $"{PathOf(name)} is missing or corrupt. Delete {_directory} and run 'broker recover' again.");
+
+    public void Write(string name, byte[] content)
+    {
+        byte[] header = new byte[HeaderSize];
+        BinaryPrimitives.WriteInt32LittleEndian(header, FormatVersion.First);
+        BinaryPrimitives.WriteUInt32LittleEndian(header.AsSpan(sizeof(int)), Crc32C.Compute(content));
+        files.CreateDirectory(_directory);
+        files.FlushDirectory(root);
+        string draft = PathOf(name) + ".new";
+        using (IFile file = files.Open(draft, FileMode.OpenOrCreate))
+        {
+            file.SetLength(0);
+            file.Write([header, content], 0);
+            file.FlushWithMetadata();
+        }
+
+        files.Rename(draft, PathOf(name));
+        files.FlushDirectory(_directory);
+    }
+
+    public void Delete(string name)
+    {
+        files.DeleteFile(PathOf(name));
+        files.FlushDirectory(_directory);
+    }
+
+    public void DeleteAll()
+    {
+        if (files.DirectoryExists(_directory))
+            files.DeleteDirectory(_directory);
+        files.FlushDirectory(root);
+    }
+}

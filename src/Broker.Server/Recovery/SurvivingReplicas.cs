@@ -1,0 +1,66 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Raft;
+using Broker.Storage;
+using Members = Broker.Raft.Configuration;
+
+namespace Broker.Server.Recovery;
+
+/// <summary>Inspects and rewrites a survivor's partition logs while no replica runs.</summary>
+internal sealed class SurvivingReplicas(DataDirectory directory, LogResources resources)
+{
+    public Dictionary<PartitionId, ReplicaPosition> Positions() => directory.Partitions().ToDictionary(id => id, id =>
+    {
+        using PartitionLog log = Open(id);
+        return new ReplicaPosition(log.LastTerm, log.LastIndex, resources.Journal.Get(id).Term);
+    });
+
+    /// <summary>
+    /// Applies the plan to one replica, and returns its end offset if it is a source. Repeatable after a crash. The
+    /// caller flushes the vote journal.
+    /// </summary>
+    public Offset? Apply(PartitionId id, RecoveredPartition plan, SurvivorInventory own)
+    {
+        bool isSource;
+        using (PartitionLog found = Open(id))
+        {
+            // Sources append identical entries. One that has lost entries since its inventory follows the others.
+            bool isUnchanged = found.LastTerm == plan.Term
+                || found.LastIndex == own.Replicas.GetValueOrDefault(id).LastIndex;
+            isSource = plan.Sources.Contains(own.Broker) && (isUnchanged || plan.Sources.Length == 1);
+            found.AcceptLoss(plan.Term, isTakenIn: isSource);
+        }
+
+        if (!isSource)
+            return null;
+
+        using PartitionLog log = Open(id);
+        if (log.LastTerm != plan.Term)
+            AppendConfiguration(log, plan);
+        return log.NextOffset;
+    }
+
+    private static void AppendConfiguration(PartitionLog log, RecoveredPartition plan)
+    {
+        Members members = Members.Of(VoterSet.Of(plan.Voters.AsSpan()));
+        int size = ConfigurationCodec.SizeOf(members);
+        SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + size);
+        ConfigurationCodec.Encode(members, buffer.Span[EntryFrame.HeaderSize..]);
+        log.Append(EntryFrame.Seal(buffer, 0, size, new EntryHeader
+        {
+            Index = log.LastIndex + 1,
+            Term = plan.Term,
+            Kind = EntryKind.Configuration,
+            Offset = log.NextOffset,
+            MaxTimestamp = -1,
+            Mark = default,
+        }));
+        buffer.Release();
+        if (log.WritePending() is { Status: not WriteStatus.Ok } failed)
+            throw failed.Error ?? new StorageException($"Cannot append to the log of {log.Group}: {failed.Status}");
+        log.Close();
+    }
+
+    private PartitionLog Open(PartitionId id) =>
+        PartitionLog.Open(resources, directory.MakePartition(id), id, directory.Incarnation, LogOptions.Default);
+}
