@@ -72,6 +72,9 @@ public sealed class GroupClient
         IReadOnlyList<GroupProgress> progress = Progress.Of(members, committed, await _bounds
             .FindAsync(Progress.Partitions(members, committed), StartPosition.Latest, token)
             .ConfigureAwait(false));
+        TopicPartition[] lagging = [.. progress.Where(one => one.Lag > 0).Select(one => one.Partition)];
+        progress = Progress.WithExpired(
+            progress, await _bounds.FindAsync(lagging, StartPosition.Earliest, token).ConfigureAwait(false));
         return new GroupDescription(
             group, told.GroupState, told.ProtocolType, told.ProtocolData, answer.Coordinator, members, progress);
     }

@@ -11,9 +11,14 @@ namespace Broker.Client.Groups;
 /// <param name="Owner">The id of the member that reads it; null: none does.</param>
 public sealed record GroupProgress(TopicPartition Partition, Offset? Committed, Offset? LogEnd, string? Owner)
 {
+    /// <summary>The log start offset, if records that the group had not consumed were deleted; else null.</summary>
+    public Offset? ExpiredUpTo { get; init; }
+
     /// <summary>
-    /// How many records are not consumed yet; null where one of both offsets is not known. Never negative: where the
-    /// log ends before the committed offset, nothing is left to read.
+    /// How many offsets are left to consume, not counting deleted records. Never negative; null if the committed offset
+    /// or the log end is not known.
     /// </summary>
-    public long? Lag => Committed is { } committed && LogEnd is { } end ? Math.Max(0, end - committed) : null;
+    public long? Lag => Committed is { } committed && LogEnd is { } end
+        ? Math.Max(0, end - (ExpiredUpTo ?? committed))
+        : null;
 }

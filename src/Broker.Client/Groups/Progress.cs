@@ -16,6 +16,15 @@ internal static class Progress
             .ThenBy(partition => partition.Partition),
     ];
 
+    /// <summary>Marks the partitions whose log starts after the committed offset.</summary>
+    public static IReadOnlyList<GroupProgress> WithExpired(
+        IReadOnlyList<GroupProgress> progress, IReadOnlyDictionary<TopicPartition, Offset> starts) =>
+    [
+        .. progress.Select(one => starts.TryGetValue(one.Partition, out Offset start) && start > one.Committed
+            ? one with { ExpiredUpTo = start }
+            : one),
+    ];
+
     public static IReadOnlyList<GroupProgress> Of(
         IReadOnlyList<MemberDescription> members,
         IReadOnlyDictionary<TopicPartition, Offset> committed,
