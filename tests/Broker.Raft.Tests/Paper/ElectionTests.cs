@@ -87,6 +87,18 @@ public sealed class ElectionTests
         Assert.Equal(Enumerable.Range(shortest, shortest), drawn.Order());
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(20)]
+    public void Election_timeouts_cover_the_configured_range(int jitter)
+    {
+        var options = new RaftOptions { ElectionJitterTicks = jitter };
+        IEnumerable<int> drawn = Enumerable.Range(0, 300)
+            .Select(seed => new Group(1, (setup, _) => setup with { Options = options }, seed))
+            .Select(group => group.TickUntil(() => group[1].IsLeader));
+        Assert.Equal(Enumerable.Range(options.ElectionTicks, jitter), drawn.Distinct().Order());
+    }
+
     [Fact]
     public void Section_3_4_A_split_vote_is_followed_by_another_election()
     {
