@@ -9,6 +9,7 @@ public sealed class ChaosTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_file_comes_back_whole_after_kills_pauses_and_restarts() => Assert.Contains(
         "PASSED",
         await RunAsync("chaos-file", "--records", "60000", "--seconds", "120"),

@@ -16,6 +16,7 @@ public sealed class CopiedDirectoryTests : IDisposable
     [Theory]
     [InlineData(2)]
     [InlineData(4)]
+    [Trait("Tier", "Full")]
     public async Task A_copy_is_kept_out_by_all_while_the_original_goes_on(int original)
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(count: 4);

@@ -12,6 +12,7 @@ public sealed class DrainTests
     private static readonly ConfigResource BrokerFour = new() { Type = ResourceType.Broker, Name = "4" };
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_broker_that_a_stock_client_marked_gets_nothing_until_it_is_taken_back()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(4);
@@ -45,6 +46,7 @@ public sealed class DrainTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_topic_that_is_created_just_after_a_kill_is_led_at_once_by_those_who_live()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();
@@ -59,6 +61,7 @@ public sealed class DrainTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Who_is_not_known_or_not_to_be_done_without_is_not_marked()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();

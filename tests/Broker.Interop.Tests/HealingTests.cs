@@ -19,6 +19,7 @@ public sealed class HealingTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public Task A_full_disk_a_wiped_one_and_lost_votes_are_made_up_for() =>
         LoseAsync(FillAndWipeAsync, LoseVotesAsync, KillAllAsync);
 
@@ -26,6 +27,7 @@ public sealed class HealingTests
     public Task Flipped_bits_are_made_up_for() => LoseAsync(FlipBitsAsync);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public Task Logs_without_their_ends_are_filled_again() => LoseAsync(CutOffAsync);
 
     // When the load ends, all that was acknowledged is read back, and the replicas' files are compared.

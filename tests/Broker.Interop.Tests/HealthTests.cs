@@ -11,6 +11,7 @@ public sealed class HealthTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_broker_that_is_gone_is_told_with_its_partitions_until_it_is_back()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();
@@ -31,6 +32,7 @@ public sealed class HealthTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_voter_that_is_gone_for_good_is_warned_of_until_its_vote_is_taken()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(

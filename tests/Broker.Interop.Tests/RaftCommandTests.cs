@@ -6,11 +6,12 @@ using Xunit;
 namespace Broker.Interop.Tests;
 
 /// <summary><c>broker cluster raft</c>, asked of real processes that die.</summary>
-public sealed class RaftCommandTests
+public sealed class RaftCommandTests(SharedCluster shared)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_group_is_shown_before_and_after_its_leader_dies_and_when_there_can_be_none()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();
@@ -53,11 +54,11 @@ public sealed class RaftCommandTests
     [Fact]
     public async Task What_is_not_there_is_refused_with_what_is()
     {
-        await using ProcessCluster cluster = await ProcessCluster.StartAsync();
-        await BrokerAsync("topic", "create", "orders", "-p", "2", "-r", "3", "-b", cluster.Bootstrap);
-        await RefusesAsync("the partitions of orders are 0 to 1", "orders/2");
+        ProcessCluster cluster = shared.Running;
+        await BrokerAsync("topic", "create", "raft-refusals", "-p", "2", "-r", "3", "-b", cluster.Bootstrap);
+        await RefusesAsync("the partitions of raft-refusals are 0 to 1", "raft-refusals/2");
         await RefusesAsync("no such topic", "others/0");
-        await RefusesAsync("write TOPIC/PARTITION", "orders");
+        await RefusesAsync("write TOPIC/PARTITION", "raft-refusals");
 
         async Task RefusesAsync(string reason, string partition)
         {

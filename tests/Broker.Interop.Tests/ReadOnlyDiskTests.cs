@@ -9,6 +9,7 @@ public sealed class ReadOnlyDiskTests
     private const int Partitions = 4;
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_broker_whose_disk_turns_read_only_is_done_without_until_it_is_started_on_a_sound_one()
     {
         await using LoadedCluster load = await LoadedCluster.StartAsync(StartAsync(), "read-only", Partitions);

@@ -15,6 +15,7 @@ public sealed class ReassignmentTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Replicas_move_under_load_to_a_broker_that_is_killed_and_away_from_one_that_goes()
     {
         await using LoadedCluster load = await LoadedCluster.StartAsync(
@@ -46,6 +47,7 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task What_can_not_be_moved_is_refused_with_the_way_out()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();
@@ -63,6 +65,7 @@ public sealed class ReassignmentTests
 
     /// <summary>A broker that is halted can't be filled, so the first move would not end.</summary>
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_move_is_replaced_where_somebody_says_so_and_watched_until_it_ends()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(

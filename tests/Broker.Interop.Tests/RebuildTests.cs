@@ -31,6 +31,7 @@ public sealed class RebuildTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_broker_that_joins_gets_its_share()
     {
         await using LoadedCluster load = await LoadedCluster.StartAsync(
@@ -65,6 +66,7 @@ public sealed class RebuildTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_disk_without_room_gets_nothing_and_a_broker_that_needs_it_stays()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(3, more: 1, configure: settings =>
@@ -100,6 +102,7 @@ public sealed class RebuildTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task While_a_broker_with_replicas_is_gone_nothing_is_balanced()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();

@@ -18,13 +18,19 @@ public sealed class UpgradeTests
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
 
     [Fact]
-    public async Task Two_adjacent_versions_are_one_cluster_until_the_level_is_raised()
+    public Task Two_adjacent_versions_are_one_cluster_until_the_level_is_raised() => UpgradeAsync(configure: null);
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task A_cluster_at_the_oldest_feature_level_is_upgraded() =>
+        UpgradeAsync(configuration => configuration[FoundingLevel] = OldestLevel);
+
+    private static async Task UpgradeAsync(Action<JsonObject>? configure)
     {
         string before = (await ChildProcess.RunAsync(
             Path.Combine(Tree.Scripts, "previous-release"), [], "", BuildLimit)).Trim();
         string old = Path.Combine(before, "src", "Broker.Cli", "bin", "Release", "net10.0", "broker");
-        await using ProcessCluster cluster = await ProcessCluster.StartAsync(
-            executable: old, configure: configuration => FoundAtOldestLevel(configuration, before));
+        await using ProcessCluster cluster = await ProcessCluster.StartAsync(executable: old, configure: configure);
         var client = new ConfluentClient(cluster.Bootstrap);
         await cluster.RunAsync("topic", "create", Topic, "-p", $"{Partitions}", "-r", "3");
         var writer = new SteadyWriter(client, Topic, Partitions);
@@ -47,16 +53,6 @@ public sealed class UpgradeTests
         await writing;
         await writer.FindAllAsync();
         await Verdict.IsCleanAsync(cluster, Partitions);
-    }
-
-    // A release that does not know the level's setting yet founds at the newest level that it knows.
-    private static void FoundAtOldestLevel(JsonObject configuration, string release)
-    {
-        string known = File.ReadAllText(Path.Combine(release, "docs", "configuration.md"));
-        if (known.Contains(FoundingLevel, StringComparison.Ordinal))
-            configuration[FoundingLevel] = OldestLevel;
-        if (!known.Contains(ProcessCluster.Rehearsal, StringComparison.Ordinal))
-            configuration.Remove(ProcessCluster.Rehearsal);
     }
 
     private static async Task RestartAsync(ProcessCluster cluster, int id, string executable)

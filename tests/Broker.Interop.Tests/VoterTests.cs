@@ -12,6 +12,7 @@ public sealed class VoterTests
     private const int Partitions = 3;
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_voter_is_replaced_under_load_and_the_new_one_counts()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(count: 4);
@@ -47,6 +48,7 @@ public sealed class VoterTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_wiped_voter_votes_again_after_it_was_removed_and_added()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();
@@ -76,6 +78,7 @@ public sealed class VoterTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_request_that_comes_while_the_metadata_leader_is_gone_waits_for_the_next_one()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();

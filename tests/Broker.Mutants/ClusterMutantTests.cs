@@ -7,6 +7,7 @@ namespace Broker.Mutants;
 /// <summary>
 /// Deliberate bugs of Server, each caught by clusters of whole brokers.
 /// </summary>
+[Trait("Tier", "Full")]
 public sealed class ClusterMutantTests
 {
     private static readonly Dictionary<string, int> KnownSeeds = new()

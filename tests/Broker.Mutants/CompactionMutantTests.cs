@@ -11,6 +11,7 @@ namespace Broker.Mutants;
 /// Not among them, because none of these catches it: a pass that did not end counts as if it had, so that what it would
 /// have mapped is never held against older records. It takes a crash between two segments, and another pass later.
 /// </remarks>
+[Trait("Tier", "Full")]
 public sealed class CompactionMutantTests
 {
     private const string Folder = "Compaction/";

@@ -8,6 +8,7 @@ namespace Broker.Mutants;
 /// Deliberate bugs in how groups are coordinated by replicas that come and go, each caught by clusters of whole brokers
 /// with clients that commit and members that share a group's work.
 /// </summary>
+[Trait("Tier", "Full")]
 public sealed class CoordinatorMutantTests
 {
     private static readonly Dictionary<string, int> KnownSeeds = new()

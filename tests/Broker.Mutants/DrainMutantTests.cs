@@ -7,6 +7,7 @@ namespace Broker.Mutants;
 /// <summary>
 /// Deliberate bugs in what follows from a broker's being drained, each caught by clusters whose brokers are.
 /// </summary>
+[Trait("Tier", "Full")]
 public sealed class DrainMutantTests
 {
     private static readonly Dictionary<string, int> KnownSeeds = new() { ["Draining/drained-is-placed"] = 1 };

@@ -7,6 +7,7 @@ namespace Broker.Mutants;
 /// <summary>
 /// Deliberate bugs in how brokers make up for what a disk lost, each caught by clusters whose disks lose what they had.
 /// </summary>
+[Trait("Tier", "Full")]
 public sealed class LossMutantTests
 {
     private static readonly Dictionary<string, int> KnownSeeds = new() { ["Losses/lost-votes-believed"] = 6 };

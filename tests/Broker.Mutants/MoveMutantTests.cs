@@ -7,6 +7,7 @@ namespace Broker.Mutants;
 /// <summary>
 /// Deliberate bugs in how replicas are led from broker to broker, each caught by clusters whose replicas move.
 /// </summary>
+[Trait("Tier", "Full")]
 public sealed class MoveMutantTests
 {
     private static readonly Dictionary<string, int> KnownSeeds = new()

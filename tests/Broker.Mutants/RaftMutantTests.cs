@@ -54,14 +54,15 @@ public sealed class RaftMutantTests
 
     public static TheoryData<string> Mutations =>
         [.. Mutant.All.Where(mutation => mutation.StartsWith("Raft/", StringComparison.Ordinal))
-            .Select(mutation => mutation["Raft/".Length..])];
+            .Select(mutation => mutation["Raft/".Length..])
+            .Where(mutation => Tier.IsFull || CaughtByStories.Contains(mutation))];
 
     [Fact]
     public void Without_a_mutation_the_same_worlds_and_stories_are_sound()
     {
         Mutant.Active = null;
         Assert.Null(Stories.FirstToFail("Broker.Raft.Tests"));
-        for (int seed = 1; seed <= 100; seed++)
+        for (int seed = 1; seed <= Tier.Scale(100); seed++)
         {
             Assert.Null(SeedRun.Try(WorldSetup.Draw(seed)));
             Assert.Null(SeedRun.Try(WorldSetup.DrawMoving(seed)));

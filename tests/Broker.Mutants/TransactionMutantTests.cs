@@ -9,6 +9,7 @@ namespace Broker.Mutants;
 /// Deliberate bugs of transactions, each caught by the stories of a partition's gate and readers or of a coordinator,
 /// or by a property: that of the rules, of the index of aborted transactions, or of pending offsets.
 /// </summary>
+[Trait("Tier", "Full")]
 public sealed class TransactionMutantTests
 {
     private const string Folder = "Transactions/";

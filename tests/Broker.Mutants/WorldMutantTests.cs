@@ -12,6 +12,7 @@ namespace Broker.Mutants;
 /// for one that came after it. An entry would have to leave a log and come back under its old term within one flush,
 /// which takes two elections, and the power to fail between the cut and the next flush.
 /// </remarks>
+[Trait("Tier", "Full")]
 public sealed class WorldMutantTests
 {
     private static readonly Dictionary<string, int> KnownSeeds = new()

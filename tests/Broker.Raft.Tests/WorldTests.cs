@@ -5,7 +5,7 @@ namespace Broker.Raft.Tests;
 
 public sealed class WorldTests
 {
-    private const int Seeds = 600;
+    private static readonly int Seeds = Tier.Scale(600);
 
     [Fact]
     public void Every_invariant_holds_in_bad_worlds_and_progress_returns() => TrySeeds(WorldSetup.Draw);

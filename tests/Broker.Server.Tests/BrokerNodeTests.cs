@@ -10,6 +10,7 @@ using Xunit;
 namespace Broker.Server.Tests;
 
 /// <summary>Whole brokers, on sockets and files: what a client is promised while they come and go.</summary>
+[Trait("Tier", "Default")]
 public sealed class BrokerNodeTests
 {
     private const int NobodyTookOver = 2306;

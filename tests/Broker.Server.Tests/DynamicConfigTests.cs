@@ -8,6 +8,7 @@ using Xunit;
 namespace Broker.Server.Tests;
 
 /// <summary>Settings that are changed while whole brokers run, on sockets and files.</summary>
+[Trait("Tier", "Default")]
 public sealed class DynamicConfigTests
 {
     private const sbyte BrokerResource = 4;

@@ -4,6 +4,7 @@ using Xunit;
 namespace Broker.Server.Tests;
 
 /// <summary>Topics with broker.durability=relaxed: what is written counts (docs/decisions/0012).</summary>
+[Trait("Tier", "Default")]
 public sealed class RelaxedTopicTests
 {
     private const int LacksTail = 3122;

@@ -11,9 +11,14 @@ public sealed class ShortRunTests
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
+    [Fact]
+    public Task Killed_and_isolated_brokers_lose_nothing() =>
+        Broken_brokers_lose_nothing("queue", "native", "namespaces", "kill,isolate", "20s");
+
     [Theory]
     [InlineData("queue", "native", "namespaces", "kill,pause,isolate,one-way,power", "40s")]
     [InlineData("group", "librdkafka", "proxy", "kill,isolate", "20s")]
+    [Trait("Tier", "Full")]
     public async Task Broken_brokers_lose_nothing(
         string workload, string client, string network, string faults, string time)
     {

@@ -53,6 +53,7 @@ public sealed class CompatibilityTests(SharedCluster cluster)
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Every_client_does_it_also_while_a_broker_dies()
     {
         await using ProcessCluster mortal = await ProcessCluster.StartAsync(configure: broker =>

@@ -20,6 +20,7 @@ public sealed class ConsumerGroupTests
     [Theory]
     [InlineData(null)]
     [InlineData("range")]
+    [Trait("Tier", "Full")]
     public async Task Members_come_and_go_and_the_coordinator_too_and_nothing_is_read_again(string? assignor)
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(configure: Hurry);
@@ -58,6 +59,7 @@ public sealed class ConsumerGroupTests
 
     /// <summary>Debian's librdkafka is too old for the newer protocol.</summary>
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_group_moves_to_the_newer_protocol_and_back_while_an_older_client_reads_on()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(configure: Hurry);

@@ -9,7 +9,7 @@ namespace Broker.Interop.Tests.Coordinated;
 /// Stock clients in transactions: what is aborted is seen by nobody who asks for committed records, and what is done
 /// once is there once, whoever dies meanwhile.
 /// </summary>
-public sealed class TransactionTests
+public sealed class TransactionTests(SharedCluster shared)
 {
     private const string Group = "workers";
     private const int Partitions = 3;
@@ -20,7 +20,7 @@ public sealed class TransactionTests
     [Fact]
     public async Task What_is_committed_is_read_and_what_is_aborted_is_not()
     {
-        await using ProcessCluster cluster = await ProcessCluster.StartAsync();
+        ProcessCluster cluster = shared.Running;
         foreach (string client in new[] { "python3-confluent-kafka", "kafkajs" })
         {
             string topic = "accounts-of-" + client;
@@ -42,7 +42,7 @@ public sealed class TransactionTests
     [Fact]
     public async Task Transactions_are_begun_and_aborted_without_a_pause_after_the_last_one()
     {
-        await using ProcessCluster cluster = await ProcessCluster.StartAsync();
+        ProcessCluster cluster = shared.Running;
         await CreateAsync(cluster, "accounts");
         using IProducer<string, string> producer = new ProducerBuilder<string, string>(
             new ProducerConfig { BootstrapServers = cluster.Bootstrap, TransactionalId = "teller" }).Build();
@@ -72,6 +72,7 @@ public sealed class TransactionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Full")]
     public async Task Records_are_transformed_exactly_once_while_brokers_are_killed(bool killsCoordinator)
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();

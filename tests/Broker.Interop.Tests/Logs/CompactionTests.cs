@@ -15,6 +15,7 @@ public sealed class CompactionTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task The_last_value_of_every_key_stays_and_the_disk_does_not_grow()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(

@@ -5,14 +5,15 @@ using Xunit;
 namespace Broker.MetadataQuorum.Tests;
 
 /// <summary>Voters come and go while brokers are killed and cut off. Which ones follows from the seed.</summary>
+[Trait("Tier", "Default")]
 public sealed class VoterChaosTests
 {
     private const int Rounds = 10;
 
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Scale(3))];
+
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [MemberData(nameof(Seeds))]
     public async Task What_was_committed_stays_while_voters_change_and_brokers_die(int seed)
     {
         var random = new Random(seed);

@@ -4,6 +4,7 @@ using Xunit;
 
 namespace Broker.MetadataQuorum.Tests;
 
+[Trait("Tier", "Default")]
 public sealed class VoterRefusalTests
 {
     [Fact]

@@ -344,6 +344,7 @@ public sealed class ReplicaHostTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_thousand_groups_elect_and_rest()
     {
         const int Groups = 1000;

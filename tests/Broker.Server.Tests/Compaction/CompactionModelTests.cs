@@ -1,5 +1,4 @@
 using Broker.Simulation.Disks;
-using FsCheck.Xunit;
 using Xunit;
 
 namespace Broker.Server.Tests.Compaction;
@@ -7,7 +6,7 @@ namespace Broker.Server.Tests.Compaction;
 /// <summary>Compaction against a model, under everything that may happen to the log meanwhile.</summary>
 public sealed class CompactionModelTests
 {
-    [Property(MaxTest = 80, EndSize = 100)]
+    [TieredProperty(80, EndSize = 100)]
     public void What_is_left_is_the_last_of_every_key((byte Kind, ushort A, byte B)[] commands, int seed)
     {
         using var driver = new CompactionDriver(new SimulatedFileSystem(new Random(seed)));
@@ -89,7 +88,7 @@ public sealed class CompactionModelTests
         (byte, ushort, byte)[] commands = Commands(seed);
         (int operations, int passes) = RunUntilCrash(commands, seed, crashAt: 0, powerFails);
         Assert.True(passes >= 3, $"only {passes} passes");
-        for (int crashAt = 1; crashAt <= operations; crashAt++)
+        for (int crashAt = 1; crashAt <= operations; crashAt += Tier.Stride)
             RunUntilCrash(commands, seed, crashAt, powerFails);
     }
 

@@ -7,6 +7,7 @@ using Xunit;
 namespace Broker.Server.Tests.Elections;
 
 /// <summary>ElectLeaders asked of whole brokers, over their connections.</summary>
+[Trait("Tier", "Default")]
 public sealed class PreferredElectionsTests
 {
     private const string Topic = "orders";

@@ -1,5 +1,4 @@
 using Broker.Simulation.Disks;
-using FsCheck.Xunit;
 using Xunit;
 
 namespace Broker.Storage.Tests.Logs;
@@ -10,7 +9,7 @@ public sealed class LogModelTests
     private static readonly LogOptions Small = LogOptions.Default with { SegmentBytes = 8_000, RoundBytes = 4_000 };
     private static readonly LogOptions Middling = LogOptions.Default with { SegmentBytes = 120_000 };
 
-    [Property(MaxTest = 150, EndSize = 80)]
+    [TieredProperty(150, EndSize = 80)]
     public void The_log_is_what_a_list_would_be((byte Kind, ushort A, byte B)[] commands, int seed)
     {
         var disk = new SimulatedFileSystem(new Random(seed));
@@ -34,7 +33,7 @@ public sealed class LogModelTests
     {
         (byte, ushort, byte)[] commands = Commands(seed, 60);
         int operations = RunUntilCrash(commands, seed, crashAt: 0);
-        for (int crashAt = 1; crashAt <= operations; crashAt++)
+        for (int crashAt = 1; crashAt <= operations; crashAt += Tier.Stride)
             RunUntilCrash(commands, seed, crashAt);
     }
 
@@ -45,7 +44,7 @@ public sealed class LogModelTests
     {
         (byte, ushort, byte)[] commands = Commands(seed, 40);
         int operations = RunUntilCrash(commands, seed, crashAt: 0);
-        for (int crashAt = 1 + (seed % 3); crashAt <= operations; crashAt += 3)
+        for (int crashAt = 1 + (seed % 3); crashAt <= operations; crashAt += 3 * Tier.Stride)
             RunOnAfterProcessDied(commands, seed, crashAt);
     }
 
@@ -56,7 +55,7 @@ public sealed class LogModelTests
     {
         (byte, ushort, byte)[] commands = Commands(seed, 60);
         int operations = RunUntilCrash(commands, seed, crashAt: 0);
-        for (int crashAt = 1; crashAt <= operations; crashAt += 7)
+        for (int crashAt = 1; crashAt <= operations; crashAt += 7 * Tier.Stride)
         {
             for (int again = 1; again <= 5; again++)
                 RunUntilCrash(commands, seed, crashAt, again);

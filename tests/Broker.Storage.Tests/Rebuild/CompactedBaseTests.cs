@@ -99,6 +99,7 @@ public sealed class CompactedBaseTests
     }
 
     [Fact]
+    [Trait("Tier", "Default")]
     public void A_power_cut_at_any_step_leaves_the_old_log_or_the_new_one_and_never_damage()
     {
         int begun = 0, kept = 0;

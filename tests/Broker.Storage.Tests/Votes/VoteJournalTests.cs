@@ -1,6 +1,5 @@
 using Broker.Model;
 using Broker.Simulation.Disks;
-using FsCheck.Xunit;
 using Xunit;
 
 namespace Broker.Storage.Tests.Votes;
@@ -61,7 +60,7 @@ public sealed class VoteJournalTests
             [true, true, false], Enumerable.Range(1, 3).Select(group => journal.Get(Group((byte)group)).IsTakenIn));
     }
 
-    [Property(MaxTest = 60, EndSize = 400)]
+    [TieredProperty(60, EndSize = 400)]
     public void It_never_forgets_a_vote_wherever_the_power_fails(
         (byte Group, byte Groups)[] votes, ushort crash, int seed)
     {

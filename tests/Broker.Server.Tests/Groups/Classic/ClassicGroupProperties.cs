@@ -1,6 +1,5 @@
 using Broker.Protocol;
 using Broker.Server.Groups.Classic;
-using FsCheck.Xunit;
 using Xunit;
 
 namespace Broker.Server.Tests.Groups.Classic;
@@ -13,7 +12,7 @@ public sealed class ClassicGroupProperties
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    [Property(MaxTest = 200)]
+    [TieredProperty(200)]
     public void Holds_what_it_promises_and_settles_when_all_is_well(int seed)
     {
         var random = new Random(seed);

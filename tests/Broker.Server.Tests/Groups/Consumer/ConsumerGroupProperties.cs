@@ -1,5 +1,4 @@
 using Broker.Server.Groups.Consumer;
-using FsCheck.Xunit;
 using Xunit;
 
 namespace Broker.Server.Tests.Groups.Consumer;
@@ -11,7 +10,7 @@ namespace Broker.Server.Tests.Groups.Consumer;
 /// </summary>
 public sealed class ConsumerGroupProperties
 {
-    [Property(MaxTest = 200)]
+    [TieredProperty(200)]
     public void Nothing_is_read_twice_and_all_is_read_when_all_is_well(int seed)
     {
         var random = new Random(seed);

@@ -1,7 +1,6 @@
 using Broker.Model;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Transactions;
-using FsCheck.Xunit;
 using Xunit;
 
 namespace Broker.Server.Tests.Partitions.Transactions;
@@ -23,7 +22,7 @@ public sealed class TransactionIndexProperties
 
     private readonly record struct Entry(Kind Kind, ProducerId Producer, Offset At, int Count);
 
-    [Property(MaxTest = 400)]
+    [TieredProperty(400)]
     public void Agrees_with_a_plain_scan_of_the_committed_log(int seed)
     {
         var random = new Random(seed);

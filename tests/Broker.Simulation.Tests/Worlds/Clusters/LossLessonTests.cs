@@ -17,7 +17,7 @@ public sealed class LossLessonTests
 
     private static readonly WorldOptions Calm = WorldOptions.Default with { HasNemesis = false, HasLosses = true };
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 4)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Scale(4))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

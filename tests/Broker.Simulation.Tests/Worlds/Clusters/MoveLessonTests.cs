@@ -46,7 +46,7 @@ public sealed class MoveLessonTests
     [InlineData(Victim.All, Fault.PowerCut)]
     public void Lesson_12_a_move_survives_whatever_fails_on_its_way(Victim victim, Fault fault)
     {
-        for (int moment = 0; moment < Moments; moment++)
+        for (int moment = 0; moment < Moments; moment += Tier.IsFull ? 1 : Moments / 2)
         {
             string? finding = Tell(1000 + moment, Step * moment, victim, fault);
             Assert.True(finding is null, $"{fault} of {victim} at moment {moment}: {finding}");

@@ -16,7 +16,7 @@ public sealed class ReplicaSeedTests
     [MemberData(nameof(Firsts))]
     public void Worlds_keep_every_promise_from_seed(int first)
     {
-        for (int seed = first; seed < first + PerTest; seed++)
+        for (int seed = first; seed < first + Tier.Scale(PerTest); seed++)
         {
             string? finding = new ReplicaWorld(seed, WorldOptions.Default).Run();
             Assert.True(finding is null, $"seed {seed}: {finding}");
@@ -27,7 +27,7 @@ public sealed class ReplicaSeedTests
     [Fact]
     public void Relaxed_groups_lose_only_what_no_voter_has_left()
     {
-        for (int seed = 1; seed <= 2 * PerTest; seed++)
+        for (int seed = 1; seed <= Tier.Scale(2 * PerTest); seed++)
         {
             var world = new ReplicaWorld(seed, WorldOptions.Relaxed);
             string? finding = world.Run();

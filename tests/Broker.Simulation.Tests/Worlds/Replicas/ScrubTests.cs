@@ -14,7 +14,7 @@ public sealed class ScrubTests
     public static TheoryData<int> Seeds => [.. Scenario.SomeSeeds];
 
     /// <summary>Worlds in which groups do fall asleep.</summary>
-    public static TheoryData<int> SleepySeeds => [.. Scenario.SomeSeeds.Where(SleepsIn)];
+    public static TheoryData<int> SleepySeeds => [.. Enumerable.Range(1, 10).Where(SleepsIn)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
