@@ -23,6 +23,20 @@ changed_since() {
     find "$@" \( -name bin -o -name obj -o -name node_modules \) -prune -o -newer "$stamp" -print -quit
 }
 
+# dotnet_build TARGET [OPTION]...: the compiler server keeps running for the next build.
+dotnet_build() {
+    DOTNET_TieredPGO=0 dotnet build "$@" -c "$CONFIGURATION" -m:2 -v q -nologo --tl:off
+}
+
+# Like dotnet_build, but leaves no process behind: the projects share a private compiler server, stopped at the end.
+dotnet_build_isolated() {
+    local pipe="broker-build-$BASHPID-$RANDOM" code=0 sdk
+    dotnet_build "$@" -nodeReuse:false -p:SharedCompilationId="$pipe" || code=$?
+    sdk=$(DOTNET_CLI_UI_LANGUAGE=en dotnet --info | sed -n 's/^ *Base Path: *//p')
+    dotnet exec "$sdk/Roslyn/bincore/VBCSCompiler.dll" -pipename:"$pipe" -shutdown || true
+    return $code
+}
+
 # build_once NAME TARGET FOLDER...: builds TARGET when something in the folders is newer than the last build.
 build_once() {
     local name=$1 target=$2
@@ -37,11 +51,12 @@ build_once() {
             exit 0
         fi
         require_dotnet
+        # Created before the stamp, or the first build's output would look like a change to each project's folder.
+        find "$@" -name node_modules -prune -o -name '*.csproj' -printf '%h/bin\0%h/obj\0' | xargs -0r mkdir -p
         touch "$stamp.new"
-        local servers=()
-        [ -z "${CI:-}" ] || servers=(--disable-build-servers)
-        if ! dotnet build "$target" -c "$CONFIGURATION" -m:2 -v q -nologo --tl:off "${servers[@]}" \
-            >"$STATE/$name.log" 2>&1 9>&-; then
+        local build=dotnet_build
+        [ -z "${CI:-}${BROKER_TEST_TIER:-}" ] || build=dotnet_build_isolated
+        if ! "$build" "$target" >"$STATE/$name.log" 2>&1 9>&-; then
             grep -E ': (error|warning) ' "$STATE/$name.log" | sort -u >&2 || cat "$STATE/$name.log" >&2
             die "the build of $target failed"
         fi
@@ -52,4 +67,25 @@ build_once() {
 build_broker() {
     build_once broker src/Broker.Cli src
     [ -x "$BROKER" ] || die "the build left no executable at $BROKER"
+}
+
+build_chaos() {
+    build_once chaos jepsen-style-tests/Broker.Chaos src jepsen-style-tests/Broker.Chaos
+}
+
+build_all() {
+    local folders=(src tests jepsen-style-tests)
+    [ ! -d "$ROOT/docs/samples" ] || folders+=(docs/samples)
+    build_once all Broker.sln "${folders[@]}"
+    touch -r "$STATE/all.built" "$STATE"/{broker,chaos,simulation}.built
+}
+
+# build_projects PROJECT...: builds part of the solution. Paths are relative to the root.
+build_projects() {
+    local name list
+    name=part-$(cksum <<<"$*" | cut -d ' ' -f 1)
+    list=$(printf '"%s",' "$@")
+    mkdir -p "$STATE"
+    echo "{\"solution\": {\"path\": \"../Broker.sln\", \"projects\": [${list%,}]}}" >"$STATE/$name.slnf"
+    build_once "$name" "$STATE/$name.slnf" src tests jepsen-style-tests
 }
