@@ -8,7 +8,8 @@ namespace Broker.MetadataQuorum;
 /// The metadata group as one broker has it: a voter on DotNext's engine, or a follower of the voters. Any thread may
 /// call. Made by <see cref="OpenAsync"/>; disposing leaves the group without resigning first.
 /// </summary>
-public sealed class MetadataQuorum : IMetadataLog, IMetadataVoters, IMetadataPeerService, IAsyncDisposable
+public sealed class MetadataQuorum
+    : IMetadataLog, IMetadataVoters, IMetadataPeerService, IRejoiningVoter, IAsyncDisposable
 {
     private readonly QuorumOptions _options;
     private readonly QuorumEnvironment _environment;

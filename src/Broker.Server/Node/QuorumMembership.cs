@@ -15,7 +15,7 @@ internal static class QuorumMembership
     /// </summary>
     public static async Task RestoreAsync(IMetadataLog log, NodeWork work, TimeProvider time, CancellationToken stop)
     {
-        if (log is not MetadataQuorum.MetadataQuorum quorum)
+        if (log is not IRejoiningVoter quorum)
             return;
 
         var restored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
