@@ -9,6 +9,7 @@ namespace Broker.Metadata;
 //   BrokerRegistered      always; a new incarnation restarts IncarnationSince
 //   BrokerFenced          of the process that is registered
 //   BrokerUnfenced        of the process that is registered
+//   BrokerUnregistered    always; removes its configs too
 //   TopicCreated          name and id both free
 //   PartitionsAdded       directly behind the last partition
 //   TopicDeleted          of a topic that is there; its id stays in DeletedTopics
@@ -165,6 +166,8 @@ public sealed record ClusterImage
             BrokerRegistered registered => Register(registered, index),
             BrokerFenced fenced => Fence(fenced, fenced.Broker, fenced.Process, true),
             BrokerUnfenced unfenced => Fence(unfenced, unfenced.Broker, unfenced.Process, false),
+            BrokerUnregistered { Broker: var id } =>
+                this with { Brokers = Brokers.Remove(id), BrokerConfigs = BrokerConfigs.Remove(id) },
             TopicCreated topic => CreateTopic(topic, index),
             PartitionsAdded added => AddPartitions(added, index),
             TopicDeleted deleted => DeleteTopic(deleted, index),

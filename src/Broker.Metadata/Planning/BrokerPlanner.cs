@@ -58,6 +58,35 @@ public static class BrokerPlanner
         return old.IsAlive && IsSame(old.Details, details) ? Plan.Nothing : Plan.Of(details);
     }
 
+    /// <summary>Removes the registration of a broker that is stopped and has no replicas.</summary>
+    public static Plan Unregister(ClusterImage image, BrokerId broker)
+    {
+        if (!image.Brokers.ContainsKey(broker))
+        {
+            return Plan.Refuse(RefusalReason.UnknownBroker, $"Broker {broker} is not registered.");
+        }
+
+        if (image.Level < FeatureLevel.UnregisterBroker)
+        {
+            return Plan.Refuse(
+                RefusalReason.LevelTooOld,
+                $"Unregistering a broker needs feature level {FeatureLevel.UnregisterBroker}; this cluster is at "
+                + $"{image.Level}. Upgrade all brokers, then run 'broker cluster finalize'.");
+        }
+
+        int replicas = image.Topics.Values.Sum(topic => topic.Partitions.Count(each => each.Replicas.Contains(broker)));
+        if (replicas > 0)
+        {
+            return Plan.Refuse(
+                RefusalReason.InvalidRequest,
+                $"Broker {broker} still has {replicas} replica(s). Drain it or reassign its partitions first.");
+        }
+
+        return image.IsAlive(broker)
+            ? Plan.Refuse(RefusalReason.InvalidRequest, $"Broker {broker} is running. Stop it first.")
+            : Plan.Of(new BrokerUnregistered(broker));
+    }
+
     private static bool IsSame(BrokerRegistered left, BrokerRegistered right) =>
         left with { Listeners = [] } == right with { Listeners = [] } && left.Listeners.SequenceEqual(right.Listeners);
 }

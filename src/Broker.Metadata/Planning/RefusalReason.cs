@@ -39,4 +39,7 @@ public enum RefusalReason
 
     /// <summary>Replicas would have nowhere to go.</summary>
     NoRoom,
+
+    /// <summary>No broker is registered with that id.</summary>
+    UnknownBroker,
 }

@@ -57,4 +57,7 @@ public static class FeatureLevel
 
     /// <summary>Group configs, and the topic and broker configs that an older broker would ignore.</summary>
     public const int ExtendedConfigs = 7;
+
+    /// <summary>A broker's registration can be removed.</summary>
+    public const int UnregisterBroker = 7;
 }

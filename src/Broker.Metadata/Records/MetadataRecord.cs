@@ -22,6 +22,7 @@ namespace Broker.Metadata;
 [Union(18, typeof(TopicConfigsChanged))]
 [Union(19, typeof(BrokerConfigsChanged))]
 [Union(24, typeof(GroupConfigsChanged))]
+[Union(25, typeof(BrokerUnregistered))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

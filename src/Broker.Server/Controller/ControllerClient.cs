@@ -83,6 +83,17 @@ internal sealed class ControllerClient(
         return (FaultOf(reply), reply?.Refusal);
     }
 
+    public async Task<(ControllerFault Fault, Refusal? Refusal)> UnregisterBrokerAsync(
+        BrokerId broker, TimeSpan timeout, CancellationToken cancellation)
+    {
+        // Below the level, the leader may be of a release that cannot decode the request.
+        if (watch.Image is { Level: < FeatureLevel.UnregisterBroker } image)
+            return (ControllerFault.Refused, BrokerPlanner.Unregister(image, broker).Refusal);
+
+        ControllerReply? reply = await AskAsync(new UnregisterBroker(broker), timeout, cancellation);
+        return (FaultOf(reply), reply?.Refusal);
+    }
+
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) =>
         producerIds.NextAsync(cancellation);
 

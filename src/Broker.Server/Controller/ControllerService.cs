@@ -58,6 +58,7 @@ internal sealed class ControllerService
         return request switch
         {
             RegisterBroker register => await RegisterAsync(register, cancellation),
+            UnregisterBroker remove => await _decisions.DecideAsync(image => Unregister(image, remove), cancellation),
             BrokerHeartbeat heartbeat => Hear(heartbeat),
             CreateTopics create => await _decisions.DecideAsync(
                 image => TopicDecisions.Create(image, create, _defaults(image), Doubted(image)), cancellation),
@@ -198,6 +199,12 @@ internal sealed class ControllerService
         _reports.Add(heartbeat.Reports);
         return new ControllerReply(ControllerStatus.Done) { Index = image.Index };
     }
+
+    private static Decision Unregister(ClusterImage image, UnregisterBroker request) => Decision.Of(
+        request.MayBeDone && !image.Brokers.ContainsKey(request.Broker)
+            ? Plan.Nothing
+            : BrokerPlanner.Unregister(image, request.Broker),
+        new ControllerReply(ControllerStatus.Done));
 
     private static Decision Raise(ClusterImage image, RaiseFeatureLevel request)
     {

@@ -56,6 +56,11 @@ public interface IController
     Task<(ControllerFault Fault, Refusal? Refusal)> AlterGroupConfigsAsync(
         GroupConfigSpec spec, bool validateOnly, TimeSpan timeout, CancellationToken cancellation);
 
+    /// <summary>Removes the registration of a stopped broker that has no replicas.</summary>
+    Task<(ControllerFault Fault, Refusal? Refusal)> UnregisterBrokerAsync(
+        BrokerId broker, TimeSpan timeout, CancellationToken cancellation) =>
+        throw new NotSupportedException("This controller cannot unregister brokers.");
+
     /// <summary>A producer id that nobody else has or will have; null if no metadata leader could be asked.</summary>
     ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation);
 }

@@ -26,6 +26,7 @@ public sealed class RecordCodecTests
             new ReassignmentsFinished([new FinishedMove(Cluster.Topic(1), 2, 77)]),
             new FeatureLevelRaised(2),
             new BrokerDraining(new(3), true),
+            new BrokerUnregistered(new(3)),
             new TopicConfigsChanged(Cluster.Topic(1), Config("retention.ms", "7")),
             new GroupConfigsChanged("g", Config("consumer.session.timeout.ms", "50000")),
             new BrokerConfigsChanged(new(3), Config("log.retention.ms", "7")),

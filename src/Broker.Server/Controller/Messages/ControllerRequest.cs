@@ -21,6 +21,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(AlterTopicConfigs), "alter-topic-configs")]
 [JsonDerivedType(typeof(AlterBrokerConfigs), "alter-broker-configs")]
 [JsonDerivedType(typeof(AlterGroupConfigs), "alter-group-configs")]
+[JsonDerivedType(typeof(UnregisterBroker), "unregister")]
 internal abstract record ControllerRequest
 {
     /// <summary>The same, after a try whose outcome is not known.</summary>
@@ -28,6 +29,14 @@ internal abstract record ControllerRequest
 }
 
 internal sealed record RegisterBroker(BrokerWish Wish) : ControllerRequest;
+
+internal sealed record UnregisterBroker(BrokerId Broker) : ControllerRequest
+{
+    /// <summary>An earlier attempt may have been committed, so a missing registration means success.</summary>
+    public bool MayBeDone { get; init; }
+
+    public override ControllerRequest Again() => this with { MayBeDone = true };
+}
 
 /// <summary>I am alive, and this is new of the partitions that I lead.</summary>
 internal sealed record BrokerHeartbeat(

@@ -24,6 +24,7 @@ internal static class RefusalCode
         RefusalReason.TopicAlreadyExists => ErrorCode.TopicAlreadyExists,
         RefusalReason.UnknownTopic => ErrorCode.UnknownTopicOrPartition,
         RefusalReason.UnknownTopicId => ErrorCode.UnknownTopicId,
+        RefusalReason.UnknownBroker => ErrorCode.BrokerIdNotRegistered,
         RefusalReason.InvalidPartitions => ErrorCode.InvalidPartitions,
         RefusalReason.InvalidReplicationFactor => ErrorCode.InvalidReplicationFactor,
         RefusalReason.InvalidReplicaAssignment => ErrorCode.InvalidReplicaAssignment,

@@ -1,0 +1,12 @@
+using Broker.Model;
+using MessagePack;
+
+namespace Broker.Metadata;
+
+/// <summary>A decommissioned broker is forgotten, together with its dynamic configs and its draining mark.</summary>
+[MessagePackObject]
+public sealed record BrokerUnregistered([property: Key(0)] BrokerId Broker) : MetadataRecord
+{
+    [IgnoreMember]
+    public override int RequiredLevel => FeatureLevel.UnregisterBroker;
+}
