@@ -37,6 +37,9 @@ public ref partial struct ProtocolReader
 
     public readonly int Position => _position;
 
+    /// <summary>How many more strings and structs in arrays the frame may hold.</summary>
+    public readonly int ElementsLeft => _elementsLeft;
+
     public readonly int Remaining => _end - _position;
 
     /// <summary>Kafka itself lets bytes behind a message pass; whoever wants to know calls this.</summary>

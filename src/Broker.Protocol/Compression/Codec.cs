@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.IO.Compression;
 using System.Runtime.InteropServices;
+using K4os.Compression.LZ4;
 using K4os.Compression.LZ4.Streams;
 using ZstdSharp;
+using ZstdSharp.Unsafe;
 
 namespace Broker.Protocol.Compression;
 
@@ -11,8 +13,17 @@ public static class Codec
 {
     private const int ChunkSize = 64 * 1024;
     private const int ZstdLevel = 3;
+    private const int Lz4DefaultLevel = 9;
 
-    public static void Compress(CompressionType type, ReadOnlyMemory<byte> source, IBufferWriter<byte> target)
+    // From this level on, zstd's match tables take up to hundreds of MiB unless they are capped (here at 16 MiB).
+    private const int ZstdLargeTablesLevel = 10;
+    private const int ZstdMaxTableLog = 21;
+
+    public static void Compress(CompressionType type, ReadOnlyMemory<byte> source, IBufferWriter<byte> target) =>
+        Compress(type, level: null, source, target);
+
+    internal static void Compress(
+        CompressionType type, int? level, ReadOnlyMemory<byte> source, IBufferWriter<byte> target)
     {
         switch (type)
         {
@@ -20,17 +31,18 @@ public static class Codec
                 target.Write(source.Span);
                 break;
             case CompressionType.Gzip:
-                CompressGzip(source.Span, target);
+                CompressGzip(source.Span, level, target);
                 break;
             case CompressionType.Snappy:
                 SnappyFraming.Compress(source.Span, target);
                 break;
             case CompressionType.Lz4:
                 // Java's reader refuses frames whose blocks depend on each other.
-                LZ4Frame.Encode(source.Span, target, new LZ4EncoderSettings { ChainBlocks = false });
+                var settings = new LZ4EncoderSettings { ChainBlocks = false, CompressionLevel = Lz4LevelOf(level) };
+                LZ4Frame.Encode(source.Span, target, settings);
                 break;
             case CompressionType.Zstd:
-                CompressZstd(source.Span, target);
+                CompressZstd(source.Span, level ?? ZstdLevel, target);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(type), type, "not a codec");
@@ -97,10 +109,16 @@ public static class Codec
         }
     }
 
-    private static void CompressGzip(ReadOnlySpan<byte> source, IBufferWriter<byte> target)
+    // As in Kafka, the default level selects the fast compressor and every other level the high-compression one.
+    private static LZ4Level Lz4LevelOf(int? level) => level is null or Lz4DefaultLevel
+        ? LZ4Level.L00_FAST
+        : (LZ4Level)Math.Clamp(level.Value, (int)LZ4Level.L03_HC, (int)LZ4Level.L12_MAX);
+
+    private static void CompressGzip(ReadOnlySpan<byte> source, int? level, IBufferWriter<byte> target)
     {
         using MemoryStream compressed = new();
-        using (GZipStream gzip = new(compressed, CompressionLevel.Optimal, leaveOpen: true))
+        var options = new ZLibCompressionOptions { CompressionLevel = level ?? -1 };
+        using (GZipStream gzip = new(compressed, options, leaveOpen: true))
         {
             gzip.Write(source);
         }
@@ -108,9 +126,15 @@ public static class Codec
         target.Write(compressed.GetBuffer().AsSpan(0, (int)compressed.Length));
     }
 
-    private static void CompressZstd(ReadOnlySpan<byte> source, IBufferWriter<byte> target)
+    private static void CompressZstd(ReadOnlySpan<byte> source, int level, IBufferWriter<byte> target)
     {
-        using Compressor zstd = new(ZstdLevel);
+        using Compressor zstd = new(level);
+        if (level >= ZstdLargeTablesLevel)
+        {
+            zstd.SetParameter(ZSTD_cParameter.ZSTD_c_hashLog, ZstdMaxTableLog);
+            zstd.SetParameter(ZSTD_cParameter.ZSTD_c_chainLog, ZstdMaxTableLog);
+        }
+
         Span<byte> room = target.GetSpan(Compressor.GetCompressBound(source.Length));
         target.Advance(zstd.Wrap(source, room));
     }

@@ -10,10 +10,10 @@ namespace Broker.Protocol.Compression;
 /// </summary>
 internal static class SnappyFraming
 {
-    private const int JavaHeaderSize = 16;
+    public const int JavaHeaderSize = 16;
 
     // 0x82, "SNAPPY", 0.
-    private static ReadOnlySpan<byte> JavaMagic => [0x82, 0x53, 0x4E, 0x41, 0x50, 0x50, 0x59, 0];
+    public static ReadOnlySpan<byte> JavaMagic => [0x82, 0x53, 0x4E, 0x41, 0x50, 0x50, 0x59, 0];
 
     public static void Compress(ReadOnlySpan<byte> source, IBufferWriter<byte> target)
     {

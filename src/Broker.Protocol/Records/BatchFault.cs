@@ -22,4 +22,7 @@ public enum BatchFault : byte
 
     /// <summary>It is compressed in a way that is not known.</summary>
     UnsupportedCodec,
+
+    /// <summary>A record's timestamp is outside the range that the topic accepts.</summary>
+    InvalidTimestamp,
 }

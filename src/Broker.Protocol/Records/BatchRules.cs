@@ -5,4 +5,21 @@ namespace Broker.Protocol.Records;
 /// <param name="OpenCompressed">Inflates compressed batches and walks their records too.</param>
 /// <param name="MaxInflatedBytes">How far a compressed batch may inflate before it is refused.</param>
 public readonly record struct BatchRules(
-    int MaxBatchBytes, bool OpenCompressed = false, int MaxInflatedBytes = 256 << 20);
+    int MaxBatchBytes, bool OpenCompressed = false, int MaxInflatedBytes = 256 << 20)
+{
+    /// <summary>The most decompressed bytes held in memory at once: a snappy block or a zstd window.</summary>
+    public int MaxBufferBytes
+    {
+        get => field > 0 ? field : int.MaxValue;
+        init;
+    }
+
+    /// <summary>Rejects records with a null key, as a compacted topic does.</summary>
+    public bool RequiresKeys { get; init; }
+
+    /// <summary>The earliest timestamp accepted, in Unix milliseconds. -1 (no timestamp) is always accepted.</summary>
+    public long? MinTimestamp { get; init; }
+
+    /// <summary>The latest timestamp accepted, in Unix milliseconds. Null means no limit.</summary>
+    public long? MaxTimestamp { get; init; }
+}

@@ -11,4 +11,13 @@ public readonly record struct BatchVerdict(
     BatchFault Fault, RecordBatchHeader Header, long MaxTimestamp, int BadRecord, string? Message)
 {
     public bool IsValid => Fault == BatchFault.None;
+
+    /// <summary>The records with a missing key or an invalid timestamp, up to 10,000. Null if there are none.</summary>
+    public IReadOnlyList<RecordError>? RecordErrors { get; init; }
+
+    /// <summary>Whether validation stopped at a decompression limit of <see cref="BatchRules"/>.</summary>
+    public bool ExceedsDecompressionLimit { get; init; }
+
+    /// <summary>The largest timestamp in the scanned records, even if the header says LogAppendTime.</summary>
+    public long MaxCreateTime { get; init; }
 }

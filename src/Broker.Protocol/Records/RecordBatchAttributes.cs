@@ -41,4 +41,6 @@ public readonly record struct RecordBatchAttributes(short Bits)
     public RecordBatchAttributes WithDeleteHorizon() => new((short)((ushort)Bits | DeleteHorizonBit));
 
     public RecordBatchAttributes WithLogAppendTime() => new((short)((ushort)Bits | LogAppendTimeBit));
+
+    internal RecordBatchAttributes WithCreateTime() => new((short)(Bits & ~LogAppendTimeBit));
 }

@@ -15,7 +15,13 @@ public static class RecordBatchRecoder
     /// </summary>
     /// <exception cref="ProtocolException">The records can't be inflated, or not within the bound.</exception>
     public static void Recode(
-        ReadOnlyMemory<byte> batch, CompressionType codec, int maxInflatedBytes, BoundedBuffer into)
+        ReadOnlyMemory<byte> batch, CompressionType codec, int maxInflatedBytes, BoundedBuffer into) =>
+        Recode(batch, codec, level: null, maxInflatedBytes, into);
+
+    /// <summary>Recompresses at a level of <c>compression.CODEC.level</c>; null selects the codec's default.</summary>
+    /// <exception cref="ProtocolException">The records are corrupt or exceed the limit.</exception>
+    public static void Recode(
+        ReadOnlyMemory<byte> batch, CompressionType codec, int? level, int maxInflatedBytes, BoundedBuffer into)
     {
         RecordBatchAttributes attributes = new(BinaryPrimitives.ReadInt16BigEndian(batch.Span[Attributes..]));
         using BoundedBuffer records = new(maxInflatedBytes);
@@ -23,7 +29,7 @@ public static class RecordBatchRecoder
 
         int start = into.WrittenCount;
         into.Write(batch.Span[..HeaderSize]);
-        Codec.Compress(codec, records.WrittenMemory, into);
+        Codec.Compress(codec, level, records.WrittenMemory, into);
         Span<byte> recoded = into.WrittenForUpdate[start..];
         BinaryPrimitives.WriteInt32BigEndian(recoded[BatchLength..], recoded.Length - LogOverhead);
         BinaryPrimitives.WriteInt16BigEndian(recoded[Attributes..], attributes.With(codec).Bits);

@@ -24,6 +24,14 @@ public static class RecordBatchStamp
         StampMaxTimestamp(batch, timestamp);
     }
 
+    /// <summary>Sets the timestamp type to CreateTime, sets the largest timestamp and updates the checksum.</summary>
+    public static void StampCreateTime(Span<byte> batch, long maxTimestamp)
+    {
+        RecordBatchAttributes attributes = new(BinaryPrimitives.ReadInt16BigEndian(batch[Attributes..]));
+        BinaryPrimitives.WriteInt16BigEndian(batch[Attributes..], attributes.WithCreateTime().Bits);
+        StampMaxTimestamp(batch, maxTimestamp);
+    }
+
     /// <summary>Corrects the largest timestamp and renews the checksum.</summary>
     public static void StampMaxTimestamp(Span<byte> batch, long maxTimestamp)
     {

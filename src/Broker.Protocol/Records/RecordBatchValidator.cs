@@ -11,6 +11,10 @@ namespace Broker.Protocol.Records;
 public static class RecordBatchValidator
 {
     private const int NoRecord = -1;
+    private const long NoTimestamp = -1;
+
+    /// <summary>Bounds the response: a small compressed batch can hold millions of invalid records.</summary>
+    private const int MaxRecordErrors = 10_000;
 
     /// <param name="batch">Exactly one batch is expected; a producer sends one for each partition.</param>
     /// <param name="rules">What the topic asks for.</param>
@@ -32,15 +36,25 @@ public static class RecordBatchValidator
             return refusal;
         }
 
-        ReadOnlyMemory<byte> records = batch[RecordBatchLayout.HeaderSize..];
-        if (header.Attributes.Compression == CompressionType.None)
+        if (header.Attributes.Compression != CompressionType.None && !rules.OpenCompressed)
         {
-            return Walk(records.Span, header);
+            return Accept(header, header.MaxTimestamp);
         }
 
-        return rules.OpenCompressed
-            ? WalkCompressed(records, header, rules.MaxInflatedBytes)
-            : Accept(header, header.MaxTimestamp);
+        var records = new RecordScanner(batch, rules);
+        try
+        {
+            return Walk(ref records, header, rules);
+        }
+        catch (ProtocolException e)
+        {
+            BatchVerdict unreadable = Refuse(header, BatchFault.InvalidRecord, e.Message);
+            return unreadable with { ExceedsDecompressionLimit = records.ExceededLimit };
+        }
+        finally
+        {
+            records.Dispose();
+        }
     }
 
     private static BatchVerdict? CheckHeader(ReadOnlySpan<byte> batch, in RecordBatchHeader header, in BatchRules rules)
@@ -100,48 +114,49 @@ public static class RecordBatchValidator
         return null;
     }
 
-    private static BatchVerdict Walk(ReadOnlySpan<byte> records, in RecordBatchHeader header)
+    private static BatchVerdict Walk(ref RecordScanner records, in RecordBatchHeader header, in BatchRules rules)
     {
-        int position = 0;
+        (long earliest, long latest) = (rules.MinTimestamp ?? long.MinValue, rules.MaxTimestamp ?? long.MaxValue);
         long maxTimestamp = long.MinValue;
-        for (int i = 0; i < header.RecordCount; i++)
+        List<RecordError>? errors = null;
+        string? outOfRange = null;
+        for (int i = 0; i < header.RecordCount && errors is not { Count: MaxRecordErrors }; i++)
         {
-            if (!RecordParser.TryRead(records, ref position, out RecordView record))
-            {
+            if (!records.MoveNext())
                 return Refuse(header, BatchFault.InvalidRecord, $"record {i} is malformed", i);
-            }
+            if (records.OffsetDelta is var delta && delta != i)
+                return Refuse(header, BatchFault.InvalidRecord, $"record {i} has offset delta {delta}", i);
 
-            if (record.OffsetDelta != i)
+            long timestamp = header.BaseTimestamp + records.TimestampDelta;
+            maxTimestamp = Math.Max(maxTimestamp, timestamp);
+            if (rules.RequiresKeys && !records.HasKey)
             {
-                return Refuse(header, BatchFault.InvalidRecord, $"record {i} has offset delta {record.OffsetDelta}", i);
+                (errors ??= []).Add(new RecordError(i, "A record of a compacted topic needs a key."));
             }
-
-            maxTimestamp = Math.Max(maxTimestamp, header.BaseTimestamp + record.TimestampDelta);
+            else if ((timestamp < earliest || timestamp > latest) && timestamp != NoTimestamp)
+            {
+                outOfRange ??= $"The timestamp is out of range: message.timestamp.before.max.ms and "
+                    + $"message.timestamp.after.max.ms allow [{earliest}, {latest}].";
+                (errors ??= []).Add(new RecordError(i, outOfRange));
+            }
         }
 
-        return position == records.Length
-            ? Accept(header, header.Attributes.IsLogAppendTime ? header.MaxTimestamp : maxTimestamp)
-            : Refuse(header, BatchFault.InvalidRecord, $"{records.Length - position} bytes behind the last record");
+        if (errors is [var first, ..])
+        {
+            BatchFault fault = outOfRange is null ? BatchFault.InvalidRecord : BatchFault.InvalidTimestamp;
+            return Refuse(header, fault, outOfRange ?? first.Message, first.Index) with { RecordErrors = errors };
+        }
+
+        return records.HasMore()
+            ? Refuse(header, BatchFault.InvalidRecord, "there are extra bytes after the last record")
+            : Accept(header, maxTimestamp);
     }
 
-    private static BatchVerdict WalkCompressed(
-        ReadOnlyMemory<byte> records, in RecordBatchHeader header, int maxInflatedBytes)
+    private static BatchVerdict Accept(in RecordBatchHeader header, long maxCreateTime)
     {
-        using BoundedBuffer inflated = new(maxInflatedBytes);
-        try
-        {
-            Codec.Decompress(header.Attributes.Compression, records, inflated);
-        }
-        catch (ProtocolException e)
-        {
-            return Refuse(header, BatchFault.InvalidRecord, e.Message);
-        }
-
-        return Walk(inflated.WrittenSpan, header);
+        long maxTimestamp = header.Attributes.IsLogAppendTime ? header.MaxTimestamp : maxCreateTime;
+        return new(BatchFault.None, header, maxTimestamp, NoRecord, null) { MaxCreateTime = maxCreateTime };
     }
-
-    private static BatchVerdict Accept(in RecordBatchHeader header, long maxTimestamp) =>
-        new(BatchFault.None, header, maxTimestamp, NoRecord, null);
 
     private static BatchVerdict Refuse(
         in RecordBatchHeader header, BatchFault fault, string message, int record = NoRecord) =>

@@ -1,0 +1,132 @@
+using Broker.Protocol.Compression;
+
+namespace Broker.Protocol.Records;
+
+/// <summary>
+/// Iterates over the offsets and timestamps of a batch's records. Compressed records are streamed, and keys, values and
+/// headers are skipped, so memory does not grow with their size. Dispose it after use.
+/// </summary>
+public ref struct RecordScanner
+{
+    private readonly ChunkDecoder? _decoder;
+    private ReadOnlySpan<byte> _chunk;
+    private int _position;
+    private long _chunkStart;
+    private bool _isLastChunk;
+
+    /// <param name="batch">Exactly one record batch, including its header.</param>
+    /// <param name="rules">Supplies the decompression limits.</param>
+    /// <exception cref="ProtocolException">The codec is unknown.</exception>
+    public RecordScanner(ReadOnlyMemory<byte> batch, scoped in BatchRules rules)
+    {
+        CompressionType codec = RecordBatchHeader.Read(batch.Span).Attributes.Compression;
+        ReadOnlyMemory<byte> records = batch[RecordBatchLayout.HeaderSize..];
+        _isLastChunk = codec == CompressionType.None;
+        if (_isLastChunk)
+            _chunk = records.Span;
+        else
+            _decoder = ChunkDecoder.Create(codec, records, rules.MaxInflatedBytes, rules.MaxBufferBytes);
+    }
+
+    /// <summary>The current record's timestamp minus the batch's base timestamp, in milliseconds.</summary>
+    public long TimestampDelta { get; private set; }
+
+    /// <summary>The current record's offset minus the batch's base offset.</summary>
+    public int OffsetDelta { get; private set; }
+
+    /// <summary>False if the current record's key is null.</summary>
+    public bool HasKey { get; private set; }
+
+    internal readonly bool ExceededLimit => _decoder is { ExceededLimit: true };
+
+    private readonly long Consumed => _chunkStart + _position;
+
+    /// <summary>Advances to the next record. Returns false if there is none or it is malformed.</summary>
+    /// <exception cref="ProtocolException">The compressed stream is corrupt or exceeds a limit.</exception>
+    public bool MoveNext()
+    {
+        int end = _position;
+        if (!RecordParser.TryRead(_chunk, ref end, out RecordView record))
+            return TryReadAcrossChunks();
+
+        _position = end;
+        (TimestampDelta, OffsetDelta, HasKey) = (record.TimestampDelta, record.OffsetDelta, record.HasKey);
+        return true;
+    }
+
+    /// <summary>Releases the decompression buffers.</summary>
+    public readonly void Dispose() => _decoder?.Dispose();
+
+    /// <summary>Whether any byte is left. At the end of the stream this verifies the codec's trailer.</summary>
+    internal bool HasMore()
+    {
+        if (_position == _chunk.Length && !_isLastChunk)
+        {
+            _chunkStart += _chunk.Length;
+            _chunk = _decoder!.Next();
+            _position = 0;
+            _isLastChunk = _chunk.IsEmpty;
+        }
+
+        return _position < _chunk.Length;
+    }
+
+    private bool TryReadAcrossChunks()
+    {
+        if (!TryReadInt32(out int length))
+            return false;
+        long end = Consumed + length;
+        if (!TrySkip(1) || !TryReadInt64(out long timestampDelta) || !TryReadInt32(out int offsetDelta)
+            || !TrySkipField(end, out bool hasKey) || !TrySkipField(end, out _)
+            || !TryReadInt32(out int headers) || headers < 0)
+        {
+            return false;
+        }
+
+        for (int i = 0; i < headers; i++)
+        {
+            if (!TrySkipField(end, out bool hasName) || !hasName || !TrySkipField(end, out _))
+                return false;
+        }
+
+        (TimestampDelta, OffsetDelta, HasKey) = (timestampDelta, offsetDelta, hasKey);
+        return Consumed == end;
+    }
+
+    private bool TrySkipField(long recordEnd, out bool isPresent)
+    {
+        bool isValid = TryReadInt32(out int length) && length >= -1 && length <= recordEnd - Consumed;
+        isPresent = length >= 0;
+        return isValid && TrySkip(length);
+    }
+
+    private bool TrySkip(int count)
+    {
+        while (count > 0 && HasMore())
+        {
+            int skipped = Math.Min(count, _chunk.Length - _position);
+            _position += skipped;
+            count -= skipped;
+        }
+
+        return count <= 0;
+    }
+
+    private bool TryReadInt32(out int value)
+    {
+        long start = Consumed;
+        bool isRead = TryReadInt64(out long wide);
+        value = (int)wide;
+        return isRead && value == wide && Consumed - start <= ZigZag.MaxInt32Bytes;
+    }
+
+    private bool TryReadInt64(out long value)
+    {
+        Span<byte> bytes = stackalloc byte[ZigZag.MaxInt64Bytes];
+        int length = 0;
+        while (length < bytes.Length && (length == 0 || bytes[length - 1] >= 0x80) && HasMore())
+            bytes[length++] = _chunk[_position++];
+        int position = 0;
+        return ZigZag.TryRead(bytes[..length], ref position, out value);
+    }
+}
