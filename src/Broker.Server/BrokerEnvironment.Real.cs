@@ -1,6 +1,7 @@
 using Broker.MetadataQuorum;
 using Broker.Replication;
 using Broker.Server.Configuration.Live;
+using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -15,9 +16,12 @@ public sealed partial record BrokerEnvironment
         loggers = LoggerLevels.ForBroker(loggers);
         var files = new PosixFileSystem();
         var quorumRandom = new Random(random.Next());
+        ResourceLimits limits = ResourceLimits.OfProcess();
+        SharedBuffer.LimitPool(limits.BufferPoolBytes);
         return new BrokerEnvironment
         {
             Time = time,
+            Limits = limits,
             Scheduler = new ThreadScheduler(),
             Files = files,
             BootId = PosixFileSystem.ReadBootId(),

@@ -38,4 +38,7 @@ public sealed partial record BrokerEnvironment
 
     /// <summary>How groups are run, as far as no setting says it: the simulator makes everything small.</summary>
     public ReplicaHostOptions Replicas { get; init; } = ReplicaHostOptions.Default;
+
+    /// <summary>The heap and file descriptors that this broker's default budgets are derived from.</summary>
+    public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;
 }

@@ -46,10 +46,11 @@ public sealed class BrokerNode
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
-        _options = options;
+        _options = DerivedDefaults.Apply(options, environment.Limits);
         _environment = environment;
         _departure = new Departure(environment.Time);
         _logger = environment.Loggers.CreateLogger("Broker.Node");
+        ResourceLog.Report(_logger, options, _options);
     }
 
     /// <summary>Completes when clients are served and every partition that this broker leads can answer.</summary>

@@ -185,7 +185,8 @@ internal sealed class WriteLane : IDisposable
         int truncations = log.Truncations;
         WriteOutcome outcome = log.WritePending();
         _metrics.CountWritten(outcome.Bytes);
-        bool flushes = owner.Unflushed.MustFlush(outcome);
+        bool isShortOfDescriptors = log.IsShortOfDescriptors;
+        bool flushes = owner.Unflushed.MustFlush(outcome) || isShortOfDescriptors;
         var round = new Round(owner, truncations, outcome, flushes && outcome.NeedsFlush);
         if (round.IsFlushed)
             log.CollectDirty(_planner);
@@ -197,6 +198,12 @@ internal sealed class WriteLane : IDisposable
             _round.Add(round);
         else
             Report(round);
+
+        if (isShortOfDescriptors)
+        {
+            Flush();
+            FlushSoon();
+        }
     }
 
     private void List(GroupOwner owner)

@@ -36,5 +36,6 @@ internal sealed class CompactedLogs(
         new AbortedRecords(partition.Transactions.AllAborted()),
         now,
         partition.Settings.DeleteRetentionMs,
-        now - (long)producerExpiration.TotalMilliseconds);
+        now - (long)producerExpiration.TotalMilliseconds,
+        options.MaxDecompressedBytes);
 }

@@ -10,4 +10,7 @@ public sealed record CompactionOptions
 
     /// <summary>For the keys of one pass, at most.</summary>
     public required long TableBytes { get; init; }
+
+    /// <summary>A batch that decompresses to more bytes than this is kept as it is.</summary>
+    internal int MaxDecompressedBytes { get; init; } = 256 << 20;
 }

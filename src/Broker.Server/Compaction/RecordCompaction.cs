@@ -22,8 +22,11 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
 
     /// <summary>Something is left of the transaction that the next marker of these ends.</summary>
     private readonly HashSet<ProducerId> _inTransaction = [];
-    private readonly RecordBatchReader _reader = new();
+    private readonly RecordBatchReader _reader;
     private readonly RecordBatchCleaner _cleaner = new();
+
+    /// <summary>A batch was kept unread. It may hold deleted keys, so the tombstones after it must stay.</summary>
+    private bool _keepsTombstones;
 
     /// <param name="keys">Empty, and for this pass.</param>
     /// <param name="aborted">All transactions that were, as far as the pass goes: none of them is open.</param>
@@ -31,8 +34,14 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
     /// <param name="deleteRetentionMs">How long marks of deleted keys stay from now on.</param>
     /// <param name="producersSince">Producers that wrote last before this time need not be remembered.</param>
     public RecordCompaction(
-        KeyTable keys, AbortedRecords aborted, long now, long deleteRetentionMs, long producersSince)
+        KeyTable keys,
+        AbortedRecords aborted,
+        long now,
+        long deleteRetentionMs,
+        long producersSince,
+        int maxDecompressedBytes = 256 << 20)
     {
+        _reader = new RecordBatchReader(maxDecompressedBytes);
         _keys = keys;
         _aborted = aborted;
         _now = now;
@@ -117,6 +126,7 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
         }
         else if (!TryOpen(entry))
         {
+            _keepsTombstones = true;
             return CompactionVerdict.Keep;
         }
         else if (needsHorizon = Judge(entry.Offset, horizon: null))
@@ -172,7 +182,7 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
             }
 
             bool isLatest = !(_keys.LastOf(record.Key) > baseOffset + record.OffsetDelta);
-            if (!isLatest || (!record.HasValue && isOver))
+            if (!isLatest || (!record.HasValue && isOver && !_keepsTombstones))
                 continue;
             hasMarks |= !record.HasValue;
             _cleaner.Keep(_reader, record);

@@ -66,4 +66,10 @@ public sealed record BrokerOptions
 
     /// <summary>What was written, by key; what is left at its default is not listed.</summary>
     public required IReadOnlyDictionary<string, string> Given { get; init; }
+
+    /// <summary>The limits that the defaults were derived from when the broker started.</summary>
+    internal ResourceLimits Resources { get; init; } = ResourceLimits.Unlimited;
+
+    /// <summary>The defaults that were lowered to fit <see cref="Resources"/>, by key.</summary>
+    internal IReadOnlyDictionary<string, string>? Derived { get; init; }
 }

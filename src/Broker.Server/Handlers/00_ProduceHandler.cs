@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Protocol.Records;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Network;
@@ -291,10 +292,13 @@ internal sealed class ProduceHandler(HandlerServices services)
             return;
 
         answer.ErrorMessage = outcome.Message ?? ErrorText.MessageFor(answer.ErrorCode);
-        if (outcome.BadRecord >= 0)
+        if (outcome.BadRecord < 0)
+            return;
+
+        foreach (RecordError error in outcome.RecordErrors ?? [new(outcome.BadRecord, answer.ErrorMessage)])
         {
             ProduceResponse.BatchIndexAndErrorMessage record = answer.RecordErrors.Add();
-            (record.BatchIndex, record.BatchIndexErrorMessage) = (outcome.BadRecord, answer.ErrorMessage);
+            (record.BatchIndex, record.BatchIndexErrorMessage) = error;
         }
     }
 

@@ -33,6 +33,8 @@ internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
     /// </summary>
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(5);
 
+    private static readonly TimeSpan MemoryRetry = TimeSpan.FromMilliseconds(20);
+
     private readonly FetchRoundPool _rounds;
     private readonly FetchSessionCache _sessions;
     private readonly ReplicaSelector _selector;
@@ -44,7 +46,10 @@ internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
         _rounds = new FetchRoundPool(services.ResponseMemory);
         _selector = new ReplicaSelector(services.Options, services.Cluster);
         _sessions = new FetchSessionCache(
-            limits.FetchSessions, limits.FetchSessionPatience, services.Deadlines.Time, services.NewFetchSession);
+            limits.FetchSessions, limits.FetchSessionPatience, services.Deadlines.Time, services.NewFetchSession)
+        {
+            MaxPartitions = services.Options.Resources.FetchSessionPartitions,
+        };
     }
 
     public override bool Overlaps => true;
@@ -113,8 +118,9 @@ internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
         if (_sessions.Use(request.SessionId) is not { } session)
             return ErrorCode.FetchSessionIdNotFound;
 
+        int before = session.Count;
         ErrorCode refusal = session.Begin(request, byId, most, round);
-        if (session.Count == 0 || session.Count > most)
+        if (session.Count == 0 || session.Count > most || (session.Count > before && !_sessions.Fits(0)))
             _sessions.Close(session.Id);
         else
             round.Session = session;
@@ -171,7 +177,12 @@ internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
                 if (await round.ReadAsync(request.MinBytes, maxBytes) || wait.IsOver)
                     return;
 
-                await wait.WaitAsync();
+                // The records are read again after the wait, and other fetches need the memory meanwhile.
+                round.ReleaseRecords();
+                if (round.IsThrottled)
+                    await Task.Delay(MemoryRetry, Services.Deadlines.Time, CancellationToken.None);
+                else
+                    await wait.WaitAsync();
                 round.Unwatch(wait);
                 KeepOrSendOn(round, context);
                 if (request.MinBytes > 1 && !wait.IsOver)

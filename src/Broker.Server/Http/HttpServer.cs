@@ -2,13 +2,17 @@ using System.Net;
 using System.Net.Sockets;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry.Metrics;
 
@@ -26,6 +30,8 @@ public sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Memory, collections and threads, as .NET measures them.</summary>
     private const string Runtime = "System.Runtime";
+
+    private const int MaxReadBufferBytes = 64 << 10;
 
     private readonly WebApplication _application;
 
@@ -90,6 +96,11 @@ public sealed class HttpServer : IAsyncDisposable
 
         // Replaces the placeholder address above.
         builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => ListenSockets.Bind(bind));
+        builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = MaxReadBufferBytes);
+        builder.Services.RemoveAll<IConnectionListenerFactory>();
+        builder.Services.AddSingleton<SocketTransportFactory>();
+        builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListenerFactory(
+            services.GetRequiredService<SocketTransportFactory>(), ResourceLimits.OfProcess().HttpConnections));
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
             .AddMeter(Meters, Runtime)
             .AddPrometheusExporter());

@@ -14,6 +14,9 @@ public sealed class ClientConnection : IDisposable
     /// <summary>Finished responses are sent together up to so many bytes.</summary>
     private const int GatheredBytes = 256 * 1024;
 
+    private static readonly TimeSpan MaxTurn = TimeSpan.FromMilliseconds(5);
+
+    private readonly TimeProvider _time;
     private readonly IClientTransport _transport;
     private readonly ClientSession _session;
     private readonly RequestAccount _account;
@@ -28,6 +31,7 @@ public sealed class ClientConnection : IDisposable
     {
         BrokerOptions options = resources.Options;
         ConnectionLimits limits = options.Connections;
+        _time = resources.Time;
         _transport = transport;
         _logger = resources.Logger;
         _session = new ClientSession(
@@ -47,6 +51,8 @@ public sealed class ClientConnection : IDisposable
         _session.Closed.UnsafeRegister(static self => ((ClientConnection)self!).EndIfIdle(), this);
     }
 
+    internal ConnectionClock Clock => _clock;
+
     /// <summary>Serves the client until the connection has ended; throws nothing.</summary>
     public async Task RunAsync()
     {
@@ -54,8 +60,17 @@ public sealed class ClientConnection : IDisposable
         Task writing = WriteAsync();
         try
         {
+            long turnStart = _time.GetTimestamp();
             while (await _reader.ReadAsync() is { } frame)
+            {
                 await _session.BeginAsync(frame);
+                if (!_reader.HasBufferedBytes || _time.GetElapsedTime(turnStart) < MaxTurn)
+                    continue;
+
+                // A client that always has another request ready must not keep the thread from Raft.
+                await Task.Yield();
+                turnStart = _time.GetTimestamp();
+            }
 
             NetworkLog.Ended(_logger, _session.Client.Address, "the client ended it");
         }

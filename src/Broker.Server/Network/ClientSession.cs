@@ -137,7 +137,7 @@ public sealed class ClientSession : IDisposable
         }
     }
 
-    private bool HasRoom => InFlight < _limits.MaxInFlight
+    private bool HasRoom => InFlight < (_dispatcher.AllowsPipelining ? _limits.MaxInFlight : 1)
         && Interlocked.Read(ref _finishedBytes) < _limits.MaxResponseBytes;
 
     /// <summary>Begins a request, whose frame it takes over; done when the next one may begin.</summary>

@@ -16,6 +16,7 @@ internal sealed class ConnectionClock(
     private long _sendBegun;
     private bool _isMidFrame;
     private bool _isStopped;
+    private bool _hasReceived;
 
     public void Start() => deadlines.Add(this, deadlines.After(NextLook));
 
@@ -27,6 +28,7 @@ internal sealed class ConnectionClock(
 
     public void Received(bool midFrame)
     {
+        Volatile.Write(ref _hasReceived, true);
         Volatile.Write(ref _isMidFrame, midFrame);
         Volatile.Write(ref _received, time.GetTimestamp());
     }
@@ -37,6 +39,16 @@ internal sealed class ConnectionClock(
     {
         Volatile.Write(ref _sendBegun, 0);
         Volatile.Write(ref _received, time.GetTimestamp());
+    }
+
+    /// <summary>Closes the connection if it has held a scarce resource for that long without using it.</summary>
+    public void Shed(TimeSpan timeout, bool isLowOnMemory, bool isAtConnectionLimit)
+    {
+        long sendBegun = Volatile.Read(ref _sendBegun);
+        if (isLowOnMemory && sendBegun != 0 && time.GetElapsedTime(sendBegun) >= timeout)
+            cutOff("it does not read its responses, and the broker is low on memory");
+        else if (isAtConnectionLimit && !Volatile.Read(ref _hasReceived) && time.GetElapsedTime(_received) >= timeout)
+            cutOff("it never sent a request, and the broker is at max.connections");
     }
 
     protected internal override void Expired()

@@ -5,6 +5,12 @@ namespace Broker.Server.Network;
 /// <summary>Finds the handler of a request: what the network knows of the APIs.</summary>
 public interface IRequestDispatcher
 {
+    /// <summary>While true, clients that do not read their responses are disconnected early.</summary>
+    bool IsLowOnMemory => false;
+
+    /// <summary>While false, a connection's next request waits until all its responses are sent.</summary>
+    bool AllowsPipelining => true;
+
     /// <summary>
     /// Why a request of this API and version cannot be answered at all, so that the connection is closed before the
     /// rest of

@@ -8,6 +8,8 @@ namespace Broker.Server.Network;
 public sealed class KafkaListener : IDisposable
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ShedInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShedTimeout = TimeSpan.FromSeconds(2);
 
     private readonly string _name;
     private readonly IClientListener _listener;
@@ -37,6 +39,7 @@ public sealed class KafkaListener : IDisposable
     public async Task RunAsync(TimeSpan grace, CancellationToken token)
     {
         NetworkLog.Listening(_logger, _name, BoundAddress);
+        using (_resources.Time.CreateTimer(_ => Shed(), null, ShedInterval, ShedInterval))
         using (token.Register(_listener.Dispose))
         {
             while (await AcceptAsync() is { } transport)
@@ -68,6 +71,14 @@ public sealed class KafkaListener : IDisposable
                 await Task.Delay(PauseAfterFailure, _resources.Time);
             }
         }
+    }
+
+    private void Shed()
+    {
+        bool isLowOnMemory = _resources.Dispatcher.IsLowOnMemory;
+        bool isAtLimit = _resources.Counts.Total >= _resources.Options.Connections.MaxConnections;
+        if (isLowOnMemory || isAtLimit)
+            ForEachConnection(connection => connection.Clock.Shed(ShedTimeout, isLowOnMemory, isAtLimit));
     }
 
     private bool IsWithinLimits(IClientTransport transport)

@@ -9,6 +9,8 @@ namespace Broker.Server.Network;
 /// </summary>
 public sealed class SocketTransport : IClientTransport
 {
+    private const int SmallBufferBytes = 4096;
+
     private readonly Socket _socket;
     private readonly GatheredSend _send = new();
     private volatile bool _isLast;
@@ -38,10 +40,15 @@ public sealed class SocketTransport : IClientTransport
     {
         try
         {
-            if (segments.Count == 1)
-                await _socket.SendAsync(segments[0].AsMemory(), SocketFlags.None);
-            else
-                await _send.RunAsync(_socket, segments);
+            // The socket keeps the buffer of its last send alive, which an idle client must not do with a large one.
+            if (segments is [{ Array.Length: <= SmallBufferBytes } only])
+            {
+                await _socket.SendAsync(only.AsMemory(), SocketFlags.None);
+                return;
+            }
+
+            await _send.RunAsync(_socket, segments);
+            _send.BufferList = null;
         }
         catch (Exception broken) when (broken is SocketException or ObjectDisposedException)
         {

@@ -21,7 +21,7 @@ internal sealed class NodePeers : IAsyncDisposable
     {
         Mesh = new PeerMesh(
             new PeerIdentity(cluster, identity.Broker, identity.Incarnation, identity.Process),
-            PeerMeshOptions.Default,
+            MeshOptionsOf(PeerMeshOptions.Default, options),
             new PeerMeshEnvironment(
                 environment.PeerNetwork, environment.Time, new Random(environment.Random.Next()), environment.Loggers)
             {
@@ -77,4 +77,13 @@ internal sealed class NodePeers : IAsyncDisposable
         _discovery.Dispose();
         return Mesh.DisposeAsync();
     }
+
+    private static PeerMeshOptions MeshOptionsOf(PeerMeshOptions nominal, BrokerOptions options) => nominal with
+    {
+        // A forwarded request, or a batch that an older broker appended, can be as large as a client's request.
+        MaxFrameBytes = Math.Max(nominal.MaxFrameBytes, options.Requests.MaxRequestBytes + (1 << 20)),
+        ControlQueueBytes = options.Resources.Share(64, nominal.ControlQueueBytes),
+        DataQueueBytes = options.Resources.Share(16, nominal.DataQueueBytes),
+        PendingHandshakes = options.Resources.PeerHandshakes,
+    };
 }

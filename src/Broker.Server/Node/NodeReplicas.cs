@@ -27,6 +27,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     private readonly ReplicaHost _host;
     private readonly DiskReads _diskReads;
+    private readonly DiskReads _decompression;
     private readonly TimeProvider _time;
     private volatile bool _abandoned;
 
@@ -39,17 +40,11 @@ internal sealed class NodeReplicas : IAsyncDisposable
     {
         _time = environment.Time;
         _diskReads = new DiskReads(environment.Scheduler, DiskReadLoops);
+        _decompression = new DiskReads(environment.Scheduler, 1, "decompress");
         _host = NewHost(parts, options, environment, fatal);
         ILogger logger = environment.Loggers.CreateLogger("Broker.Partitions");
         Partitions = new HostedPartitions(
-            new PartitionResources
-            {
-                Proposals = new ProduceProposalPool(parts.Listeners.Deadlines),
-                DiskReads = _diskReads,
-                HasLostMajority = control.View.HasLostMajority,
-                Verifier = NewVerifier(parts.Peers.Mesh, control.View),
-                Time = environment.Time,
-            },
+            NewPartitionResources(parts, control, options),
             control.StatusChanged);
         Groups = new GroupCoordinators(control.View, new GroupResources
         {
@@ -83,7 +78,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             environment.Time,
             logger);
         Retention = new RetentionKeeper(
-            _host, Partitions, options.Topics, Expire, environment.Time, logger);
+            _host, Partitions, _diskReads, options.Topics, Expire, environment.Time, logger);
         _host.BeginCompacting(NewCompacted(control, options));
         control.Watch.TopicGone += Groups.TopicGone;
         PaceAs(control);
@@ -158,6 +153,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         else
             await _host.DisposeAsync();
         _diskReads.Dispose();
+        _decompression.Dispose();
     }
 
     private static ReplicaHost NewHost(
@@ -176,6 +172,20 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Power = parts.Storage.Power,
             Fatal = fatal,
         });
+
+    private PartitionResources NewPartitionResources(
+        NodeParts parts, NodeControl control, BrokerOptions options) => new()
+        {
+            Proposals = new ProduceProposalPool(
+                parts.Listeners.Deadlines,
+                Math.Max(options.Requests.QueuedRequestBytes, options.Resources.HeapBytes / 8)),
+            DiskReads = _diskReads,
+            Decompression = _decompression,
+            Limits = options.Resources,
+            HasLostMajority = control.View.HasLostMajority,
+            Verifier = NewVerifier(parts.Peers.Mesh, control.View),
+            Time = _time,
+        };
 
     private CompactedLogs NewCompacted(NodeControl control, BrokerOptions options) => new(
         Partitions, () => control.Watch.Image, options.Compaction, options.Topics.ProducerIdExpiration, _time);
@@ -250,6 +260,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
     internal static ReplicaHostOptions OptionsOf(ReplicaHostOptions unset, BrokerOptions options) => unset with
     {
         Tick = options.Raft.Tick,
+        PeerMemoryBytes = Math.Min(unset.PeerMemoryBytes, options.Resources.HeapBytes / 8),
         LagLimit = options.Raft.ReplicaLag,
         RebuildDelay = options.Rebuilds.Delay,
         CatchUpBytesPerSecond = options.Moves.CatchUpBytesPerSecond,

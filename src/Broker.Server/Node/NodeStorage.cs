@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Server.Partitions.Reading;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -17,13 +18,15 @@ internal sealed class NodeStorage : IDisposable
         _directory = directory;
         _votes = OpenVotes(directory, environment);
         Power = directory.BeginWriting(environment.BootId, _votes);
-        _openFiles = new OpenFiles(environment.Files);
+        int files = options.Resources.LogFiles;
+        _openFiles = new OpenFiles(environment.Files, Math.Min(files, OpenFiles.DefaultCapacity)) { Limit = files };
         Resources = new LogResources
         {
             FileSystem = environment.Files,
             OpenFiles = _openFiles,
             TailCache = new TailCacheBudget(options.TailCacheBytes),
             Journal = _votes,
+            MaxTimestampOf = new BatchTimestamps(options.Resources).MaxOf,
             Former = directory.Former,
             Reserve = DiskReserve.Open(environment.Files, directory.Root, options.DiskReserveBytes),
             Time = environment.Time,

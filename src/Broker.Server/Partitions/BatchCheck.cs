@@ -1,7 +1,7 @@
 using System.Globalization;
 using Broker.Metadata;
-using Broker.Protocol;
 using Broker.Protocol.Records;
+using Broker.Server.Configuration;
 
 namespace Broker.Server.Partitions;
 
@@ -9,65 +9,63 @@ namespace Broker.Server.Partitions;
 /// thread.</summary>
 internal static class BatchCheck
 {
-    /// <summary>
-    /// True, and the header as it will be stored; otherwise why not. Gives the batch the broker's time where the topic
-    /// asks for it, and corrects a largest timestamp that its records contradict.
-    /// </summary>
-    public static bool TryPrepare(
-        Memory<byte> batch, TopicSettings settings, long now, out RecordBatchHeader header, out ProduceOutcome refusal)
+    public static BatchRules RulesOf(TopicSettings settings, ResourceLimits limits, long now, bool isRecoded)
     {
-        refusal = default;
-        BatchVerdict verdict = RecordBatchValidator.Validate(batch, RulesOf(settings));
-        header = verdict.Header;
-        if (!verdict.IsValid)
+        var rules = new BatchRules(Math.Min(settings.MaxMessageBytes, limits.MaxBatchBytes), OpenCompressed: true)
         {
-            refusal = Refuse(FaultOf(verdict.Fault), verdict.Message, verdict.BadRecord);
-            return false;
-        }
+            MaxBufferBytes = limits.DecompressionBytes,
+            RequiresKeys = settings.Compacts,
+            MinTimestamp = settings.LogAppendTime || settings.TimestampBeforeMaxMs == long.MaxValue
+                ? null
+                : now - settings.TimestampBeforeMaxMs,
+            MaxTimestamp = settings.LogAppendTime || settings.TimestampAfterMaxMs > long.MaxValue - now
+                ? null
+                : now + settings.TimestampAfterMaxMs,
+        };
 
-        if (settings.Compacts && FindKeyless(batch, out int record))
-        {
-            refusal = Refuse(PartitionFault.InvalidRecord, "A record of a compacted topic needs a key.", record);
-            return false;
-        }
-
-        if (settings.LogAppendTime)
-            RecordBatchStamp.StampLogAppendTime(batch.Span, now);
-        else if (verdict.MaxTimestamp != header.MaxTimestamp)
-            RecordBatchStamp.StampMaxTimestamp(batch.Span, verdict.MaxTimestamp);
-        else
-            return true;
-
-        header = RecordBatchHeader.Read(batch.Span);
-        return true;
+        // Compaction and recompression hold all of a batch's records in memory.
+        return settings.Compacts || isRecoded ? rules with { MaxInflatedBytes = limits.DecompressionBytes } : rules;
     }
 
-    public static BatchRules RulesOf(TopicSettings settings) =>
-        new(settings.MaxMessageBytes, OpenCompressed: settings.Compacts);
+    /// <summary>Sets a valid batch's timestamp type and max timestamp. Returns the header to be stored.</summary>
+    public static RecordBatchHeader Stamp(Span<byte> batch, in BatchVerdict verdict, TopicSettings settings, long now)
+    {
+        if (settings.LogAppendTime)
+            RecordBatchStamp.StampLogAppendTime(batch, now);
+        else if (verdict.MaxCreateTime != verdict.Header.MaxTimestamp || verdict.Header.Attributes.IsLogAppendTime)
+            RecordBatchStamp.StampCreateTime(batch, verdict.MaxCreateTime);
+        else
+            return verdict.Header;
+
+        return RecordBatchHeader.Read(batch);
+    }
+
+    public static ProduceOutcome Reject(in BatchVerdict verdict, TopicSettings settings, in BatchRules rules) =>
+        verdict.Fault == BatchFault.TooLarge
+            ? TooLarge(verdict.Header.SizeInBytes, settings, rules)
+            : new(verdict.ExceedsDecompressionLimit ? PartitionFault.BatchTooLarge : FaultOf(verdict.Fault))
+            {
+                Message = verdict.Message,
+                BadRecord = verdict.BadRecord,
+                RecordErrors = verdict.RecordErrors,
+            };
+
+    public static ProduceOutcome TooLarge(long bytes, TopicSettings settings, in BatchRules rules) =>
+        new(PartitionFault.BatchTooLarge)
+        {
+            Message = bytes > settings.MaxMessageBytes
+                ? $"the batch has {bytes} bytes, max.message.bytes allows {settings.MaxMessageBytes}"
+                : $"the batch has {bytes} bytes, and this broker replicates at most {rules.MaxBatchBytes} "
+                    + "(under 64 MiB, and 1/16 of its heap); send smaller records",
+        };
 
     private static PartitionFault FaultOf(BatchFault fault) => fault switch
     {
         BatchFault.Truncated or BatchFault.CorruptCrc => PartitionFault.CorruptBatch,
         BatchFault.InvalidRecord => PartitionFault.InvalidRecord,
-        BatchFault.TooLarge => PartitionFault.BatchTooLarge,
+        BatchFault.InvalidTimestamp => PartitionFault.InvalidTimestamp,
         BatchFault.UnsupportedMagic or BatchFault.UnsupportedCodec => PartitionFault.Unsupported,
         _ => throw new InvalidOperationException(
             string.Create(CultureInfo.InvariantCulture, $"A valid batch has no fault, and {fault} is not one.")),
     };
-
-    private static bool FindKeyless(ReadOnlyMemory<byte> batch, out int record)
-    {
-        using var reader = new RecordBatchReader();
-        record = 0;
-        for (reader.Open(batch); reader.TryRead(out RecordView view); record++)
-        {
-            if (!view.HasKey)
-                return true;
-        }
-
-        return false;
-    }
-
-    private static ProduceOutcome Refuse(PartitionFault fault, string? message, int record = -1) =>
-        new(fault) { Message = message, BadRecord = record };
 }

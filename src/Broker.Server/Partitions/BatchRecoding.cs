@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
@@ -20,17 +21,29 @@ internal static class BatchRecoding
         _ => throw new ArgumentOutOfRangeException(nameof(compressionType), compressionType, "not a compression type"),
     };
 
+    /// <summary>The codec to recompress the batch with, or null if it is stored as it is.</summary>
+    public static CompressionType? TargetOf(ReadOnlySpan<byte> batch, TopicSettings settings) =>
+        CodecOf(settings.CompressionType) is { } codec && batch.Length >= RecordBatchLayout.HeaderSize
+            && codec != RecordBatchHeader.Read(batch).Attributes.Compression ? codec : null;
+
     /// <summary>
     /// Puts the batch into a buffer of its own, with room for its frame and with the caller's hold on it. What came of
     /// it is still to be judged.
     /// </summary>
     /// <exception cref="ProtocolException">Its records can't be inflated, or not within the bound.</exception>
-    public static ProduceBatch Recode(ReadOnlyMemory<byte> batch, CompressionType codec, in BatchRules rules)
+    public static ProduceBatch Recode(in ProduceBatch batch, CompressionType codec, int? level, in BatchRules rules)
     {
         using var bytes = new BoundedBuffer(int.MaxValue);
-        RecordBatchRecoder.Recode(batch, codec, rules.MaxInflatedBytes, bytes);
+        ReadOnlyMemory<byte> source = batch.Buffer.Memory.Slice(batch.Start, batch.Length);
+        RecordBatchRecoder.Recode(source, codec, level, Math.Max(rules.MaxInflatedBytes, batch.Length), bytes);
         SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + bytes.WrittenCount);
         bytes.WrittenSpan.CopyTo(buffer.Span[EntryFrame.HeaderSize..]);
-        return new ProduceBatch(buffer, EntryFrame.HeaderSize, bytes.WrittenCount, Exclusive: true);
+        return batch with
+        {
+            Buffer = buffer,
+            Start = EntryFrame.HeaderSize,
+            Length = bytes.WrittenCount,
+            Exclusive = true,
+        };
     }
 }

@@ -2,8 +2,6 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Protocol;
-using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Partitions.Producers;
@@ -26,6 +24,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     private readonly WaiterList _waiters = new();
     private readonly LastLeadership _lastLed;
     private readonly PartitionReads _reads;
+    private readonly BatchIntake _intake;
     private volatile TopicSettings _settings;
     private volatile IPartitionReplica? _replica;
     private volatile ReplicaStatus? _status;
@@ -43,7 +42,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _lastLed = new LastLeadership(resources.Time);
         _resources = resources;
         _leadershipChanged = leadershipChanged;
-        _reads = new PartitionReads(this, resources.DiskReads);
+        _reads = new PartitionReads(this, resources.DiskReads, new BatchTimestamps(resources.Limits));
+        _intake = new BatchIntake(this, resources);
         Gate = new TransactionGate(id);
     }
 
@@ -140,14 +140,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         if (_replica is null || _status is not { IsLeader: true })
             return ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader));
 
-        TopicSettings settings = _settings;
-        Memory<byte> bytes = batch.Buffer.Memory.Slice(batch.Start, batch.Length);
-        if (!BatchCheck.TryPrepare(bytes, settings, Now, out RecordBatchHeader header, out ProduceOutcome refusal))
-            return ValueTask.FromResult(refusal);
-
-        return BatchRecoding.CodecOf(settings.CompressionType) is { } codec && codec != header.Attributes.Compression
-            ? ProduceRecoded(batch, codec, settings, new ProduceTerms(acks, deadline))
-            : Enter(batch, header, new ProduceTerms(acks, deadline));
+        return _intake.ProduceAsync(batch, new ProduceTerms(acks, deadline));
     }
 
     /// <summary>A batch that was judged, and let in if it is of a transaction.</summary>
@@ -245,7 +238,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _ => PartitionFault.NotLeader,
     };
 
-    private ValueTask<ProduceOutcome> Enter(
+    /// <summary>Proposes a validated batch, after verifying its transaction if it has one.</summary>
+    internal ValueTask<ProduceOutcome> Enter(
         in ProduceBatch batch, in RecordBatchHeader header, in ProduceTerms terms)
     {
         if (!header.Attributes.IsTransactional)
@@ -263,37 +257,6 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         var claim = new TransactionClaim(id, header.ProducerId, header.ProducerEpoch, batch.JoinsTransaction);
         Gate.Enter(verifier, claim, term, waiting.Entered);
         return new ValueTask<ProduceOutcome>(waiting.Answer);
-    }
-
-    private ValueTask<ProduceOutcome> ProduceRecoded(
-        in ProduceBatch batch, CompressionType codec, TopicSettings settings, in ProduceTerms terms)
-    {
-        ProduceBatch recoded;
-        try
-        {
-            ReadOnlyMemory<byte> bytes = batch.Buffer.Memory.Slice(batch.Start, batch.Length);
-            recoded = BatchRecoding.Recode(bytes, codec, BatchCheck.RulesOf(settings)) with
-            {
-                TransactionalId = batch.TransactionalId,
-                JoinsTransaction = batch.JoinsTransaction,
-                MayStartSequence = batch.MayStartSequence,
-            };
-        }
-        catch (ProtocolException unreadable)
-        {
-            return ValueTask.FromResult(
-                new ProduceOutcome(PartitionFault.InvalidRecord) { Message = unreadable.Message });
-        }
-
-        // Judged again: it has another size, and records that lay under a codec may lie open now.
-        Memory<byte> stored = recoded.Buffer.Memory.Slice(recoded.Start, recoded.Length);
-        bool isValid = BatchCheck.TryPrepare(
-            stored, settings, Now, out RecordBatchHeader header, out ProduceOutcome refusal);
-        ValueTask<ProduceOutcome> outcome = isValid
-            ? Enter(recoded, header, terms)
-            : ValueTask.FromResult(refusal);
-        recoded.Buffer.Release();
-        return outcome;
     }
 
     void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint)

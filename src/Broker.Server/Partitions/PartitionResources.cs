@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Configuration;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Partitions.Transactions;
 
@@ -18,4 +19,9 @@ internal sealed record PartitionResources
     public ITransactionVerifier? Verifier { get; init; }
 
     public required TimeProvider Time { get; init; }
+
+    /// <summary>One loop for batches that are expensive to decompress. If null, callers do that work.</summary>
+    public DiskReads? Decompression { get; init; }
+
+    public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;
 }

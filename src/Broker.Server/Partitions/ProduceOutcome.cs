@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol.Records;
 
 namespace Broker.Server.Partitions;
 
@@ -21,4 +22,7 @@ public readonly record struct ProduceOutcome(PartitionFault Fault)
 
     /// <summary>The record that is to blame, counted within the batch; -1 if it is the batch.</summary>
     public int BadRecord { get; init; } = -1;
+
+    /// <summary>All rejected records, starting with <see cref="BadRecord"/>. Null if there is no such list.</summary>
+    public IReadOnlyList<RecordError>? RecordErrors { get; init; }
 }

@@ -55,6 +55,12 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     public ValueTask<ProduceOutcome> Begin(
         Partition partition, in ProduceBatch batch, in RecordBatchHeader header, in ProduceTerms terms)
     {
+        if (!_pool.Memory.TryReserve(batch.Length))
+        {
+            _pool.Return(this);
+            return ValueTask.FromResult(new ProduceOutcome(PartitionFault.Busy));
+        }
+
         _partition = partition;
         _header = header;
         _length = batch.Length;
@@ -223,6 +229,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             return;
 
         _buffer!.Release();
+        _pool.Memory.Release(_length);
         _buffer = null;
         _partition = null;
         _answer.Reset();

@@ -1,9 +1,10 @@
 using Broker.Server.Network;
+using Broker.Storage;
 
 namespace Broker.Server.Partitions;
 
 /// <summary>Proposals of all partitions of a broker, used again and again.</summary>
-internal sealed class ProduceProposalPool(Deadlines deadlines)
+internal sealed class ProduceProposalPool(Deadlines deadlines, long maxBytes = long.MaxValue)
 {
     private const int MostKept = 4096;
 
@@ -11,6 +12,12 @@ internal sealed class ProduceProposalPool(Deadlines deadlines)
     private readonly Stack<ProduceProposal> _kept = new();
 
     public Deadlines Deadlines => deadlines;
+
+    /// <summary>
+    /// Bounds the batches in flight. The request budget alone does not: a batch can grow when it is recompressed, and
+    /// it outlives a request that times out.
+    /// </summary>
+    public MemoryBudget Memory { get; } = new(maxBytes);
 
     public ProduceProposal Rent()
     {

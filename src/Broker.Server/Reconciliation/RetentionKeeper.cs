@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions;
+using Broker.Server.Partitions.Reading;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -16,6 +17,7 @@ namespace Broker.Server.Reconciliation;
 internal sealed class RetentionKeeper(
     ReplicaHost host,
     HostedPartitions partitions,
+    DiskReads diskReads,
     TopicOptions options,
     Action expireOffsets,
     TimeProvider time,
@@ -27,7 +29,31 @@ internal sealed class RetentionKeeper(
     {
         using var timer = new PeriodicTimer(options.RetentionCheckInterval, time);
         while (await timer.WaitForNextTickAsync(cancellation))
+        {
             Look();
+            await VerifyTimestampsAsync(cancellation);
+        }
+    }
+
+    private async Task VerifyTimestampsAsync(CancellationToken cancellation)
+    {
+        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (Replica replica in host.Replicas.Where(replica => replica.Status.IsLeaderReady).ToArray())
+        {
+            if (partitions.Find(replica.Id) is not { Settings: { Deletes: true, RetentionMs: >= 0 } settings } partition
+                || !replica.Log.HasUnverifiedTimestamps(now - settings.RetentionMs))
+            {
+                continue;
+            }
+
+            bool stillLeads = await diskReads.RunAsync(() =>
+            {
+                replica.Log.VerifyTimestamps(now - settings.RetentionMs, cancellation);
+                return replica.Status.IsLeaderReady;
+            });
+            if (stillLeads)
+                Trim(replica, partition.Settings, now);
+        }
     }
 
     private void Look()

@@ -38,6 +38,8 @@ internal sealed class SegmentRewriter : IDisposable
                 last.LastIndex, last.NextOffset, 0, -1, cleanTo, LogIndex.Max(cleanTo, new LogIndex(touched))),
         };
         _segment = new Segment(files.Directory, header) { Index = _index };
+        foreach (Segment source in sources)
+            _segment.Times.Merge(source.Times);
         _result = new CompactedSegment(_segment, sources);
         _end = _segment.Beginning;
         _file = files.CreateApart(_result.UnfinishedPath);

@@ -3,7 +3,7 @@ using System.Numerics;
 namespace Broker.Storage;
 
 /// <summary>
-/// Pinned arrays by size class, four classes to an octave, so that a new one wastes a fifth at most. Where a class has
+/// Arrays by size class, four classes to an octave, so that a new one wastes a fifth at most. Where a class has
 /// none left, one of up to twice the size does: what peers send together is of ever changing sizes. The pool keeps a
 /// bounded number of bytes; what comes back beyond that is left to the collector.
 /// </summary>
@@ -12,14 +12,15 @@ internal static class BufferPool
     private const int SmallestBits = 8;
     private const int ClassesToAnOctave = 4;
     private const int LargestPooled = 32 << 20;
-    private const long MostKept = 256L << 20;
     private static readonly Shelf[] Shelves = CreateShelves();
     private static long _kept;
+
+    public static long MaxKeptBytes { get; set; } = 256L << 20;
 
     public static byte[] Take(int length)
     {
         if (length > LargestPooled)
-            return GC.AllocateUninitializedArray<byte>(length, pinned: true);
+            return Allocate(length);
         int smallest = ClassOf(length);
         int largest = Math.Min(smallest + ClassesToAnOctave, Shelves.Length - 1);
         for (int i = smallest; i <= largest; i++)
@@ -30,18 +31,27 @@ internal static class BufferPool
             return bytes;
         }
 
-        return GC.AllocateUninitializedArray<byte>(Shelves[smallest].Size, pinned: true);
+        return Allocate(Shelves[smallest].Size);
     }
 
     public static void Give(byte[] bytes)
     {
         if (bytes.Length > LargestPooled)
             return;
-        if (Interlocked.Add(ref _kept, bytes.Length) <= MostKept)
+        if (Interlocked.Add(ref _kept, bytes.Length) <= MaxKeptBytes)
             Shelves[ClassOf(bytes.Length)].Give(bytes);
         else
             Interlocked.Add(ref _kept, -bytes.Length);
     }
+
+    public static void Trim()
+    {
+        foreach (Shelf shelf in Shelves)
+            Interlocked.Add(ref _kept, -(long)shelf.DropUnused() * shelf.Size);
+    }
+
+    // Not pinned: the pinned heap is never compacted, and its fragmentation counts against the heap limit.
+    private static byte[] Allocate(int length) => GC.AllocateUninitializedArray<byte>(length);
 
     private static int ClassOf(int length)
     {
@@ -69,6 +79,7 @@ internal static class BufferPool
         private readonly Lock _gate = new();
         private byte[]?[] _kept = [];
         private int _count;
+        private int _lowestCount;
 
         public int Size => size;
 
@@ -82,7 +93,19 @@ internal static class BufferPool
                     return null;
                 byte[]? bytes = _kept[--_count];
                 _kept[_count] = null;
+                _lowestCount = Math.Min(_lowestCount, _count);
                 return bytes;
+            }
+        }
+
+        public int DropUnused()
+        {
+            lock (_gate)
+            {
+                int unused = _lowestCount;
+                _lowestCount = _count -= unused;
+                Array.Clear(_kept, _count, unused);
+                return unused;
             }
         }
 

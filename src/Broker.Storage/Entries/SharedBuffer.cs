@@ -1,21 +1,22 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// A pooled, pinned block of memory with a count of its holders. Whoever rents it holds it; whoever keeps it longer
+/// A pooled block of memory with a count of its holders. Whoever rents it holds it; whoever keeps it longer
 /// than the call that handed it over retains it. The bytes go back to the pool when the last holder releases. This
 /// object is never reused, only its bytes are: so a release too many is always noticed and throws, and a forgotten one
 /// costs only a garbage collection. Thread-safe, but for the bytes themselves.
 /// </summary>
 public sealed class SharedBuffer
 {
-    private readonly byte[] _bytes;
     private readonly int _length;
+    private byte[] _bytes;
     private int _holders = 1;
 
     private SharedBuffer(byte[] bytes, int length)
     {
         _bytes = bytes;
         _length = length;
+        Capacity = bytes.Length;
     }
 
     /// <summary>The bytes; contents are arbitrary after renting.</summary>
@@ -27,7 +28,7 @@ public sealed class SharedBuffer
     public int Length => _length;
 
     /// <summary>What it really occupies.</summary>
-    public int Capacity => _bytes.Length;
+    public int Capacity { get; }
 
     private byte[] Bytes => Volatile.Read(ref _holders) > 0
         ? _bytes
@@ -38,6 +39,12 @@ public sealed class SharedBuffer
         ArgumentOutOfRangeException.ThrowIfNegative(length);
         return new SharedBuffer(BufferPool.Take(length), length);
     }
+
+    /// <summary>Sets how many bytes of unused buffers the process keeps for reuse.</summary>
+    public static void LimitPool(long bytes) => BufferPool.MaxKeptBytes = bytes;
+
+    /// <summary>Drops the pooled buffers that were not needed since the previous call.</summary>
+    public static void TrimPool() => BufferPool.Trim();
 
     public void Retain()
     {
@@ -54,6 +61,9 @@ public sealed class SharedBuffer
         if (left == 0)
         {
             BufferPool.Give(_bytes);
+
+            // A stale reference, such as an idle connection's last request, must not keep the array alive.
+            _bytes = [];
         }
         else if (left < 0)
         {

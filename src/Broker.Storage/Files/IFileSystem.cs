@@ -12,6 +12,9 @@ public interface IFileSystem
 
     bool FileExists(string path);
 
+    /// <summary>The file's modification time in Unix milliseconds, or null if it is unknown.</summary>
+    long? LastWriteTime(string path) => null;
+
     bool DirectoryExists(string path);
 
     /// <summary>

@@ -15,6 +15,11 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
     private readonly LinkedList<FileLease> _idle = new();
     private long _sweeps;
 
+    /// <summary>With more files open than this, writers flush early so that theirs can be closed.</summary>
+    public int Limit { get; init; } = int.MaxValue;
+
+    public bool IsOverLimit => Count > Limit;
+
     public int Count
     {
         get

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 
 namespace Broker.Storage;
@@ -34,6 +35,22 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         }
     }
 
+    /// <summary>This process's soft limit on open file descriptors, or null if it is unknown or unlimited.</summary>
+    public static int? ReadDescriptorLimit()
+    {
+        try
+        {
+            string? line = File.ReadLines("/proc/self/limits")
+                .FirstOrDefault(row => row.StartsWith("Max open files", StringComparison.Ordinal));
+            return line?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, _, _, var soft, ..]
+                && int.TryParse(soft, CultureInfo.InvariantCulture, out int limit) ? limit : null;
+        }
+        catch (Exception error) when (PosixErrors.IsIo(error))
+        {
+            return null;
+        }
+    }
+
     public IFile Open(string path, FileMode mode)
     {
         try
@@ -48,6 +65,10 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
     }
 
     public bool FileExists(string path) => File.Exists(path);
+
+    public long? LastWriteTime(string path) => new FileInfo(path) is { Exists: true } file
+        ? new DateTimeOffset(file.LastWriteTimeUtc).ToUnixTimeMilliseconds()
+        : null;
 
     public bool DirectoryExists(string path) => Directory.Exists(path);
 

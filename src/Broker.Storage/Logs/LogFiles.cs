@@ -73,7 +73,7 @@ internal sealed class LogFiles
 
     public bool IsOlder(Segment segment, TimeSpan age) => Now - segment.Header.CreatedAt > age.TotalMilliseconds;
 
-    private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>The header of the segment that follows the last one. Under the log's gate.</summary>
     public SegmentHeader HeaderBehind(Segment? last, LogState state) => new()

@@ -25,6 +25,9 @@ public sealed record LogResources
     /// <summary>Room that records may not take.</summary>
     public DiskReserve Reserve { get; init; } = DiskReserve.None;
 
+    /// <summary>Returns the largest record timestamp in a data payload. If null, frames are trusted.</summary>
+    public Func<ReadOnlyMemory<byte>, long>? MaxTimestampOf { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     public required ILogger Logger { get; init; }

@@ -8,6 +8,8 @@ namespace Broker.Storage;
 /// </summary>
 internal sealed class LogTail
 {
+    private const int MinShrunkSlots = 64;
+
     private Slot[] _slots = [];
     private int _head;
 
@@ -24,6 +26,10 @@ internal sealed class LogTail
 
     public int PlaceOf(LogIndex index) => (int)(index - FirstIndex);
 
+    /// <summary>The memory that appending the entry would add: its whole buffer, unless that is already held.</summary>
+    public int CostOf(in LogEntry entry) =>
+        Count > 0 && this[Count - 1].Buffer == entry.Buffer ? 0 : entry.Buffer.Capacity;
+
     /// <summary>
     /// Takes an entry and a hold on its buffer. Returns by how much the memory held here grew: a buffer counts once,
     /// with all that it occupies, on the last entry in it.
@@ -32,7 +38,7 @@ internal sealed class LogTail
     {
         entry.Buffer.Retain();
         if (Count == _slots.Length)
-            Grow();
+            Resize(Math.Max(8, _slots.Length * 2));
         int charge = entry.Buffer.Capacity;
         long grown = charge;
         long end = entry.Length;
@@ -79,6 +85,8 @@ internal sealed class LogTail
         first = default;
         _head = (_head + 1) & (_slots.Length - 1);
         Count--;
+        if (_slots.Length > MinShrunkSlots && Count < _slots.Length / 4)
+            Resize(_slots.Length / 2);
         buffer.Release();
         return shrunk;
     }
@@ -126,9 +134,9 @@ internal sealed class LogTail
 
     private ref Slot SlotAt(int at) => ref _slots[(_head + at) & (_slots.Length - 1)];
 
-    private void Grow()
+    private void Resize(int length)
     {
-        var slots = new Slot[Math.Max(8, _slots.Length * 2)];
+        var slots = new Slot[length];
         for (int i = 0; i < Count; i++)
             slots[i] = SlotAt(i);
         _slots = slots;

@@ -257,6 +257,7 @@ internal sealed class LogWriter
         }
 
         _pieces.Add(entry);
+        segment.Times.Appended(entry, _files.Now);
         return new IndexRecord(
             entry.Index + 1, entry.NextOffset, entry.Term, end.Position + entry.Length,
             Math.Max(end.MaxTimestampBefore, entry.MaxTimestamp), LogIndex.Zero);

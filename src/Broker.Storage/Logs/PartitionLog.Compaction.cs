@@ -98,7 +98,7 @@ public sealed partial class PartitionLog
         Segment[] segments = _state.Segments;
         for (int i = 0; i < segments.Length - 1 && segments[i].LastIndex <= notAbove; i++)
         {
-            if (segments[i].NewestTime > olderThan || segments[i].NextOffset > before)
+            if (_recordTimes.NewestTime(segments[i]) > olderThan || segments[i].NextOffset > before)
                 yield break;
             yield return segments[i];
         }

@@ -136,11 +136,10 @@ public sealed partial class PartitionLog
     public void Append(in LogEntry entry)
     {
         TailCacheBudget budget = _resources.TailCache;
-        long stamp = budget.NextStamp(entry.Length);
         bool isExceeded;
         lock (_state.Gate)
         {
-            _state.Append(entry, stamp);
+            _state.Append(entry, budget.NextStamp(_state.Tail.CostOf(entry)));
             isExceeded = budget.IsExceeded;
             if (isExceeded)
                 _state.DropFromTail(budget.Horizon);

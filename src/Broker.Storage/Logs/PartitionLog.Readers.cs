@@ -51,6 +51,9 @@ public sealed partial class PartitionLog
     /// </summary>
     public ScrubStep Scrub(ScrubPlace place, long maxBytes) => _scrub.Step(place, maxBytes);
 
+    /// <summary>Whether logs hold too many file descriptors. A file cannot be closed until it is flushed.</summary>
+    public bool IsShortOfDescriptors => _resources.OpenFiles.IsOverLimit;
+
     /// <summary>Reads the checkpoint again, if there is one. False: it is damaged.</summary>
     public bool IsCheckpointWhole()
     {
@@ -62,6 +65,20 @@ public sealed partial class PartitionLog
         catch (StorageException)
         {
             return false;
+        }
+    }
+
+    /// <summary>Whether time retention waits for <see cref="VerifyTimestamps"/>. Memory only.</summary>
+    public bool HasUnverifiedTimestamps(long olderThan) => _recordTimes.FirstUnverified(olderThan) is not null;
+
+    /// <summary>Reads the segments that were appended recently although their frames carry expired times.</summary>
+    public void VerifyTimestamps(long olderThan, CancellationToken cancellation)
+    {
+        Segment? previous = null;
+        while (!cancellation.IsCancellationRequested && _recordTimes.FirstUnverified(olderThan) is { } segment
+            && segment != previous && _recordTimes.TryScan(segment))
+        {
+            previous = segment;
         }
     }
 
@@ -85,7 +102,7 @@ public sealed partial class PartitionLog
             for (; gone < segments.Length && segments[gone].LastIndex <= notAbove && !segments[gone].IsEmpty; gone++)
             {
                 Segment segment = segments[gone];
-                bool isOld = segment.NewestTime < olderThan;
+                bool isOld = _recordTimes.NewestTime(segment) < olderThan;
                 bool isLast = gone == segments.Length - 1;
                 bool isTooMuch = maxBytes >= 0 && !isLast && size - segment.Length >= maxBytes;
                 bool isHidden = !isLast && segment.NextOffset <= _state.LogStartOffset;

@@ -19,6 +19,7 @@ public sealed partial class PartitionLog : IDisposable
     private readonly LogWriter _writer;
     private readonly LogReader _reader;
     private readonly TimeIndex _times;
+    private readonly RecordTimes _recordTimes;
     private readonly LogScrub _scrub;
     private readonly LogMarks _marks;
     private readonly CheckpointFile _checkpoint;
@@ -52,7 +53,8 @@ public sealed partial class PartitionLog : IDisposable
         Report(resources.Time.GetElapsedTime(started));
         _writer = new LogWriter(_files, _state, _marks, options, resources.Reserve);
         _reader = new LogReader(_files, _state, OnDamage);
-        _times = new TimeIndex(_files, _state, OnDamage);
+        _recordTimes = new RecordTimes(resources, _files, _state);
+        _times = new TimeIndex(_files, _state, _recordTimes, OnDamage);
         _scrub = new LogScrub(_files, _state, OnDamage);
         _pieces = new SegmentPieces(_files, _state, OnDamage);
         resources.TailCache.Join(this);

@@ -8,11 +8,20 @@ namespace Broker.Storage;
 /// </summary>
 public sealed class LogSlices : IDisposable
 {
+    private const int MaxRetainedPieces = 64;
+
     private readonly List<ReadOnlyMemory<byte>> _pieces = [];
     private readonly List<SharedBuffer> _held = [];
     private readonly List<LogEntry> _frames = [];
     private int _lastStart;
     private int _lastEnd;
+    private long _reserved;
+
+    /// <summary>If set, a read of batches charges each buffer it holds, and stops when the budget is used up.</summary>
+    public MemoryBudget? Budget { get; init; }
+
+    /// <summary>Whether the read stopped because <see cref="Budget"/> was used up.</summary>
+    public bool IsThrottled { get; private set; }
 
     public IReadOnlyList<ReadOnlyMemory<byte>> Pieces => _pieces;
 
@@ -40,6 +49,14 @@ public sealed class LogSlices : IDisposable
             buffer.Release();
         _held.Clear();
         _pieces.Clear();
+        if (_reserved > 0)
+        {
+            Budget!.Release(_reserved);
+            if (_pieces.Capacity > MaxRetainedPieces)
+                _pieces.Capacity = _held.Capacity = 0;
+        }
+
+        (_reserved, IsThrottled) = (0, false);
         Bytes = 0;
         Entries = 0;
         LastIndex = LogIndex.Zero;
@@ -47,6 +64,17 @@ public sealed class LogSlices : IDisposable
     }
 
     public void Dispose() => Clear();
+
+    /// <summary>Call before adding the entry. A slice keeps its whole buffer alive, so all of it is charged.</summary>
+    internal bool TryReserve(in LogEntry entry)
+    {
+        if (Budget is null || (_held.Count > 0 && _held[^1] == entry.Buffer))
+            return true;
+        IsThrottled = !Budget.TryReserve(entry.Buffer.Capacity);
+        if (!IsThrottled)
+            _reserved += entry.Buffer.Capacity;
+        return !IsThrottled;
+    }
 
     internal void AddFrame(in LogEntry entry)
     {

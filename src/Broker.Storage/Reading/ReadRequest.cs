@@ -98,7 +98,8 @@ internal sealed class ReadRequest
             return true;
         }
 
-        if (!Fits(entry.Length - EntryFrame.HeaderSize, into))
+        _isFull = !Fits(entry.Length - EntryFrame.HeaderSize, into) || !into.TryReserve(entry);
+        if (_isFull)
             return false;
         into.AddPayload(entry);
         NextOffset = entry.NextOffset;

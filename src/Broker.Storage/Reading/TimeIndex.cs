@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// Searches a log by time. It knows batches, not records: who asks opens the batch that it finds. Reads files, from any
 /// thread.
 /// </summary>
-internal sealed class TimeIndex(LogFiles files, LogState state, Action<LogDamage> damaged)
+internal sealed class TimeIndex(LogFiles files, LogState state, RecordTimes times, Action<LogDamage> damaged)
 {
     /// <summary>The first batch between an offset and a limit with a record at or after a time.</summary>
     public TimestampHit? FindFirst(long timestamp, Offset from, Offset limit)
@@ -52,6 +52,13 @@ internal sealed class TimeIndex(LogFiles files, LogState state, Action<LogDamage
             }
         }
 
+        for (int i = segments.Length - 1; i >= 0; i--)
+        {
+            Segment segment = segments[i];
+            if (segment.NextOffset > start && segment.FirstOffset < limit && times.HasUnindexed(segment, highest))
+                highest = Math.Max(highest, HighestIn(segment, new Search(-1, start, limit, written, true)));
+        }
+
         return highest < 0 ? null : FindFirst(highest, Offset.Zero, limit);
     }
 
@@ -75,11 +82,14 @@ internal sealed class TimeIndex(LogFiles files, LogState state, Action<LogDamage
         hit = null;
         foreach (Segment segment in segments)
         {
-            if (segment.MaxTimestamp < search.Timestamp || segment.NextOffset <= search.Start)
+            if (segment.NextOffset <= search.Start)
                 continue;
             if (segment.FirstOffset >= search.Limit)
                 break;
-            if (FindIn(segment, search, out hit) is { } damage)
+            bool isUnindexed = times.HasUnindexed(segment, search.Timestamp);
+            if (!isUnindexed && segment.MaxTimestamp < search.Timestamp)
+                continue;
+            if (FindIn(segment, search with { ReadsRecords = isUnindexed }, out hit) is { } damage)
                 return damage;
             if (hit is not null)
                 break;
@@ -97,7 +107,8 @@ internal sealed class TimeIndex(LogFiles files, LogState state, Action<LogDamage
         long end;
         lock (state.Gate)
         {
-            int floor = Math.Max(index.FloorByTimestamp(search.Timestamp), index.FloorByOffset(search.Start));
+            int byTime = search.ReadsRecords ? -1 : index.FloorByTimestamp(search.Timestamp);
+            int floor = Math.Max(byTime, index.FloorByOffset(search.Start));
             start = floor >= 0 ? index[floor] : segment.Beginning;
             end = segment.Length;
         }
@@ -109,10 +120,11 @@ internal sealed class TimeIndex(LogFiles files, LogState state, Action<LogDamage
             while (cursor.NextIndex <= search.Written && cursor.NextOffset < search.Limit && cursor.TryStep())
             {
                 LogEntry entry = cursor.Entry;
-                if (entry.MaxTimestamp >= search.Timestamp && entry.NextOffset > search.Start
+                long timestamp = TimestampOf(entry, search);
+                if (timestamp >= search.Timestamp && entry.NextOffset > search.Start
                     && entry.NextOffset <= search.Limit)
                 {
-                    hit = new TimestampHit(entry.Offset, entry.NextOffset, entry.MaxTimestamp);
+                    hit = new TimestampHit(entry.Offset, entry.NextOffset, timestamp);
                     return null;
                 }
             }
@@ -152,7 +164,7 @@ internal sealed class TimeIndex(LogFiles files, LogState state, Action<LogDamage
         IndexRecord start;
         SegmentIndex index = segment.Index ?? files.LoadIndex(segment);
         long end;
-        bool beginsInRange = segment.FirstOffset >= search.Start;
+        bool beginsInRange = !search.ReadsRecords && segment.FirstOffset >= search.Start;
         lock (state.Gate)
         {
             int floor = index.FloorByOffset(beginsInRange ? search.Limit - 1 : search.Start);
@@ -170,7 +182,7 @@ internal sealed class TimeIndex(LogFiles files, LogState state, Action<LogDamage
             while (cursor.NextIndex <= search.Written && cursor.NextOffset < search.Limit && cursor.TryStep())
             {
                 if (cursor.Entry.NextOffset > search.Start && cursor.Entry.NextOffset <= search.Limit)
-                    highest = Math.Max(highest, cursor.Entry.MaxTimestamp);
+                    highest = Math.Max(highest, TimestampOf(cursor.Entry, search));
             }
         }
         catch (StorageException)
@@ -181,5 +193,10 @@ internal sealed class TimeIndex(LogFiles files, LogState state, Action<LogDamage
         return highest;
     }
 
-    private readonly record struct Search(long Timestamp, Offset Start, Offset Limit, LogIndex Written);
+    private long TimestampOf(in LogEntry entry, in Search search) =>
+        search.ReadsRecords ? times.MaxTimestampOf(entry) : entry.MaxTimestamp;
+
+    /// <param name="ReadsRecords">Takes timestamps from the records instead of the index and the frames.</param>
+    private readonly record struct Search(
+        long Timestamp, Offset Start, Offset Limit, LogIndex Written, bool ReadsRecords = false);
 }

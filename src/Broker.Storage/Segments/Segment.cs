@@ -44,8 +44,7 @@ internal sealed class Segment
 
     public long MaxTimestamp { get; set; } = -1;
 
-    /// <summary>When its newest record was made, or it was begun where records carry no time.</summary>
-    public long NewestTime => MaxTimestamp >= 0 ? MaxTimestamp : Header.CreatedAt;
+    public SegmentTimes Times { get; } = new();
 
     /// <summary>Null until it is needed, for a segment that is no longer written to.</summary>
     public SegmentIndex? Index { get; set; }

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
+using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
@@ -19,6 +20,7 @@ internal sealed class PartitionBench : IDisposable
     private readonly DiskReads _diskReads = new(new ThreadScheduler(), 1);
     private readonly Deadlines _deadlines;
     private readonly ITransactionVerifier? _verifier;
+    private readonly ResourceLimits? _limits;
 
     public PartitionBench(int minInSync = 1)
         : this(TopicSettings.Default with { MinInSyncReplicas = minInSync })
@@ -26,8 +28,9 @@ internal sealed class PartitionBench : IDisposable
     }
 
     /// <param name="verifier">Answers what a leader asks of transactions; null: there are none.</param>
-    public PartitionBench(TopicSettings settings, ITransactionVerifier? verifier = null)
+    public PartitionBench(TopicSettings settings, ITransactionVerifier? verifier = null, ResourceLimits? limits = null)
     {
+        _limits = limits;
         _verifier = verifier;
         _deadlines = new Deadlines(Time);
         Settings = settings;
@@ -101,6 +104,9 @@ internal sealed class PartitionBench : IDisposable
         return (outcome, slices.Bytes);
     }
 
+    /// <summary>Completes when the batches queued so far are proposed or rejected.</summary>
+    public Task DrainDecompressionAsync() => _diskReads.RunAsync(() => true);
+
     public void Dispose()
     {
         Group.Dispose();
@@ -115,6 +121,8 @@ internal sealed class PartitionBench : IDisposable
         {
             Proposals = new ProduceProposalPool(_deadlines),
             DiskReads = _diskReads,
+            Decompression = _limits is null ? null : _diskReads,
+            Limits = _limits ?? ResourceLimits.Unlimited,
             HasLostMajority = _ => HasLostMajority,
             Verifier = _verifier,
             Time = Time,

@@ -22,6 +22,7 @@ internal sealed class BrokerService(
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(
             stoppingToken, lifetime.ApplicationStopping);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
+        using var trimmer = new MemoryTrimmer();
         Task rehearsed = RehearseAsync(ending.Token);
         try
         {

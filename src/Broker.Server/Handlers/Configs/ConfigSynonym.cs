@@ -36,7 +36,10 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
         }
 
         if (setting.Default is not null)
-            yield return new ConfigSynonym(setting.Key, setting.Default, Default);
+        {
+            string value = own.Derived?.GetValueOrDefault(setting.Key) ?? setting.Default;
+            yield return new ConfigSynonym(setting.Key, value, Default);
+        }
     }
 
     /// <summary>The value in the unit of the named config, of which this is a synonym.</summary>

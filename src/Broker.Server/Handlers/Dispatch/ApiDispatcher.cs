@@ -12,11 +12,14 @@ public sealed class ApiDispatcher : IRequestDispatcher
     private readonly ApiMetrics?[] _metrics;
     private readonly NameCache _names;
     private readonly Deadlines _deadlines;
+    private readonly ResponseMemory _records;
+    private readonly MessageMemory _messages;
 
     internal ApiDispatcher(IReadOnlyList<ApiHandler> handlers, HandlerServices services)
     {
         _names = services.Names;
         _deadlines = services.Deadlines;
+        (_records, _messages) = (services.ResponseMemory, services.MessageMemory);
         int keys = handlers.Max(handler => (int)handler.Api.Key) + 1;
         _handlers = new ApiHandler?[keys];
         _metrics = new ApiMetrics?[keys];
@@ -26,6 +29,10 @@ public sealed class ApiDispatcher : IRequestDispatcher
             _metrics[(int)handler.Api.Key] = new ApiMetrics(services.Meter, services.Options.Id, handler.Api.Key);
         }
     }
+
+    public bool IsLowOnMemory => _records.IsLow || _messages.IsLow;
+
+    public bool AllowsPipelining => !_messages.IsLow;
 
     /// <summary>
     /// As Kafka does: what cannot be answered in a form that its sender can read closes the connection.

@@ -102,6 +102,8 @@ public sealed class HandlerServices
     /// <summary>Memory for records on their way to clients.</summary>
     internal ResponseMemory ResponseMemory => _responseMemory ??= new(Options.Requests.QueuedResponseBytes);
 
+    internal MessageMemory MessageMemory => field ??= new(Options.Resources.MessageBytes);
+
     /// <summary>Draws a number for a fetch session.</summary>
     internal int NewFetchSession()
     {

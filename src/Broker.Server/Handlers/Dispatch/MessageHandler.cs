@@ -24,9 +24,15 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key, HandlerS
     {
         Exchange<TRequest, TResponse> exchange = _exchanges.Rent();
         bool holdsFrame = true;
+        MessageMemory memory = Services.MessageMemory;
+        long reserved = 0;
+        bool isReusable = false;
         try
         {
-            Read(context, exchange.Request);
+            // Strings double in size when they are decoded. Records stay in the frame, which has its own budget.
+            reserved = memory.Reserve(MessageMemory.BaseBytes + (KeepsFrame ? 0 : 2L * context.Frame.Length), Api.Key);
+            long elements = Read(context, exchange.Request);
+            reserved += memory.Reserve(elements * MessageMemory.ElementBytes, Api.Key);
             if (!KeepsFrame)
             {
                 TakeBytes(exchange.Request);
@@ -34,7 +40,11 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key, HandlerS
                 holdsFrame = false;
             }
 
-            return await AnswerAsync(exchange, context) ? Write(exchange, context) : null;
+            ResponseFrame? response = await AnswerAsync(exchange, context) ? Write(exchange, context, elements) : null;
+
+            // A pooled message keeps its parts, and they keep the frame's bytes alive outside every budget.
+            isReusable = Math.Max(context.Frame.Length, response?.Reserved ?? 0) <= MessageMemory.SmallBytes;
+            return response;
         }
         finally
         {
@@ -42,7 +52,9 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key, HandlerS
                 context.Frame.Release();
 
             exchange.Kept?.Dispose();
-            _exchanges.Return(exchange);
+            memory.Budget.Release(reserved);
+            if (isReusable)
+                _exchanges.Return(exchange);
         }
     }
 
@@ -56,19 +68,26 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key, HandlerS
     /// <summary>Fills in the response. False: none is sent.</summary>
     protected abstract ValueTask<bool> AnswerAsync(Exchange<TRequest, TResponse> exchange, RequestContext context);
 
-    private void Read(in RequestContext context, TRequest request)
+    /// <summary>Decodes the request and returns its number of array elements.</summary>
+    private int Read(in RequestContext context, TRequest request)
     {
-        var reader = new ProtocolReader(context.Frame.Memory, Services.Names);
+        var reader = new ProtocolReader(context.Frame.Memory, Services.Names, Services.MessageMemory.MaxElements);
         RequestHeader.Read(ref reader);
         request.Read(ref reader, context.Version);
+        return Services.MessageMemory.MaxElements - reader.ElementsLeft;
     }
 
-    private ResponseFrame Write(Exchange<TRequest, TResponse> exchange, in RequestContext context)
+    private ResponseFrame Write(Exchange<TRequest, TResponse> exchange, in RequestContext context, long elements)
     {
         ResponseFrame frame = Services.Responses.Rent();
         try
         {
             Frame.WriteResponse(frame.Writer, Api, context.Version, context.Header.CorrelationId, exchange.Response);
+
+            // Fetched records have their own budget, but the state of each partition lives until they are sent.
+            long bytes = exchange.Kept is null ? frame.Length : elements * MessageMemory.ElementBytes;
+            MessageMemory memory = Services.MessageMemory;
+            frame.Hold(memory.Budget, memory.Reserve(MessageMemory.BaseBytes + bytes, Api.Key));
         }
         catch (ProtocolException unsayable)
         {

@@ -11,7 +11,7 @@ namespace Broker.Server.Handlers.Fetching;
 /// <summary>
 /// One partition of a fetch: what was asked of it and what it gave. Used again; its slices are its own.
 /// </summary>
-internal sealed class FetchPart
+internal sealed class FetchPart(MemoryBudget budget)
 {
     public FetchKey Key { get; private set; }
 
@@ -39,7 +39,7 @@ internal sealed class FetchPart
 
     public FetchOutcome Outcome { get; set; }
 
-    public LogSlices Slices { get; } = new();
+    public LogSlices Slices { get; } = new() { Budget = budget };
 
     /// <summary>What the client is told of it.</summary>
     public ErrorCode Code => Error != ErrorCode.None ? Error : FaultCode.OfRead(Outcome.Fault);

@@ -14,7 +14,12 @@ namespace Broker.Server.Handlers.Fetching;
 internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : IDisposable
 {
     private readonly List<FetchPart> _parts = [];
-    private long _taken;
+
+    /// <summary>The parts kept for reuse.</summary>
+    public int Capacity => _parts.Count;
+
+    /// <summary>Whether the last read ran out of response memory.</summary>
+    public bool IsThrottled { get; private set; }
 
     public int Count { get; private set; }
 
@@ -28,7 +33,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     public FetchPart Add()
     {
         if (Count == _parts.Count)
-            _parts.Add(new FetchPart());
+            _parts.Add(new FetchPart(memory.Budget));
 
         return _parts[Count++];
     }
@@ -59,27 +64,29 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> ReadAsync(int minBytes, int maxBytes)
     {
-        GiveBack();
+        ReleaseRecords();
         int room = memory.Room(maxBytes);
+        IsThrottled = room == 0 && maxBytes > 0;
         long total = 0;
         bool isDecided = false;
         for (int i = 0; i < Count; i++)
         {
             FetchPart part = _parts[i];
-            part.Slices.Clear();
             if (part.Partition is not null)
             {
-                int most = part.Preferred == BrokerId.None ? (int)Math.Clamp(room - total, 0, part.MaxBytes) : 0;
+                bool reads = part.Preferred == BrokerId.None && !IsThrottled;
+                int most = reads ? (int)Math.Clamp(room - total, 0, part.MaxBytes) : 0;
                 part.Outcome = await part.Partition.ReadAsync(part.Position, most, total == 0, part.Slices);
                 total += part.Slices.Bytes;
+                IsThrottled |= part.Slices.IsThrottled;
             }
 
             isDecided |= part.IsDecided;
         }
 
-        _taken = total;
-        memory.Take(total);
-        return isDecided || total >= Math.Min(minBytes, room) && (total > 0 || minBytes <= 0);
+        // Waiting cannot fill a response that memory limits. Whole batches rarely add up to the limit exactly.
+        int enough = IsThrottled ? 1 : Math.Min(minBytes, room < maxBytes ? room / 2 : room);
+        return isDecided || total >= enough && (total > 0 || minBytes <= 0);
     }
 
     /// <summary>Whether some partition is to be answered so.</summary>
@@ -115,7 +122,6 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
 
     public void Dispose()
     {
-        GiveBack();
         for (int i = 0; i < Count; i++)
             _parts[i].Clear();
 
@@ -124,9 +130,9 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         pool.Return(this);
     }
 
-    private void GiveBack()
+    public void ReleaseRecords()
     {
-        memory.Give(_taken);
-        _taken = 0;
+        for (int i = 0; i < Count; i++)
+            _parts[i].Slices.Clear();
     }
 }

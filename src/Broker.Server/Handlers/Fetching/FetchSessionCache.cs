@@ -14,6 +14,25 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     // The one that was used last stands last.
     private readonly LinkedList<FetchSession> _byUse = [];
 
+    /// <summary>The most partitions in all sessions together.</summary>
+    public int MaxPartitions { get; init; } = int.MaxValue;
+
+    /// <summary>Whether that many more partitions fit. Evicts unused sessions to make them fit.</summary>
+    public bool Fits(int partitions)
+    {
+        lock (_gate)
+        {
+            long total = partitions + _byUse.Sum(static session => (long)session.Count);
+            while (total > MaxPartitions && _byUse.First?.Value is { } oldest && IsOver(oldest.UsedAt))
+            {
+                total -= oldest.Count;
+                Remove(oldest);
+            }
+
+            return total <= MaxPartitions;
+        }
+    }
+
     /// <summary>Null: there is none of that id, or none any more.</summary>
     public FetchSession? Use(int id)
     {
@@ -36,7 +55,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     {
         lock (_gate)
         {
-            if (_byId.Count >= slots && !TryEvict(round.Count))
+            if ((_byId.Count >= slots && !TryEvict(round.Count)) || !Fits(round.Count))
                 return 0;
 
             int id = newId();

@@ -38,6 +38,8 @@ internal sealed class FrameReader
         _maxLength = maxLength;
     }
 
+    public bool HasBufferedBytes => _to > _from;
+
     /// <summary>The next request; null where the client has ended its side between two requests.</summary>
     /// <exception cref="ClientLostException">The connection broke, or what came is no request that is
     /// served.</exception>

@@ -122,20 +122,28 @@ internal sealed class RequestMemory : Deadline
     private bool Fits(RequestAccount account, int bytes)
     {
         long limit = account.Held == 0 ? _capacity : _capacity / 4 * 3;
-        return _used + bytes <= limit;
+
+        // A request larger than the whole budget is admitted alone.
+        return _used + bytes <= limit || (_used == 0 && account.Held == 0);
     }
 
     private void Take(RequestAccount account, int bytes)
     {
         account.Held += bytes;
         _used += bytes;
-        account.ReceivedAtLastLook = account.Received;
+
+        // The next check may come at once, so the connection passes that one without having sent anything.
+        account.ReceivedAtLastLook = account.Received - LeastReceived;
         account.Place = _receiving.Count;
         _receiving.Add(account);
     }
 
     private void Serve()
     {
+        // A waiting connection whose earlier requests have finished must not starve behind newcomers.
+        while (_holders.TryPeek(out RequestAccount? account) && account.Held == 0)
+            _newcomers.Enqueue(_holders.Dequeue());
+
         ServeFrom(_newcomers);
         if (_newcomers.Count == 0)
             ServeFrom(_holders);

@@ -10,9 +10,12 @@ namespace Broker.Server.Network.Frames;
 /// </summary>
 public sealed class ResponseFrame
 {
+    private const int MaxReusedSegments = 512;
+
     private readonly ResponsePool _pool;
     private readonly List<SharedBuffer> _held = new(1);
     private IDisposable? _lease;
+    private MemoryBudget? _budget;
 
     internal ResponseFrame(ResponsePool pool) => _pool = pool;
 
@@ -29,6 +32,11 @@ public sealed class ResponseFrame
     /// <summary>Takes over what the response's memory is counted by.</summary>
     public void Hold(IDisposable lease) => _lease = lease;
 
+    internal long Reserved { get; private set; }
+
+    /// <summary>Takes over a reservation, which is released with the response.</summary>
+    internal void Hold(MemoryBudget budget, long reserved) => (_budget, Reserved) = (budget, reserved);
+
     /// <summary>Sent, or not to be sent any more.</summary>
     public void Release()
     {
@@ -36,9 +44,15 @@ public sealed class ResponseFrame
             buffer.Release();
 
         _held.Clear();
+        bool isReusable = Segments.Count <= MaxReusedSegments;
         Writer.Reset();
         _lease?.Dispose();
         _lease = null;
-        _pool.Return(this);
+        _budget?.Release(Reserved);
+        (_budget, Reserved) = (null, 0);
+        if (isReusable)
+            _pool.Return(this);
+        else
+            Writer.Dispose();
     }
 }

@@ -1,20 +1,20 @@
+using Broker.Storage;
+
 namespace Broker.Server.Network.Frames;
 
 /// <summary>
-/// The memory that records on their way to all clients together may take. Nobody waits for it: who asks is granted at
-/// most a
-/// quarter of what is left, so that responses become smaller as clients leave them lying, and never run out.
+/// The memory for fetched records in flight to all clients. A fetch reads at most a quarter of what is left, so
+/// responses shrink as the budget fills. When it is used up, fetches wait.
 /// </summary>
 internal sealed class ResponseMemory(long capacity)
 {
-    private long _used;
+    /// <summary>Reads charge each buffer as they take it, so concurrent fetches cannot overcommit.</summary>
+    public MemoryBudget Budget { get; } = new(capacity);
 
-    public long Used => Volatile.Read(ref _used);
+    public long Used => Budget.Used;
 
-    /// <summary>How much of what is wanted may be read now; to be taken with what really was read.</summary>
+    public bool IsLow => capacity - Used < capacity / 8;
+
+    /// <summary>How many of the requested bytes a fetch may read now.</summary>
     public int Room(int wanted) => (int)Math.Min(wanted, Math.Max(0, (capacity - Used) / 4));
-
-    public void Take(long bytes) => Interlocked.Add(ref _used, bytes);
-
-    public void Give(long bytes) => Interlocked.Add(ref _used, -bytes);
 }

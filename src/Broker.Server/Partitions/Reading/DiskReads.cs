@@ -16,11 +16,11 @@ internal sealed class DiskReads : IDisposable
     private readonly ILoop[] _loops;
     private int _next;
 
-    public DiskReads(IScheduler scheduler, int loops)
+    public DiskReads(IScheduler scheduler, int loops, string name = "disk-read")
     {
         _loops = new ILoop[loops];
         for (int i = 0; i < loops; i++)
-            _loops[i] = scheduler.CreateLoop("disk-read-" + i, LoopKind.Disk, ReadAll);
+            _loops[i] = scheduler.CreateLoop(name + "-" + i, LoopKind.Disk, ReadAll);
     }
 
     /// <summary>Runs <paramref name="read"/> on one of the loops; it may block. Its bound is the requests in

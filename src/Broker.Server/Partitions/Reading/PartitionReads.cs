@@ -17,7 +17,7 @@ namespace Broker.Server.Partitions.Reading;
 //   any other replica: NotLeader
 
 /// <summary>The reading side of a partition: fencing by epoch, and the answers. Any thread.</summary>
-internal sealed class PartitionReads(Partition partition, DiskReads diskReads)
+internal sealed class PartitionReads(Partition partition, DiskReads diskReads, BatchTimestamps timestamps)
 {
     public static readonly EpochEnd NoEpochEnd = new(new Term(-1), new Offset(-1));
 
@@ -26,6 +26,8 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads)
     private const long MaxTimestamp = -3;
     private const long EarliestLocal = -4;
     private const long LatestTiered = -5;
+
+    private RecordLookUp Records => new(diskReads, timestamps.Rules);
 
     private bool Leads => partition.Status is { IsLeader: true };
 
@@ -160,11 +162,9 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads)
             case Latest or Earliest or EarliestLocal or LatestTiered:
                 return AnswerPlace(replica, timestamp, readCommitted);
             case MaxTimestamp:
-                return Answer(replica, await diskReads.RunAsync(() => replica.FindMaxTimestamp(limit)));
+                return Answer(replica, await Records.FindMaxAsync(replica, limit));
             case >= 0:
-                return await RecordLookUp.FindAsync(replica, diskReads, timestamp, limit) is { } found
-                    ? At(replica, found.Offset, found.Timestamp)
-                    : Answer(replica, null);
+                return Answer(replica, await Records.FindAsync(replica, timestamp, limit));
             default:
                 return RefuseLookUp(PartitionFault.Unsupported);
         }
@@ -176,7 +176,7 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads)
         if (timestamp is Earliest or EarliestLocal)
             return AnswerPlace(replica, timestamp, readCommitted);
         if (timestamp >= 0
-            && await RecordLookUp.FindAsync(replica, diskReads, timestamp, EndOf(readCommitted)) is { } found)
+            && await Records.FindAsync(replica, timestamp, EndOf(readCommitted)) is { } found)
         {
             return At(replica, found.Offset, found.Timestamp);
         }
@@ -198,8 +198,8 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads)
             _ => new OffsetOutcome(PartitionFault.None, -1, replica.LogStart, replica.EpochOf(replica.LogStart)),
         };
 
-    private static OffsetOutcome Answer(IPartitionReplica replica, BatchTime? found) => found is { } batch
-        ? At(replica, Offset.Max(batch.BaseOffset, replica.LogStart), batch.MaxTimestamp)
+    private static OffsetOutcome Answer(IPartitionReplica replica, RecordLookUp.Found? found) => found is { } record
+        ? At(replica, record.Offset, record.Timestamp)
         : RefuseLookUp(PartitionFault.None);
 
     private static OffsetOutcome At(IPartitionReplica replica, Offset offset, long timestamp) =>

@@ -1,20 +1,27 @@
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Storage;
 
 namespace Broker.Server.Partitions.Reading;
 
-/// <summary>Finds the first record at or after a time: its batch by the log's index, the record by opening the
-/// batch.</summary>
-internal static class RecordLookUp
+/// <summary>Finds records by timestamp: the batch through the log's index, the record by scanning the batch.</summary>
+internal sealed class RecordLookUp(DiskReads diskReads, BatchRules rules)
 {
     public readonly record struct Found(Offset Offset, long Timestamp);
 
-    public static async Task<Found?> FindAsync(
-        IPartitionReplica replica, DiskReads diskReads, long timestamp, Offset limit) =>
-        await diskReads.RunAsync(() => Find(replica, timestamp, limit));
+    /// <summary>The first record at or after the timestamp.</summary>
+    public Task<Found?> FindAsync(IPartitionReplica replica, long timestamp, Offset limit) =>
+        diskReads.RunAsync(() => Find(replica, timestamp, limit));
 
-    private static Found? Find(IPartitionReplica replica, long timestamp, Offset limit)
+    /// <summary>The first record with the largest timestamp.</summary>
+    public Task<Found?> FindMaxAsync(IPartitionReplica replica, Offset limit) => diskReads.RunAsync<Found?>(() =>
+        replica.FindMaxTimestamp(limit) is { } batch
+            ? Find(replica, batch.MaxTimestamp, limit)
+                ?? new Found(Offset.Max(batch.BaseOffset, replica.LogStart), batch.MaxTimestamp)
+            : null);
+
+    private Found? Find(IPartitionReplica replica, long timestamp, Offset limit)
     {
         Offset from = replica.LogStart;
         while (replica.FindByTimestamp(timestamp, from, limit) is { } batch)
@@ -32,30 +39,33 @@ internal static class RecordLookUp
         return null;
     }
 
-    /// <param name="from">What lies below is deleted. Null: look on from here.</param>
-    private static Found? FindRecord(ReadOnlyMemory<byte> batch, long timestamp, ref Offset from)
+    /// <param name="from">The first offset to consider. Advanced past the batch if no record matches.</param>
+    private Found? FindRecord(ReadOnlyMemory<byte> batch, long timestamp, ref Offset from)
     {
-        using var reader = new RecordBatchReader();
-        reader.Open(batch);
-        if (reader.Header.Attributes.IsLogAppendTime)
-            return new Found(Offset.Max(from, reader.Header.BaseOffset), reader.Header.MaxTimestamp);
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+        var start = new Found(Offset.Max(from, header.BaseOffset), header.MaxTimestamp);
+        if (header.Attributes.IsLogAppendTime)
+            return start;
 
-        while (reader.TryRead(out RecordView record))
+        try
         {
-            long at = reader.Header.BaseTimestamp + record.TimestampDelta;
-            Offset offset = reader.Header.BaseOffset + record.OffsetDelta;
-            if (at >= timestamp && offset >= from)
-                return new Found(offset, at);
+            using var records = new RecordScanner(batch, rules);
+            while (records.MoveNext())
+            {
+                long at = header.BaseTimestamp + records.TimestampDelta;
+                Offset offset = header.BaseOffset + records.OffsetDelta;
+                if (at >= timestamp && offset >= from)
+                    return new Found(offset, at);
+            }
+        }
+        catch (ProtocolException)
+        {
+            // An older broker stored this batch unvalidated. A consumer that starts at it misses nothing.
+            return start;
         }
 
-        // The record that the header promised may be one of those that are deleted.
-        if (reader.Header.BaseOffset < from)
-        {
-            from = reader.Header.NextOffset;
-            return null;
-        }
-
-        // The header promised a record this late and none is: take the batch, reading on from there misses nothing.
-        return new Found(reader.Header.BaseOffset, reader.Header.MaxTimestamp);
+        // The matching record was deleted, or the header overstates the max timestamp.
+        from = Offset.Max(from + 1, header.NextOffset);
+        return null;
     }
 }

@@ -1,0 +1,54 @@
+using Broker.Storage;
+
+namespace Broker.Server.Configuration;
+
+/// <summary>
+/// The heap and file descriptors available to a broker, and the share that each use gets. The shares leave headroom:
+/// a pooled buffer can be twice as large as requested, and the garbage collector needs free space.
+/// </summary>
+/// <param name="HeapBytes">The limit of the managed heap, which is 75% of a container's memory limit.</param>
+/// <param name="Descriptors">The limit on open files and sockets.</param>
+public sealed record ResourceLimits(long HeapBytes, int Descriptors)
+{
+    /// <summary>Every budget keeps its nominal default.</summary>
+    public static readonly ResourceLimits Unlimited = new(long.MaxValue, int.MaxValue);
+
+    private const int MiB = 1 << 20;
+
+    /// <summary>The runtime keeps two descriptors for each assembly that it loads.</summary>
+    private const int RuntimeDescriptors = 320;
+
+    /// <summary>Every broker version accepts peer frames of 64 MiB, and a batch travels in one frame.</summary>
+    private const int MaxReplicatedBatchBytes = (64 * MiB) - (128 << 10);
+
+    internal int MaxBatchBytes => Share(16, MaxReplicatedBatchBytes);
+
+    internal int DecompressionBytes => Share(32, 256 * MiB);
+
+    internal int BufferPoolBytes => Share(16, 256 * MiB);
+
+    /// <summary>For decoded requests and for responses, apart from their records.</summary>
+    internal int MessageBytes => Share(8, int.MaxValue);
+
+    /// <summary>Partitions in all fetch sessions: 1/32 of the heap at about 256 bytes each.</summary>
+    internal int FetchSessionPartitions => (int)Math.Min(HeapBytes / 32 / 256, int.MaxValue);
+
+    internal int LogFiles => UsableDescriptors / 4;
+
+    internal int HttpConnections => Math.Min(UsableDescriptors / 16, Share(1, 1024 * MiB) / MiB);
+
+    internal int PeerHandshakes => Math.Min(UsableDescriptors / 16, 256);
+
+    /// <summary>An eighth stays in reserve for peer connections, the metadata log and short-lived files.</summary>
+    internal int ClientConnections =>
+        UsableDescriptors - LogFiles - HttpConnections - PeerHandshakes - (UsableDescriptors / 8);
+
+    private int UsableDescriptors => Math.Max(Descriptors - RuntimeDescriptors, 32);
+
+    /// <summary>Reads the limits of the current process.</summary>
+    public static ResourceLimits OfProcess() => new(
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, PosixFileSystem.ReadDescriptorLimit() ?? int.MaxValue);
+
+    /// <summary>A fraction of the heap, but at least 2 MiB and at most <paramref name="max"/>.</summary>
+    internal int Share(int divisor, long max) => (int)Math.Min(Math.Max(HeapBytes / divisor, 2 * MiB), max);
+}
