@@ -6,6 +6,7 @@ using Broker.Client.Groups;
 using Broker.Client.Metadata;
 using Broker.Client.Moving;
 using Broker.Client.Replicas;
+using Broker.Client.Typed;
 using Broker.Client.Voters;
 
 namespace Broker.Client;
@@ -75,6 +76,25 @@ public sealed class BrokerClient : IAsyncDisposable
             await client.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    /// <summary>Creates a client that connects on first use, so the cluster need not be up yet.</summary>
+    public static BrokerClient Create(ClientOptions options) => new(options.Validated());
+
+    /// <summary>Creates a typed producer. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    public IBrokerProducer<TKey, TValue> CreateProducer<TKey, TValue>(
+        ProducerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null) =>
+        new TypedProducer<TKey, TValue>(
+            keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>(), CreateProducer(options), ownsProducer: true);
+
+    /// <summary>Creates a typed consumer. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    public IBrokerConsumer<TKey, TValue> CreateConsumer<TKey, TValue>(
+        ConsumerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null)
+    {
+        ConsumerOptions settings = (options ?? ConsumerOptions.Default).Validated()
+            .WithDefaults(Isolation.ReadCommitted, OffsetResetPolicy.Earliest);
+        return new TypedConsumer<TKey, TValue>(
+            _options, settings, _pool, _metadata, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
     }
 
     public Producer CreateProducer(ProducerOptions? options = null) =>

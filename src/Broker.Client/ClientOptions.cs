@@ -1,10 +1,15 @@
+using Broker.Client.Connections;
 using Broker.Model;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Client;
 
 /// <summary>How a client reaches its cluster. Immutable; validated when the client is created.</summary>
 public sealed record ClientOptions
 {
+    static ClientOptions() => AddressConverter.Register();
+
     /// <summary>Brokers to ask first; the rest of the cluster is learned from them.</summary>
     public required IReadOnlyList<HostAndPort> BootstrapServers { get; init; }
 
@@ -42,6 +47,11 @@ public sealed record ClientOptions
     /// <summary>The clock for every time-out and pause.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
+    /// <summary>Receives the client's log, in the category <c>Broker.Client</c>. Default: no logging.</summary>
+    public ILoggerFactory? LoggerFactory { get; init; }
+
+    internal ILogger CreateLogger() => LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
+
     /// <summary>Options for a comma-separated list of <c>host:port</c>.</summary>
     /// <exception cref="FormatException">An address can't be read.</exception>
     public static ClientOptions For(string bootstrapServers)
@@ -68,7 +78,7 @@ public sealed record ClientOptions
 
     internal ClientOptions Validated()
     {
-        if (BootstrapServers.Count == 0)
+        if (BootstrapServers is not { Count: > 0 })
         {
             throw new FormatException("no bootstrap server was given; write at least one host:port");
         }

@@ -37,8 +37,31 @@ public sealed record ProducerOptions
     /// <summary>How batches are compressed. Default not at all.</summary>
     public CompressionType Compression { get; init; } = CompressionType.None;
 
+    /// <summary>The hash that maps keys to partitions. Default: murmur2, as in the Java client.</summary>
+    public KeyHash KeyHash { get; init; }
+
+    /// <summary>Places records that name no partition, instead of <see cref="KeyHash"/>.</summary>
+    public IPartitioner? Partitioner { get; init; }
+
+    /// <summary>
+    /// Makes the producer transactional: it sends only inside transactions, and fences earlier producers with this id.
+    /// </summary>
+    public string? TransactionalId { get; init; }
+
+    /// <summary>The coordinator aborts a transaction that stays open this long. Default 1 min.</summary>
+    public TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
     internal ProducerOptions Validated()
     {
+        if (TransactionalId is not null && (TransactionalId.Length == 0 || Acks != Acks.All || !Idempotent))
+        {
+            throw new ArgumentException("transactions need a non-empty TransactionalId, Acks.All and Idempotent");
+        }
+
+        OptionChecks.Defined(Acks);
+        OptionChecks.Defined(Compression);
+        OptionChecks.Defined(KeyHash);
+        OptionChecks.Duration(TransactionTimeout);
         ArgumentOutOfRangeException.ThrowIfLessThan(Linger, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(BatchBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(BufferBytes, BatchBytes);

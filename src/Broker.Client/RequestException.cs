@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 
 namespace Broker.Client;
@@ -7,9 +8,44 @@ namespace Broker.Client;
 /// </summary>
 public sealed class RequestException : Exception
 {
-    internal RequestException(ErrorCode code, string what, string? detail = null)
-        : base($"{what}: {detail ?? ErrorText.MessageFor(code)} ({ErrorText.NameOf(code)})") => Code = code;
+    internal RequestException(ErrorCode code, string what, string? detail = null, Exception? inner = null)
+        : base($"{what}: {detail ?? ErrorText.MessageFor(code)} ({ErrorText.NameOf(code)})", inner) => Code = code;
+
+    private RequestException(string message, RequestException cause)
+        : base(message, cause.InnerException) => Code = cause.Code;
 
     /// <summary>The protocol's error code.</summary>
     public ErrorCode Code { get; }
+
+    /// <summary>
+    /// For a failed send or transaction commit: true if it may have taken effect, so that repeating it could create a
+    /// duplicate; false if it certainly did not. Not set by other operations.
+    /// </summary>
+    public bool MayHaveBeenWritten { get; internal init; }
+
+    /// <summary>The partition that a send or read failed on, if the error concerns one.</summary>
+    public TopicPartition? Partition { get; internal init; }
+
+    /// <summary>After log truncation: the first offset at which the log differs from what was consumed.</summary>
+    public Offset? TruncatedAt { get; internal init; }
+
+    /// <summary>This error as the result of a write to a partition.</summary>
+    internal RequestException ForWrite(TopicPartition partition, bool mayBeWritten) =>
+        new($"{partition}: {Message}; the record {(mayBeWritten ? "may or may not be" : "was not")} written", this)
+        {
+            Partition = partition,
+            MayHaveBeenWritten = mayBeWritten,
+        };
+
+    /// <summary>This error as the result of a call that sent other records too.</summary>
+    internal RequestException ForPartialWrite() =>
+        new($"{Message}; other records may have been", this) { Partition = Partition, MayHaveBeenWritten = true };
+
+    /// <summary>This error as the result of a transaction commit.</summary>
+    internal RequestException ForTransaction(bool isInDoubt) =>
+        new($"the transaction {(isInDoubt ? "may or may not be committed" : "was aborted")}: {Message}", this)
+        {
+            Partition = Partition,
+            MayHaveBeenWritten = isInDoubt,
+        };
 }

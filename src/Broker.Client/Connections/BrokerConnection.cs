@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Broker.Client.Telemetry;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
@@ -27,6 +29,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
     private readonly VersionTable _versions = new();
     private Task _receiving = Task.CompletedTask;
     private int _nextCorrelationId;
+    private long _throttledUntil;
+    private bool _poolsResponses;
 
     private BrokerConnection(Socket socket, HostAndPort address, ClientOptions options, NameCache names)
     {
@@ -39,6 +43,9 @@ internal sealed class BrokerConnection : IAsyncDisposable
     public HostAndPort Address { get; }
 
     public bool IsBroken => _pending.IsClosed;
+
+    /// <summary>The finalized level of the feature <c>transaction.version</c>; 0 if there is none.</summary>
+    public short TransactionVersion { get; private set; }
 
     /// <exception cref="UnreachableException">Nobody listens there, or does not speak Kafka's protocol in time, or
     /// the client was closed meanwhile.</exception>
@@ -78,14 +85,53 @@ internal sealed class BrokerConnection : IAsyncDisposable
     /// <summary>Sends a request in the highest version that both sides know, and reads its answer.</summary>
     /// <exception cref="UnreachableException">The connection broke; whether the broker acted on the request is not
     /// known.</exception>
+    public Task<TResponse> SendAsync<TResponse>(
+        IRequestFor<TResponse> request, TimeSpan timeout, CancellationToken token)
+        where TResponse : class, IResponse, new() => SendAsync(request, short.MaxValue, timeout, token);
+
+    /// <summary>Sends a request in a version no higher than <paramref name="maxVersion"/>.</summary>
     public async Task<TResponse> SendAsync<TResponse>(
-        IRequestFor<TResponse> request,
-        TimeSpan timeout,
-        CancellationToken token
-    )
+        IRequestFor<TResponse> request, short maxVersion, TimeSpan timeout, CancellationToken token)
         where TResponse : class, IResponse, new()
     {
-        short version = _versions.Choose(request.ApiKey);
+        short version = Math.Min(maxVersion, _versions.Choose(request.ApiKey));
+        ResponseFrame frame = await ExchangeAsync(request, version, timeout, token).ConfigureAwait(false);
+        return Decode<TResponse>(frame, request.ApiKey, version);
+    }
+
+    /// <summary>Fetches into a pooled buffer, which the response refers to and the caller releases.</summary>
+    public async Task<(FetchResponse Response, ResponseBuffer Buffer)> FetchAsync(
+        FetchRequest request, TimeSpan timeout, CancellationToken token)
+    {
+        _poolsResponses = true;
+        short version = _versions.Choose(ApiKey.Fetch);
+        ResponseFrame frame = await ExchangeAsync(request, version, timeout, token).ConfigureAwait(false);
+        FetchResponse response = Decode<FetchResponse>(frame, ApiKey.Fetch, version);
+        Throttle(response.ThrottleTimeMs);
+        return (response, new ResponseBuffer(frame.Rented));
+    }
+
+    /// <summary>Delays further requests by the throttle time of a response (KIP-219).</summary>
+    public void Throttle(int milliseconds)
+    {
+        if (milliseconds > 0)
+        {
+            Volatile.Write(ref _throttledUntil, Deadlines.After(_options, TimeSpan.FromMilliseconds(milliseconds)));
+            ClientMetrics.Throttled(Address, milliseconds);
+        }
+    }
+
+    private async Task<ResponseFrame> ExchangeAsync(
+        IRequest request, short version, TimeSpan timeout, CancellationToken token)
+    {
+        long throttledUntil = Volatile.Read(ref _throttledUntil);
+        long now = _options.Clock.GetTimestamp();
+        if (throttledUntil > now)
+        {
+            await Task.Delay(_options.Clock.GetElapsedTime(now, throttledUntil), _options.Clock, token)
+                .ConfigureAwait(false);
+        }
+
         Task<ResponseFrame> answer = await WriteAsync(request, version, expectsAnswer: true, token)
             .ConfigureAwait(false);
         ResponseFrame frame;
@@ -104,7 +150,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
             frame = await answer.ConfigureAwait(false);
         }
 
-        return Decode<TResponse>(frame, request.ApiKey, version);
+        return frame;
     }
 
     /// <summary>Sends a request that gets no answer: produce with acks=0.</summary>
@@ -122,11 +168,20 @@ internal sealed class BrokerConnection : IAsyncDisposable
     {
         ApiVersionsRequest request = new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = "0.1.0" };
         short version = ApiCatalogue.Of(ApiKey.ApiVersions).MaxVersion;
-        Task<ResponseFrame> answer = await WriteAsync(request, version, expectsAnswer: true, token)
-            .ConfigureAwait(false);
-        ResponseFrame frame = await answer.WaitAsync(token).ConfigureAwait(false);
-        ApiVersionsResponse response = Decode<ApiVersionsResponse>(frame, ApiKey.ApiVersions, version, fallback: 0);
+        ApiVersionsResponse response;
+        do
+        {
+            // An older broker rejects the version and lists no other API until it gets a version that it knows.
+            Task<ResponseFrame> answer = await WriteAsync(request, version, expectsAnswer: true, token)
+                .ConfigureAwait(false);
+            ResponseFrame frame = await answer.WaitAsync(token).ConfigureAwait(false);
+            response = Decode<ApiVersionsResponse>(frame, ApiKey.ApiVersions, version, fallback: 0);
+        }
+        while (response.ErrorCode == ErrorCode.UnsupportedVersion && --version >= 0);
+
         _versions.Learn(response, Address);
+        TransactionVersion = response.FinalizedFeatures
+            .FirstOrDefault(feature => feature.Name == "transaction.version")?.MaxVersionLevel ?? 0;
     }
 
     private async Task<Task<ResponseFrame>> WriteAsync(
@@ -212,9 +267,10 @@ internal sealed class BrokerConnection : IAsyncDisposable
                     throw new ProtocolException($"a response of {size} bytes can't be one");
                 }
 
-                byte[] frame = GC.AllocateUninitializedArray<byte>(size);
+                byte[]? rented = _poolsResponses ? ArrayPool<byte>.Shared.Rent(size) : null;
+                Memory<byte> frame = (rented ?? GC.AllocateUninitializedArray<byte>(size)).AsMemory(0, size);
                 await ReadFullAsync(frame).ConfigureAwait(false);
-                _pending.Complete(BinaryPrimitives.ReadInt32BigEndian(frame), new ResponseFrame(frame));
+                _pending.Complete(BinaryPrimitives.ReadInt32BigEndian(frame.Span), new ResponseFrame(frame, rented));
             }
         }
         catch (Exception e)

@@ -1,115 +1,111 @@
-using System.Text;
+using Broker.Client.Connections;
 using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
 
 namespace Broker.Client.Consuming;
 
-/// <summary>What one fetch brought of one partition; opened by the consumer's owner, on its thread.</summary>
-internal sealed record FetchedBatches(TopicPartition Partition, Offset From, ReadOnlyMemory<byte> Batches)
+/// <summary>
+/// One partition's part of a fetch response, decoded as it is read. Skips records before the fetch offset, transaction
+/// markers, aborted transactions and an incomplete last batch.
+/// </summary>
+internal sealed class FetchedBatches : IDisposable
 {
-    /// <summary>
-    /// The records from <see cref="From"/> on: a batch is sent whole even if the wanted offset is in its middle. A
-    /// batch that is cut off at the end is left out, and so are the markers of transactions.
-    /// </summary>
-    public IEnumerable<ConsumedRecord> Records()
+    private readonly RecordBatchReader _reader = new();
+    private readonly Offset _from;
+    private readonly Queue<FetchResponse.AbortedTransaction>? _aborted;
+    private HashSet<ProducerId>? _abortedProducers;
+    private ReadOnlyMemory<byte> _rest;
+    private RecordBatchHeader _header;
+    private bool _isOpen;
+
+    public FetchedBatches(
+        Offset from, ReadOnlyMemory<byte> batches, IReadOnlyList<FetchResponse.AbortedTransaction>? aborted = null)
     {
-        using RecordBatchReader reader = new();
-        ReadOnlyMemory<byte> rest = Batches;
-        while (NextSize(rest) is { } size)
+        (_from, _rest, NextOffset) = (from, batches, from);
+        _aborted = aborted is { Count: > 0 } ? new(aborted.OrderBy(transaction => transaction.FirstOffset)) : null;
+        while (TryTake(ref batches, out _, out RecordBatchHeader header))
+            (NextOffset, LastEpoch) = (Offset.Max(NextOffset, header.NextOffset), header.LeaderEpoch);
+    }
+
+    /// <summary>The offset after the last complete batch.</summary>
+    public Offset NextOffset { get; }
+
+    /// <summary>The leader epoch of the last complete batch.</summary>
+    public int LastEpoch { get; }
+
+    /// <summary>The leader epoch of the record that was read last.</summary>
+    public int Epoch => _header.LeaderEpoch;
+
+    /// <summary>Owns the bytes; released on disposal.</summary>
+    public ResponseBuffer? Buffer { get; set; }
+
+    /// <exception cref="ProtocolException">A batch is corrupt.</exception>
+    public bool TryRead(out FetchedRecord record)
+    {
+        record = default;
+        while (_isOpen || OpenNext())
         {
-            reader.Open(rest[..size]);
-            rest = rest[size..];
-            while (!reader.Header.Attributes.IsControl && Read(reader, out ConsumedRecord? record))
+            _isOpen = _reader.TryRead(out record.View);
+            record.Offset = _header.BaseOffset + record.View.OffsetDelta;
+            if (_isOpen && record.Offset >= _from)
             {
-                if (record is not null)
-                {
-                    yield return record;
-                }
+                record.Timestamp = _header.Attributes.IsLogAppendTime
+                    ? _header.MaxTimestamp
+                    : _header.BaseTimestamp + record.View.TimestampDelta;
+                return true;
             }
         }
+
+        return false;
     }
 
-    /// <summary>The offset behind the last whole batch, or <paramref name="from"/> if there is none.</summary>
-    public static Offset NextOffset(ReadOnlyMemory<byte> batches, Offset from)
+    public void Dispose()
     {
-        Offset next = from;
-        while (NextSize(batches) is { } size)
-        {
-            next = Offset.Max(next, RecordBatchHeader.Read(batches.Span).NextOffset);
-            batches = batches[size..];
-        }
-
-        return next;
+        _reader.Dispose();
+        Buffer?.Release();
+        Buffer = null;
     }
 
-    private static int? NextSize(ReadOnlyMemory<byte> bytes)
+    private static bool TryTake(
+        ref ReadOnlyMemory<byte> bytes, out ReadOnlyMemory<byte> batch, out RecordBatchHeader header)
     {
-        if (bytes.Length < RecordBatchLayout.HeaderSize)
-        {
-            return null;
-        }
-
-        long size = RecordBatchHeader.Read(bytes.Span).SizeInBytes;
-        return size >= RecordBatchLayout.HeaderSize && size <= bytes.Length ? (int)size : null;
-    }
-
-    private bool Read(RecordBatchReader reader, out ConsumedRecord? record)
-    {
-        record = null;
-        if (!reader.TryRead(out RecordView view))
-        {
+        batch = default;
+        header = bytes.Length < RecordBatchLayout.HeaderSize ? default : RecordBatchHeader.Read(bytes.Span);
+        if (header.SizeInBytes < RecordBatchLayout.HeaderSize || header.SizeInBytes > bytes.Length)
             return false;
-        }
-
-        RecordBatchHeader header = reader.Header;
-        Offset offset = header.BaseOffset + view.OffsetDelta;
-        if (offset >= From)
-        {
-            long timestamp = header.Attributes.IsLogAppendTime
-                ? header.MaxTimestamp
-                : header.BaseTimestamp + view.TimestampDelta;
-            record = new ConsumedRecord(
-                Partition,
-                offset,
-                Time(timestamp),
-                view.HasKey ? view.Key.ToArray() : null,
-                view.HasValue ? view.Value.ToArray() : null,
-                HeadersOf(view)
-            );
-        }
-
+        batch = bytes[..(int)header.SizeInBytes];
+        bytes = bytes[batch.Length..];
         return true;
     }
 
-    /// <summary>
-    /// A producer may write any 64 bits as its time; what a calendar can't hold becomes its nearest end.
-    /// </summary>
-    private static DateTimeOffset Time(long timestamp) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(
-            Math.Clamp(
-                timestamp,
-                DateTimeOffset.MinValue.ToUnixTimeMilliseconds(),
-                DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
-            )
-        );
-
-    private static KeyValuePair<string, byte[]?>[] HeadersOf(RecordView view)
+    private bool OpenNext()
     {
-        if (view.HeaderCount == 0)
+        while (TryTake(ref _rest, out ReadOnlyMemory<byte> batch, out _header))
         {
-            return [];
+            if (Crc32C.Compute(batch.Span[RecordBatchLayout.Attributes..]) != _header.Crc)
+                throw new ProtocolException($"the batch at offset {_header.BaseOffset} has a wrong checksum");
+            if (_header.RecordCount != 0 && !IsAborted(batch) && !_header.Attributes.IsControl)
+            {
+                _reader.Open(batch);
+                return true;
+            }
         }
 
-        KeyValuePair<string, byte[]?>[] headers = new KeyValuePair<string, byte[]?>[view.HeaderCount];
-        int next = 0;
-        foreach (RecordHeaderView header in view.Headers)
-        {
-            headers[next++] = KeyValuePair.Create(
-                Encoding.UTF8.GetString(header.Key),
-                header.HasValue ? header.Value.ToArray() : null
-            );
-        }
+        return false;
+    }
 
-        return headers;
+    /// <summary>An aborted transaction lasts from its first offset to its producer's next abort marker.</summary>
+    private bool IsAborted(ReadOnlyMemory<byte> batch)
+    {
+        if (_aborted is null || !_header.Attributes.IsTransactional)
+            return false;
+        _abortedProducers ??= [];
+        while (_aborted.TryPeek(out var next) && next.FirstOffset <= _header.LastOffset.Value)
+            _abortedProducers.Add(_aborted.Dequeue().ProducerId);
+        if (_header.Attributes.IsControl && TransactionMarker.Read(batch) is { IsCommit: false })
+            _abortedProducers.Remove(_header.ProducerId);
+        return _abortedProducers.Contains(_header.ProducerId);
     }
 }

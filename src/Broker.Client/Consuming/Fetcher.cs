@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using Broker.Client.Connections;
 using Broker.Client.Metadata;
 using Broker.Model;
@@ -8,293 +7,233 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Consuming;
 
 /// <summary>
-/// Keeps one fetch under way to each broker that leads assigned partitions, and passes on what comes. Positions move
-/// when a response is passed on, so a slow reader slows the fetching and nothing else.
+/// Keeps one fetch in flight to each broker that serves assigned partitions, until the read-ahead limit is reached.
+/// Its fields are guarded by the consumer state's lock.
 /// </summary>
 internal sealed class Fetcher(
     ClientOptions options,
     ConsumerOptions settings,
     ConnectionPool pool,
     MetadataCache metadata,
-    ChannelWriter<FetchedBatches> output,
-    List<FetchPosition> positions
-)
+    ConsumerState state,
+    PositionResolver positions)
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IdleCheck = TimeSpan.FromSeconds(1);
 
     private readonly LeaderWatch _leaders = new(options, pool, metadata);
-    private readonly Dictionary<BrokerId, Task> _underWay = [];
-    private readonly Dictionary<BrokerId, Task> _hurrying = [];
-    private bool _needsMetadata;
+    private readonly FetchResults _results = new(options, settings, metadata, state);
+    private readonly HashSet<HostAndPort> _inFlight = [];
+    private readonly HashSet<HostAndPort> _interrupted = [];
+    private bool _isRefreshing;
 
     public async Task RunAsync(CancellationToken token)
     {
         try
         {
+            List<Func<Task>> requests = [];
             while (true)
             {
-                await StartFetchesAsync(token).ConfigureAwait(false);
-                using CancellationTokenSource pause = CancellationTokenSource.CreateLinkedTokenSource(token);
-                Task look = Task.Delay(NextLook(), options.Clock, pause.Token);
-                Task ended = await Task.WhenAny([look, .. _underWay.Values]).ConfigureAwait(false);
-                await pause.CancelAsync().ConfigureAwait(false);
-                if (ended != look)
-                {
-                    await ended.ConfigureAwait(false);
-                }
-
-                token.ThrowIfCancellationRequested();
-                foreach (
-                    BrokerId done in _underWay
-                        .Where(fetch => fetch.Value.IsCompleted)
-                        .Select(fetch => fetch.Key)
-                        .ToArray()
-                )
-                {
-                    _underWay.Remove(done);
-                    if (_hurrying.Remove(done, out Task? hurrying))
-                    {
-                        await hurrying.ConfigureAwait(false);
-                    }
-                }
+                TimeSpan wait;
+                lock (state.Lock)
+                    wait = Plan(requests, token);
+                requests.ForEach(request => _ = RunAsync(request, token));
+                requests.Clear();
+                await state.FetchSignal.WaitAsync(wait, token).ConfigureAwait(false);
             }
         }
-        catch (OperationCanceledException) when (token.IsCancellationRequested)
+        catch (Exception e)
         {
-            output.TryComplete();
-        }
-        catch (Exception e) when (e is RequestException or ProtocolException)
-        {
-            output.TryComplete(e);
+            Stop(e, token);
         }
     }
 
-    private async Task StartFetchesAsync(CancellationToken token)
+    private async Task RunAsync(Func<Task> request, CancellationToken token)
     {
-        if (_needsMetadata)
+        try
         {
-            _needsMetadata = false;
-            await RefreshQuietlyAsync(token).ConfigureAwait(false);
+            await request().ConfigureAwait(false);
         }
+        catch (Exception e)
+        {
+            Stop(e, token);
+        }
+    }
 
+    private void Stop(Exception cause, CancellationToken token)
+    {
+        if (!token.IsCancellationRequested)
+            state.Update(() => state.FatalError ??= cause);
+    }
+
+    /// <summary>Collects the requests that are due, and returns how long to wait for the next one.</summary>
+    private TimeSpan Plan(List<Func<Task>> requests, CancellationToken token)
+    {
         long now = options.Clock.GetTimestamp();
         ClusterSnapshot snapshot = metadata.Current;
-        foreach (
-            IGrouping<BrokerId, FetchPosition> group in positions
-                .Where(position => !position.IsBeingFetched && position.NotBefore <= now)
-                .GroupBy(position => snapshot.LeaderOf(position.Partition)?.Broker ?? BrokerId.None)
-                .ToArray()
-        )
+        Dictionary<HostAndPort, List<PartitionCursor>> byBroker = [];
+        LimitPausedBuffers();
+        foreach (PartitionCursor cursor in state.Cursors.Values)
         {
-            FetchPosition[] due = [.. group];
-            bool isKnown = snapshot.Brokers.TryGetValue(group.Key, out HostAndPort address);
-            if (_underWay.ContainsKey(group.Key))
-            {
-                if (isKnown && !_hurrying.ContainsKey(group.Key))
-                {
-                    _hurrying[group.Key] = HurryAsync(address, token);
-                }
-            }
-            else if (isKnown)
-            {
-                Array.ForEach(due, position => position.IsBeingFetched = true);
-                _underWay[group.Key] = FetchAsync(address, snapshot, due, token);
-            }
-            else
-            {
-                Array.ForEach(due, RetryLater);
-                _needsMetadata = true;
-            }
+            if (!cursor.HasPosition || !cursor.IsReadable || cursor.Error is not null)
+                continue;
+            if (_results.Route(cursor, snapshot, now) is not { } address)
+                continue;
+            if (!byBroker.TryGetValue(address, out List<PartitionCursor>? cursors))
+                byBroker.Add(address, cursors = []);
+            cursors.Add(cursor);
         }
+
+        foreach ((HostAndPort address, List<PartitionCursor> cursors) in byBroker)
+        {
+            int unread = cursors.SelectMany(cursor => cursor.Buffered).DistinctBy(fetched => fetched.Buffer).Count();
+            cursors.RemoveAll(cursor => cursor.IsBusy || cursor.NotBefore > now);
+            if (cursors.Count == 0 || unread * byBroker.Count >= settings.ReadAhead)
+                continue;
+            if (_inFlight.Add(address))
+                requests.Add(PrepareFetch(address, snapshot, cursors, token));
+            else if (_interrupted.Add(address))
+                requests.Add(() => InterruptAsync(address, token));
+        }
+
+        positions.Plan(requests, token);
+        if (_results.NeedsMetadata && !_isRefreshing)
+        {
+            (_results.NeedsMetadata, _isRefreshing) = (false, true);
+            requests.Add(() => RefreshAsync(token));
+        }
+
+        long next = state.Cursors.Values.Select(cursor => cursor.NotBefore).Where(time => time > now)
+            .Append(now + Deadlines.Ticks(options, IdleCheck)).Min();
+        return options.Clock.GetElapsedTime(now, next) + TimeSpan.FromMilliseconds(1);
     }
 
-    /// <summary>
-    /// A partition has come to a broker that is asked for others already, and may keep that waiting until there are
-    /// records. It answers when another kind of request comes behind (Kafka's brokers take their time all the same).
-    /// </summary>
-    private async Task HurryAsync(HostAndPort address, CancellationToken token)
+    /// <summary>Paused partitions keep their records, so that resuming is cheap, but only up to a limit.</summary>
+    private void LimitPausedBuffers()
     {
-        try
+        HashSet<ResponseBuffer?>? kept = null;
+        foreach (PartitionCursor cursor in state.Cursors.Values)
         {
-            BrokerConnection connection = await pool.GetAsync(address, token).ConfigureAwait(false);
-            await connection
-                .SendAsync(new ApiVersionsRequest(), options.RequestTimeout + settings.MaxWait, token)
-                .ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is UnreachableException or OperationCanceledException)
-        {
-            // Whoever waits for the fetch hears of it.
+            if (cursor.IsReadable || cursor.Buffered.Count == 0)
+                continue;
+            (kept ??= []).UnionWith(cursor.Buffered.Select(fetched => fetched.Buffer));
+            if (kept.Count > 2L * settings.ReadAhead && cursor.Undecodable is null)
+                cursor.DropBuffer();
         }
     }
 
-    // What is due already waits for a fetch that is under way, and is looked at when that ends.
-    private TimeSpan NextLook()
-    {
-        long now = options.Clock.GetTimestamp();
-        long soonest = positions
-            .Where(position => !position.IsBeingFetched && position.NotBefore > now)
-            .Select(position => position.NotBefore)
-            .DefaultIfEmpty(long.MaxValue)
-            .Min();
-        double seconds =
-            soonest == long.MaxValue
-                ? LookAgain.TotalSeconds
-                : (soonest - now) / (double)options.Clock.TimestampFrequency;
-        return TimeSpan.FromSeconds(Math.Clamp(seconds, 0.001, LookAgain.TotalSeconds));
-    }
-
-    private async Task FetchAsync(
-        HostAndPort address,
-        ClusterSnapshot snapshot,
-        FetchPosition[] due,
-        CancellationToken token
-    )
-    {
-        try
-        {
-            FetchRequest request = RequestFor(snapshot, due);
-            FetchResponse response = await _leaders
-                .AskAsync(address, due.Select(position => position.Partition), request, settings.MaxWait, token)
-                .ConfigureAwait(false);
-            await TakeAsync(snapshot, due, response, token).ConfigureAwait(false);
-        }
-        catch (UnreachableException)
-        {
-            Array.ForEach(due, RetryLater);
-            _needsMetadata = true;
-        }
-        finally
-        {
-            Array.ForEach(due, position => position.IsBeingFetched = false);
-        }
-    }
-
-    private async Task TakeAsync(
-        ClusterSnapshot snapshot,
-        FetchPosition[] due,
-        FetchResponse response,
-        CancellationToken token
-    )
-    {
-        if (response.ErrorCode != ErrorCode.None)
-        {
-            throw new RequestException(response.ErrorCode, "fetching failed");
-        }
-
-        Dictionary<TopicPartition, FetchPosition> wanted = due.ToDictionary(position => position.Partition);
-        foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
-        {
-            string? name = string.IsNullOrEmpty(topic.Topic)
-                ? snapshot.Topics.Values.FirstOrDefault(known => known.Id == topic.TopicId)?.Name
-                : topic.Topic;
-            foreach (FetchResponse.PartitionData data in topic.Partitions)
-            {
-                if (
-                    name is not null
-                    && wanted.TryGetValue(new TopicPartition(name, data.PartitionIndex), out FetchPosition? position)
-                )
-                {
-                    await TakeAsync(position, data, response, token).ConfigureAwait(false);
-                }
-            }
-        }
-    }
-
-    private async Task TakeAsync(
-        FetchPosition position,
-        FetchResponse.PartitionData data,
-        FetchResponse response,
-        CancellationToken token
-    )
-    {
-        if (data.ErrorCode != ErrorCode.None)
-        {
-            if (!Retriable.Is(data.ErrorCode))
-            {
-                throw new RequestException(
-                    data.ErrorCode,
-                    $"{position.Partition} can't be read at offset {position.Next}"
-                );
-            }
-
-            if (TakeHint(position.Partition, data, response))
-            {
-                position.NotBefore = 0;
-                return;
-            }
-
-            RetryLater(position);
-            _needsMetadata |= Retriable.AsksForMetadata(data.ErrorCode);
-            return;
-        }
-
-        position.Backoff = null;
-        ReadOnlyMemory<byte> batches = data.Records.Memory;
-        Offset next = FetchedBatches.NextOffset(batches, position.Next);
-        if (next > position.Next)
-        {
-            FetchedBatches fetched = new(position.Partition, position.Next, batches);
-            await output.WriteAsync(fetched, token).ConfigureAwait(false);
-            position.Next = next;
-        }
-    }
-
-    /// <summary>True: a newer leader was named.</summary>
-    private bool TakeHint(TopicPartition partition, FetchResponse.PartitionData data, FetchResponse response)
-    {
-        if (data.CurrentLeader is not { } leader)
-        {
-            return false;
-        }
-
-        FetchResponse.NodeEndpoint? node = response.NodeEndpoints.FirstOrDefault(at => at.NodeId == leader.LeaderId);
-        HostAndPort? address = node is null ? null : new HostAndPort(node.Host, node.Port);
-        return metadata.Hint(partition, leader.LeaderId, leader.LeaderEpoch, address);
-    }
-
-    private void RetryLater(FetchPosition position)
-    {
-        Backoff backoff = position.Backoff ?? new Backoff(options);
-        position.NotBefore = Deadlines.After(options, backoff.Next());
-        position.Backoff = backoff;
-    }
-
-    private async Task RefreshQuietlyAsync(CancellationToken token)
-    {
-        try
-        {
-            await metadata.RefreshAsync(token).ConfigureAwait(false);
-        }
-        catch (UnreachableException)
-        {
-            _needsMetadata = true;
-        }
-    }
-
-    private FetchRequest RequestFor(ClusterSnapshot snapshot, FetchPosition[] due)
+    private Func<Task> PrepareFetch(
+        HostAndPort address, ClusterSnapshot snapshot, List<PartitionCursor> cursors, CancellationToken token)
     {
         FetchRequest request = new()
         {
             MaxWaitMs = (int)settings.MaxWait.TotalMilliseconds,
-            MinBytes = 1,
+            MinBytes = settings.MinBytes,
             MaxBytes = settings.MaxBytes,
-            SessionEpoch = -1,
+            IsolationLevel = (sbyte)settings.Isolation!,
+            RackId = settings.Rack ?? "",
         };
-        foreach (IGrouping<string, FetchPosition> group in due.GroupBy(position => position.Partition.Topic))
+        Dictionary<TopicPartition, CursorRequest> sent = [];
+
+        // A broker fills the response in request order.
+        foreach (var group in cursors.OrderBy(cursor => cursor.LastServed).GroupBy(cursor => cursor.Partition.Topic))
         {
             FetchRequest.FetchTopic topic = request.Topics.Add();
-            topic.Topic = group.Key;
-            topic.TopicId = snapshot.Topics[group.Key].Id;
-            foreach (FetchPosition position in group)
+            (topic.Topic, topic.TopicId) = (group.Key, snapshot.Topics[group.Key].Id);
+            foreach (PartitionCursor cursor in group)
             {
+                cursor.TriedEpoch = snapshot.LeaderOf(cursor.Partition)!.Value.Epoch;
                 FetchRequest.FetchPartition partition = topic.Partitions.Add();
-                partition.Partition = position.Partition.Partition;
-                partition.CurrentLeaderEpoch = snapshot.LeaderOf(position.Partition)!.Value.Epoch.Value;
-                partition.FetchOffset = position.Next.Value;
+                partition.Partition = cursor.Partition.Partition;
+                partition.CurrentLeaderEpoch = cursor.TriedEpoch.Value;
+                partition.FetchOffset = cursor.FetchOffset.Value;
+                partition.LastFetchedEpoch = cursor.FetchEpoch;
                 partition.PartitionMaxBytes = settings.MaxPartitionBytes;
+                sent.Add(cursor.Partition, CursorRequest.Begin(cursor));
             }
         }
 
-        return request;
+        return () => FetchAsync(address, request, sent, token);
+    }
+
+    private async Task FetchAsync(
+        HostAndPort address,
+        FetchRequest request,
+        Dictionary<TopicPartition, CursorRequest> sent,
+        CancellationToken token)
+    {
+        try
+        {
+            (FetchResponse response, ResponseBuffer buffer) =
+                await _leaders.WaitAsync(address, sent.Keys, settings.MaxWait, SendAsync, token).ConfigureAwait(false);
+            Finish(() => _results.Apply(request, response, buffer, sent));
+            buffer.Release();
+        }
+        catch (Exception e) when (e is UnreachableException or RequestException)
+        {
+            Finish(() => _results.Fail(sent.Values, e));
+        }
+
+        async Task<(FetchResponse, ResponseBuffer)> SendAsync(CancellationToken abandon)
+        {
+            BrokerConnection connection = await pool.GetAsync(address, abandon).ConfigureAwait(false);
+            return await connection.FetchAsync(request, options.RequestTimeout + settings.MaxWait, abandon)
+                .ConfigureAwait(false);
+        }
+
+        void Finish(Action apply) => state.Update(() =>
+        {
+            _inFlight.Remove(address);
+            _interrupted.Remove(address);
+            foreach (CursorRequest each in sent.Values.Where(each => each.IsCurrent))
+                each.Cursor.IsBusy = false;
+            apply();
+        });
+    }
+
+    /// <summary>
+    /// Ends a long poll that lacks a partition which is now due. Our broker responds to a fetch as soon as another kind
+    /// of request follows it; Apache Kafka waits out the poll.
+    /// </summary>
+    private async Task InterruptAsync(HostAndPort address, CancellationToken token)
+    {
+        try
+        {
+            BrokerConnection connection = await pool.GetAsync(address, token).ConfigureAwait(false);
+            await connection.SendAsync(new ApiVersionsRequest(), options.RequestTimeout + settings.MaxWait, token)
+                .ConfigureAwait(false);
+        }
+        catch (UnreachableException)
+        {
+            // The fetch fails too, and is retried.
+        }
+    }
+
+    private async Task RefreshAsync(CancellationToken token)
+    {
+        try
+        {
+            await metadata.RefreshAsync(state.Partitions().Select(partition => partition.Topic), token)
+                .ConfigureAwait(false);
+        }
+        catch (UnreachableException)
+        {
+            // The next failed attempt asks again.
+        }
+        finally
+        {
+            state.Update(() => _isRefreshing = false);
+        }
+    }
+}
+
+/// <summary>A cursor's part in a request. The result is discarded if the cursor has moved or gone meanwhile.</summary>
+internal readonly record struct CursorRequest(PartitionCursor Cursor, int Version)
+{
+    public bool IsCurrent => Cursor.Version == Version;
+
+    public static CursorRequest Begin(PartitionCursor cursor)
+    {
+        cursor.IsBusy = true;
+        return new CursorRequest(cursor, cursor.Version);
     }
 }

@@ -7,7 +7,8 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Consuming;
 
 /// <summary>Turns positions into offsets by asking the partitions' leaders.</summary>
-internal sealed class OffsetLookup(ClientOptions options, ConnectionPool pool, MetadataCache metadata)
+internal sealed class OffsetLookup(
+    ClientOptions options, ConnectionPool pool, MetadataCache metadata, Isolation isolation)
 {
     private const int NotChecked = -1;
 
@@ -15,15 +16,21 @@ internal sealed class OffsetLookup(ClientOptions options, ConnectionPool pool, M
 
     public async Task<int> PartitionCountAsync(string topic, CancellationToken token)
     {
+        TopicNames.Validate(topic);
         ClusterSnapshot snapshot = await metadata.GetAsync(topic, token).ConfigureAwait(false);
         return snapshot.Topics.TryGetValue(topic, out TopicSnapshot? known)
             ? known.Leaders.Length
-            : throw new RequestException(ErrorCode.UnknownTopicOrPartition, $"topic '{topic}' can't be read");
+            : throw new RequestException(
+                snapshot.Errors.GetValueOrDefault(topic, ErrorCode.UnknownTopicOrPartition),
+                $"topic '{topic}' can't be read");
     }
 
     public async Task<Offset> ResolveAsync(TopicPartition partition, StartPosition position, CancellationToken token)
     {
-        if (partition.Partition >= await PartitionCountAsync(partition.Topic, token).ConfigureAwait(false))
+        // The partition may have been added since the metadata was cached.
+        int count = await PartitionCountAsync(partition.Topic, token).ConfigureAwait(false);
+        if ((uint)partition.Partition >= count
+            && (await metadata.RefreshAsync(token).ConfigureAwait(false)).LeaderOf(partition) is null)
         {
             throw new RequestException(ErrorCode.UnknownTopicOrPartition, $"{partition} can't be read");
         }
@@ -55,7 +62,7 @@ internal sealed class OffsetLookup(ClientOptions options, ConnectionPool pool, M
 
             if (!Retriable.Is(code) || Deadlines.HasPassed(options, giveUp))
             {
-                throw new RequestException(code, $"{partition} was not found a position in");
+                throw new RequestException(code, $"{partition}: offset lookup failed");
             }
 
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
@@ -74,7 +81,7 @@ internal sealed class OffsetLookup(ClientOptions options, ConnectionPool pool, M
             return (ErrorCode.LeaderNotAvailable, default);
         }
 
-        ListOffsetsRequest request = new();
+        ListOffsetsRequest request = new() { IsolationLevel = (sbyte)isolation };
         ListOffsetsRequest.ListOffsetsTopic topic = request.Topics.Add();
         topic.Name = partition.Topic;
         ListOffsetsRequest.ListOffsetsPartition asked = topic.Partitions.Add();

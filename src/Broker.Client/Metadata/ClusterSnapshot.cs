@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Client.Metadata;
 
@@ -21,8 +22,12 @@ internal sealed class ClusterSnapshot(
     public BrokerId Controller => controller;
     public DateTimeOffset TakenAt => takenAt;
 
+    /// <summary>The error of each requested topic that the cluster did not describe.</summary>
+    public IReadOnlyDictionary<string, ErrorCode> Errors { get; init; } = FrozenDictionary<string, ErrorCode>.Empty;
+
     public PartitionLeader? LeaderOf(TopicPartition partition) =>
-        topics.TryGetValue(partition.Topic, out TopicSnapshot? topic) && partition.Partition < topic.Leaders.Length
+        topics.TryGetValue(partition.Topic, out TopicSnapshot? topic)
+        && (uint)partition.Partition < topic.Leaders.Length
             ? topic.Leaders[partition.Partition]
             : null;
 

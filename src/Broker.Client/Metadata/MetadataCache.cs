@@ -30,15 +30,24 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
             return current;
         }
 
+        return await RefreshAsync([topic], token).ConfigureAwait(false);
+    }
+
+    /// <summary>Refreshes the metadata, which includes these topics from now on.</summary>
+    public Task<ClusterSnapshot> RefreshAsync(IEnumerable<string> topics, CancellationToken token)
+    {
         lock (_lock)
         {
-            if (_topics.Add(topic))
+            foreach (string topic in topics)
             {
-                _refreshing = null; // one that is under way does not ask for this topic
+                if (_topics.Add(topic))
+                {
+                    _refreshing = null; // a request in flight does not include this topic
+                }
             }
         }
 
-        return await RefreshAsync(token).ConfigureAwait(false);
+        return RefreshAsync(token);
     }
 
     /// <summary>Asks the cluster again, together with whoever asks now.</summary>
@@ -66,8 +75,13 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     /// <exception cref="UnreachableException">No broker answered.</exception>
     public async Task<ClusterSnapshot> RefreshForWriterAsync(string topic, CancellationToken token)
     {
-        await AskAnyAsync(Request([topic], mayCreate: true), token).ConfigureAwait(false);
-        return await RefreshAsync(token).ConfigureAwait(false);
+        MetadataResponse response = await AskAnyAsync(Request([topic], mayCreate: true), token).ConfigureAwait(false);
+        if (response.Topics is [{ ErrorCode: not ErrorCode.None and var code }] && !Retriable.Is(code))
+        {
+            throw new RequestException(code, $"topic '{topic}' can't be written");
+        }
+
+        return await RefreshAsync([topic], token).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -144,12 +158,20 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
                 broker => broker.NodeId,
                 broker => new HostAndPort(broker.Host, broker.Port)
             );
-            Dictionary<string, TopicSnapshot> topics = new(StringComparer.Ordinal);
+
+            // Responses can overtake each other, so a topic that this one does not mention is kept.
+            Dictionary<string, TopicSnapshot> topics = new(_current.Topics, StringComparer.Ordinal);
+            Dictionary<string, ErrorCode> errors = [];
             foreach (MetadataResponse.MetadataResponseTopic topic in response.Topics)
             {
                 if (topic.ErrorCode == ErrorCode.None && topic.Name is { } name)
                 {
                     topics[name] = Newer(name, topic);
+                }
+                else if (topic.Name is not null)
+                {
+                    topics.Remove(topic.Name);
+                    errors[topic.Name] = topic.ErrorCode;
                 }
             }
 
@@ -158,7 +180,10 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
                 topics.ToFrozenDictionary(StringComparer.Ordinal),
                 response.ControllerId,
                 options.Clock.GetUtcNow()
-            );
+            )
+            {
+                Errors = errors,
+            };
             Volatile.Write(ref _current, next);
             return next;
         }
@@ -190,6 +215,8 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
             }
         }
 
-        return new TopicSnapshot(name, topic.TopicId, [.. leaders]);
+        // A topic never loses partitions: a lagging broker must not change where keys go.
+        IEnumerable<PartitionLeader> added = known?.Id == topic.TopicId ? known.Leaders.Skip(leaders.Length) : [];
+        return new TopicSnapshot(name, topic.TopicId, [.. leaders, .. added]);
     }
 }

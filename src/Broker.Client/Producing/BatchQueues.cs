@@ -1,5 +1,8 @@
 using Broker.Client.Metadata;
+using Broker.Client.Telemetry;
 using Broker.Model;
+using Broker.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Producing;
 
@@ -8,13 +11,19 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<TopicPartition, PartitionQueue> _queues = [];
-    private readonly List<TaskCompletionSource> _flushing = [];
+    private readonly ILogger _log = options.CreateLogger();
     private readonly SemaphoreSlim _changed = new(0);
     private readonly long _linger = Deadlines.Ticks(options, settings.Linger);
+    private int _flushing;
+    private Exception? _postError;
+    private Exception? _rejection;
 
-    public Task<RecordPosition> Append(TopicPartition partition, ProducerRecord record, long timestamp, int size)
+    /// <summary>While set, batches fail with this instead of being sent, as in a transaction that failed.</summary>
+    public Exception? Rejection => Volatile.Read(ref _rejection);
+
+    public ProducerBatch Append(TopicPartition partition, in OutgoingRecord record, int size)
     {
-        Task<RecordPosition> outcome;
+        ProducerBatch batch;
         bool wake;
         lock (_lock)
         {
@@ -24,7 +33,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
             }
 
             bool wasEmpty = queue.IsEmpty;
-            (outcome, bool filled) = queue.Append(record, timestamp, size, options.Clock.GetTimestamp());
+            (batch, bool filled) = queue.Append(record, size, options.Clock.GetTimestamp());
             wake = wasEmpty || filled;
         }
 
@@ -33,24 +42,65 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
             Wake();
         }
 
-        return outcome;
+        return batch;
     }
 
+    /// <summary>Waits for the batches that exist now, however many are added meanwhile.</summary>
     public Task FlushAsync(CancellationToken token)
     {
-        TaskCompletionSource flushed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
         {
-            if (_queues.Values.All(queue => queue.IsEmpty))
-            {
-                return Task.CompletedTask;
-            }
-
-            _flushing.Add(flushed);
+            return FlushAsync([.. _queues.Values.SelectMany(queue => queue.Batches)], token);
         }
+    }
 
+    /// <summary>Suspends lingering until these batches are done, and returns their errors.</summary>
+    public async Task<Exception?[]> FlushAsync(IEnumerable<ProducerBatch> batches, CancellationToken token)
+    {
+        Interlocked.Increment(ref _flushing);
+        try
+        {
+            Wake();
+            return await Task.WhenAll(batches.Select(batch => batch.Done)).WaitAsync(token).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _flushing);
+        }
+    }
+
+    public void Reject(Exception cause)
+    {
+        Interlocked.CompareExchange(ref _rejection, cause, null);
         Wake();
-        return flushed.Task.WaitAsync(token);
+    }
+
+    public void ClearRejection() => Volatile.Write(ref _rejection, null);
+
+    /// <summary>The first failure of a posted record since the last call.</summary>
+    public Exception? TakePostError() => Interlocked.Exchange(ref _postError, null);
+
+    /// <summary>A record that fails also fails its transaction.</summary>
+    public void RecordFailure(Exception cause, bool isPosted)
+    {
+        if (isPosted)
+            Interlocked.CompareExchange(ref _postError, cause, null);
+        if (settings.TransactionalId is not null)
+            Reject(cause);
+    }
+
+    /// <summary>Records why batches wait for metadata or a producer id; fails them if retrying is useless.</summary>
+    public void Blocked(Exception cause, bool isFinal)
+    {
+        lock (_lock)
+        {
+            foreach (PartitionQueue queue in _queues.Values.Where(queue => !queue.IsEmpty))
+            {
+                queue.LastError = cause;
+                if (isFinal)
+                    FailWaiting(queue, cause);
+            }
+        }
     }
 
     public void Wake() => _changed.Release();
@@ -94,13 +144,14 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     {
         long now = options.Clock.GetTimestamp();
         SendPlan plan = default;
+        bool flushing = Volatile.Read(ref _flushing) > 0 || budget.HasWaiters;
         lock (_lock)
         {
             foreach (PartitionQueue queue in _queues.Values)
             {
-                Expire(queue, now);
+                Expire(queue, now, snapshot);
                 PartitionLeader? leader = snapshot.LeaderOf(queue.Partition);
-                if (queue.ReadyAt(_linger, _flushing.Count > 0, leader?.Epoch ?? Term.Zero) is not { } at)
+                if (queue.ReadyAt(_linger, flushing, leader?.Epoch ?? Term.Zero) is not { } at)
                 {
                     continue;
                 }
@@ -129,8 +180,6 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                     ListFor(ready, leader.Value.Broker).Add(queue);
                 }
             }
-
-            CompleteFlushes();
         }
 
         return plan;
@@ -138,36 +187,37 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
 
     public void Complete(PartitionQueue queue, Offset baseOffset)
     {
-        ProducerBatch batch;
-        lock (_lock)
-        {
-            batch = queue.InFlight!;
-            queue.Done();
-            CompleteFlushes();
-        }
-
+        // Before the batch leaves its queue, so that a flush never returns ahead of the records' tasks.
+        ProducerBatch batch = queue.InFlight!;
+        ClientMetrics.Sent(queue.Partition, batch.RecordCount, options.Clock.GetElapsedTime(batch.CreatedAt), null);
         budget.Release(batch.ReservedBytes);
         batch.Complete(queue.Partition, baseOffset);
+        lock (_lock)
+        {
+            queue.Done();
+        }
+
         Wake();
     }
 
-    public void Fail(PartitionQueue queue, Exception cause, bool abandonIdentity)
+    public void Fail(PartitionQueue queue, Exception cause)
     {
-        ProducerBatch batch;
         lock (_lock)
         {
-            batch = queue.InFlight!;
+            Fail(queue, queue.InFlight!, cause);
             queue.Done();
-            if (abandonIdentity)
-            {
-                queue.AbandonIdentity();
-            }
-
-            CompleteFlushes();
         }
 
-        budget.Release(batch.ReservedBytes);
-        batch.Fail(cause);
+        Wake();
+    }
+
+    public void Split(PartitionQueue queue)
+    {
+        lock (_lock)
+        {
+            queue.Split();
+        }
+
         Wake();
     }
 
@@ -205,34 +255,47 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         Wake();
     }
 
-    private void Expire(PartitionQueue queue, long now)
+    private void Expire(PartitionQueue queue, long now, ClusterSnapshot snapshot)
     {
         long deadline = now - Deadlines.Ticks(options, settings.DeliveryTimeout);
         while (queue.TakeExpired(deadline) is { } batch)
         {
-            if (batch.MayBeWritten)
-            {
-                queue.AbandonIdentity();
-            }
+            string cause = snapshot.Errors.TryGetValue(queue.Partition.Topic, out ErrorCode code)
+                ? ErrorText.MessageFor(code)
+                : queue.LastError?.Message ?? (snapshot.AddressOfLeader(queue.Partition) is null
+                    ? "the partition has no leader"
+                    : "earlier requests have not completed");
+            string what = $"not acknowledged within {settings.DeliveryTimeout.TotalSeconds:0.#} s";
+            Fail(queue, batch, new RequestException(ErrorCode.RequestTimedOut, what, cause, queue.LastError));
+        }
 
-            budget.Release(batch.ReservedBytes);
-            batch.Fail(
-                new RequestException(
-                    Protocol.ErrorCode.RequestTimedOut,
-                    $"{queue.Partition} did not acknowledge within {settings.DeliveryTimeout.TotalSeconds:0.#} s",
-                    batch.MayBeWritten ? "the record may or may not be written" : "the record was not written"
-                )
-            );
+        if (Rejection is { } rejection)
+        {
+            FailWaiting(queue, rejection);
         }
     }
 
-    private void CompleteFlushes()
+    private void FailWaiting(PartitionQueue queue, Exception cause)
     {
-        if (_flushing.Count > 0 && _queues.Values.All(queue => queue.IsEmpty))
+        while (queue.TakeExpired(long.MaxValue) is { } batch)
         {
-            _flushing.ForEach(flushed => flushed.TrySetResult());
-            _flushing.Clear();
+            Fail(queue, batch, cause);
         }
+    }
+
+    private void Fail(PartitionQueue queue, ProducerBatch batch, Exception cause)
+    {
+        if (batch.IsSealed)
+        {
+            queue.AbandonIdentity();
+        }
+
+        Exception error = (cause as RequestException)?.ForWrite(queue.Partition, batch.MayBeWritten) ?? cause;
+        RecordFailure(error, batch.HasPostedRecords);
+        _log.SendFailed(batch.RecordCount, error.Message);
+        ClientMetrics.Sent(queue.Partition, batch.RecordCount, options.Clock.GetElapsedTime(batch.CreatedAt), error);
+        budget.Release(batch.ReservedBytes);
+        batch.Fail(error);
     }
 
     private static List<PartitionQueue> ListFor(Dictionary<BrokerId, List<PartitionQueue>> ready, BrokerId broker)

@@ -1,8 +1,11 @@
 using Broker.Client.Connections;
 using Broker.Client.Metadata;
+using Broker.Client.Telemetry;
+using Broker.Client.Transactions;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Producing;
 
@@ -12,12 +15,21 @@ namespace Broker.Client.Producing;
 /// sequence.
 /// </summary>
 internal sealed class BatchSender(
-    ClientOptions options, ProducerOptions settings, ConnectionPool pool, MetadataCache metadata, BatchQueues queues)
+    ClientOptions options,
+    ProducerOptions settings,
+    ConnectionPool pool,
+    MetadataCache metadata,
+    BatchQueues queues,
+    TransactionProtocol? transactions)
 {
+    private const int MaxRequestBytes = 4 << 20;
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
 
     private readonly LeaderWatch _leaders = new(options, pool, metadata);
-    private ProducerIdentity _identity = ProducerIdentity.None;
+    private readonly MinInSyncCheck _minInSync = new(options, metadata);
+    private readonly ILogger _log = options.CreateLogger();
+    private volatile bool _isPreparing;
+    private volatile ProducerIdentity _identity = ProducerIdentity.None;
     private Backoff _backoff = new(options);
 
     public async Task RunAsync(CancellationToken token)
@@ -27,24 +39,31 @@ internal sealed class BatchSender(
         {
             while (true)
             {
+                token.ThrowIfCancellationRequested();
+                bool wasPreparing = _isPreparing;
                 ClusterSnapshot snapshot = metadata.Current;
-                SendPlan plan = queues.Collect(snapshot, _identity, ready);
+                SendPlan plan = queues.Collect(snapshot, transactions?.Identity ?? _identity, ready);
                 foreach ((BrokerId broker, List<PartitionQueue> batches) in ready)
                 {
-                    _ = SendAsync(snapshot.Brokers[broker], batches);
+                    Send(snapshot.Brokers[broker], batches);
                 }
 
                 ready.Clear();
-                if (plan.NeedsIdentity || plan.NeedsMetadata)
+                bool isStale = options.Clock.GetUtcNow() - snapshot.TakenAt > options.MetadataMaxAge;
+                if (!plan.NeedsIdentity && !plan.NeedsMetadata && !isStale)
                 {
-                    await PrepareAsync(plan, token).ConfigureAwait(false);
+                    _backoff = new Backoff(options);
                 }
-                else
+                else if (!wasPreparing)
                 {
-                    // Looks now and then even if nothing is due, so that what waits too long expires.
-                    long again = Deadlines.After(options, LookAgain);
-                    await queues.WaitAsync(Math.Min(plan.NextLook ?? again, again), token).ConfigureAwait(false);
+                    // In the background: a partition without a leader must not delay the others.
+                    _isPreparing = true;
+                    _ = PrepareAsync(plan, _backoff.Next(), token);
                 }
+
+                // Looks now and then even if nothing is due, so that what waits too long expires.
+                long again = Deadlines.After(options, LookAgain);
+                await queues.WaitAsync(Math.Min(plan.NextLook ?? again, again), token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (token.IsCancellationRequested)
@@ -53,34 +72,46 @@ internal sealed class BatchSender(
         }
     }
 
-    private async Task PrepareAsync(SendPlan plan, CancellationToken token)
+    private async Task PrepareAsync(SendPlan plan, TimeSpan pause, CancellationToken token)
     {
         try
         {
-            if (plan.NeedsIdentity && await NewIdentityAsync(token).ConfigureAwait(false) is { } identity)
+            if (plan.NeedsIdentity)
             {
-                _identity = identity;
-                _backoff = new Backoff(options);
-                return;
+                InitProducerIdRequest request = new() { TransactionTimeoutMs = int.MaxValue };
+                InitProducerIdResponse response = await metadata.AskAnyAsync(request, token).ConfigureAwait(false);
+                AdminClient.ThrowIfFailed(response.ErrorCode, "no producer id was assigned", null);
+                _identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
             }
-
-            await metadata.RefreshAsync(token).ConfigureAwait(false);
+            else
+            {
+                await metadata.RefreshAsync(token).ConfigureAwait(false);
+            }
         }
-        catch (UnreachableException)
+        catch (Exception e)
         {
-            // No broker answers at present. The batches stay and expire if that lasts.
+            queues.Blocked(e, isFinal: !Retriable.Is(e));
         }
 
-        await Task.Delay(_backoff.Next(), options.Clock, token).ConfigureAwait(false);
+        queues.Wake();
+        await Task.Delay(pause, options.Clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _isPreparing = false;
+        queues.Wake();
     }
 
-    private async Task<ProducerIdentity?> NewIdentityAsync(CancellationToken token)
+    private void Send(HostAndPort address, List<PartitionQueue> batches)
     {
-        InitProducerIdRequest request = new() { TransactionTimeoutMs = int.MaxValue };
-        InitProducerIdResponse response = await metadata.AskAnyAsync(request, token).ConfigureAwait(false);
-        return response.ErrorCode == ErrorCode.None
-            ? new ProducerIdentity(response.ProducerId, response.ProducerEpoch)
-            : null;
+        int first = 0;
+        long bytes = 0;
+        for (int i = 0; i < batches.Count; i++)
+        {
+            bytes += batches[i].InFlight!.Bytes.Length;
+            if (i + 1 == batches.Count || bytes + batches[i + 1].InFlight!.Bytes.Length > MaxRequestBytes)
+            {
+                _ = SendAsync(address, batches[first..(i + 1)]);
+                (first, bytes) = (i + 1, 0);
+            }
+        }
     }
 
     private async Task SendAsync(HostAndPort address, List<PartitionQueue> batches)
@@ -90,6 +121,11 @@ internal sealed class BatchSender(
         bool sent = false;
         try
         {
+            if (transactions is not null)
+            {
+                await transactions.AddPartitionsAsync(batches.Select(queue => queue.Partition)).ConfigureAwait(false);
+            }
+
             response = await _leaders
                 .WaitAsync(
                     address,
@@ -104,7 +140,7 @@ internal sealed class BatchSender(
                     CancellationToken.None)
                 .ConfigureAwait(false);
         }
-        catch (Exception e) when (e is UnreachableException or RequestException or ObjectDisposedException)
+        catch (Exception e)
         {
             HandleLost(batches, e, sent);
             if (e is UnreachableException)
@@ -131,7 +167,11 @@ internal sealed class BatchSender(
     {
         if (settings.Acks != Acks.None)
         {
-            return await connection.SendAsync(request, options.RequestTimeout, token).ConfigureAwait(false);
+            short version = transactions?.MaxProduceVersion ?? short.MaxValue;
+            ProduceResponse response =
+                await connection.SendAsync(request, version, options.RequestTimeout, token).ConfigureAwait(false);
+            connection.Throttle(response.ThrottleTimeMs);
+            return response;
         }
 
         await connection.SendOnlyAsync(request, token).ConfigureAwait(false);
@@ -145,11 +185,11 @@ internal sealed class BatchSender(
             queue.InFlight!.MayBeWritten |= sent;
             if (cause is UnreachableException)
             {
-                queues.Requeue(queue);
+                Retry(queue, cause, atOnce: false);
             }
             else
             {
-                queues.Fail(queue, cause, abandonIdentity: true);
+                queues.Fail(queue, cause);
             }
         }
     }
@@ -188,23 +228,45 @@ internal sealed class BatchSender(
             return false;
         }
 
-        if (code == ErrorCode.OutOfOrderSequenceNumber && IsNowhere(queue))
+        if (code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge
+            && queue.InFlight is { RecordCount: > 1, MayBeWritten: false })
+        {
+            queues.Split(queue);
+            return false;
+        }
+
+        if (code is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId
+            && transactions is null && IsNowhere(queue))
         {
             queues.Renumber(queue);
             return false;
         }
 
-        if (!Retriable.Is(code) || (code is ErrorCode.CorruptMessage or ErrorCode.UnknownTopicId))
+        queue.InFlight!.MayBeWritten |= code is ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend
+            or ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownServerError or ErrorCode.KafkaStorageError;
+        string? permanent = code == ErrorCode.NotEnoughReplicas ? _minInSync.ProblemOf(queue.Partition) : null;
+        RequestException error = new(code, "the broker rejected the batch", permanent ?? answer.ErrorMessage);
+        if (permanent is not null || !Retriable.Is(code)
+            || code is ErrorCode.CorruptMessage or ErrorCode.UnknownTopicId)
         {
-            RequestException refused = new(code, $"{queue.Partition} refused the records", answer.ErrorMessage);
-            queues.Fail(queue, refused, abandonIdentity: true);
+            queues.Fail(queue, error);
             return false;
         }
 
-        queue.InFlight!.MayBeWritten |= code is ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend
-            or ErrorCode.NotLeaderOrFollower;
-        queues.Requeue(queue, atOnce: isNewer);
+        Retry(queue, error, atOnce: isNewer);
         return !isNewer && Retriable.AsksForMetadata(code);
+    }
+
+    private void Retry(PartitionQueue queue, Exception cause, bool atOnce)
+    {
+        if (!atOnce && queue.LastError?.Message != cause.Message)
+        {
+            _log.SendRetrying(queue.Partition, cause.Message);
+        }
+
+        queue.LastError = cause;
+        ClientMetrics.Retried(queue.Partition, cause);
+        queues.Requeue(queue, atOnce);
     }
 
     /// <summary>
@@ -253,7 +315,7 @@ internal sealed class BatchSender(
             await metadata.RefreshAsync(CancellationToken.None).ConfigureAwait(false);
             queues.Wake();
         }
-        catch (UnreachableException)
+        catch (Exception e) when (e is UnreachableException or ObjectDisposedException)
         {
             // The batch is tried again anyway, and asks again then.
         }
@@ -263,6 +325,7 @@ internal sealed class BatchSender(
     {
         ProduceRequest request = new()
         {
+            TransactionalId = settings.TransactionalId,
             Acks = (short)settings.Acks,
             TimeoutMs = (int)options.RequestTimeout.TotalMilliseconds,
         };

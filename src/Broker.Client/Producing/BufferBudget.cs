@@ -9,14 +9,33 @@ internal sealed class BufferBudget(long limit)
     private readonly Queue<(long Bytes, TaskCompletionSource Granted)> _line = new();
     private long _held;
 
+    public bool HasWaiters
+    {
+        get
+        {
+            lock (_line)
+                return _line.Count > 0;
+        }
+    }
+
+    public bool TryReserve(long bytes)
+    {
+        lock (_line)
+        {
+            if (_line.Count > 0 || !Fits(bytes))
+                return false;
+            _held += bytes;
+            return true;
+        }
+    }
+
     public async ValueTask ReserveAsync(long bytes, CancellationToken token)
     {
         TaskCompletionSource granted;
         lock (_line)
         {
-            if (_line.Count == 0 && Fits(bytes))
+            if (TryReserve(bytes))
             {
-                _held += bytes;
                 return;
             }
 

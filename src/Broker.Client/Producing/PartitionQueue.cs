@@ -16,6 +16,8 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     private bool _needsNewIdentity;
     private Term _tried = Term.Zero;
 
+    private bool IsTransactional => options.TransactionalId is not null;
+
     public TopicPartition Partition => partition;
 
     public ProducerBatch? InFlight { get; private set; }
@@ -26,6 +28,11 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     public long NotBefore { get; set; }
 
     public Backoff? Backoff { get; set; }
+
+    /// <summary>Why the last attempt failed; null after a success.</summary>
+    public Exception? LastError { get; set; }
+
+    public IEnumerable<ProducerBatch> Batches => _closed.Prepend(InFlight).Append(_open).OfType<ProducerBatch>();
 
     public bool IsEmpty => InFlight is null && _closed.Count == 0 && _open is null;
 
@@ -41,8 +48,8 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         return epoch > _tried ? due : Math.Max(due, NotBefore);
     }
 
-    /// <returns>The record's outcome, and whether a batch is full now.</returns>
-    public (Task<RecordPosition> Outcome, bool Filled) Append(ProducerRecord record, long timestamp, int size, long now)
+    /// <returns>The record's batch, and whether a batch is full now.</returns>
+    public (ProducerBatch Batch, bool Filled) Append(in OutgoingRecord record, int size, long now)
     {
         bool filled = false;
         if (_open is not null && _open.SizeInBytes + size > options.BatchBytes)
@@ -52,14 +59,15 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         }
 
         _open ??= new ProducerBatch(options.Compression, now);
-        Task<RecordPosition> outcome = _open.Append(record, timestamp, size);
+        ProducerBatch batch = _open;
+        batch.Append(record, size);
         if (_open.SizeInBytes >= options.BatchBytes)
         {
             Close();
             filled = true;
         }
 
-        return (outcome, filled);
+        return (batch, filled);
     }
 
     /// <summary>The next batch, sealed, now on its way to the leader of that epoch.</summary>
@@ -82,8 +90,19 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         return batch;
     }
 
+    /// <summary>Replaces the batch in flight, which was not written, by its halves. They reuse its sequence.</summary>
+    public void Split()
+    {
+        _nextSequence = RecordBatchHeader.Read(InFlight!.Bytes.Span).BaseSequence;
+        (ProducerBatch first, ProducerBatch second) = InFlight.Split();
+        _closed.AddFirst(second);
+        _closed.AddFirst(first);
+        Done();
+    }
+
     public void Done()
     {
+        LastError = null;
         InFlight = null;
         NotBefore = 0;
         Backoff = null;
@@ -103,7 +122,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// </summary>
     public bool NeedsIdentityOtherThan(ProducerIdentity spent) => _needsNewIdentity && spent == _identity;
 
-    public void AbandonIdentity() => _needsNewIdentity = options.Idempotent;
+    public void AbandonIdentity() => _needsNewIdentity = options.Idempotent && !IsTransactional;
 
     public ProducerBatch? TakeExpired(long deadline)
     {
@@ -125,14 +144,14 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
 
     private void Number(ProducerBatch batch, ProducerIdentity current)
     {
-        if (current != _identity && (_needsNewIdentity || _identity == ProducerIdentity.None))
+        if (current != _identity && (_needsNewIdentity || IsTransactional || _identity == ProducerIdentity.None))
         {
             _identity = current;
             _nextSequence = 0;
             _needsNewIdentity = false;
         }
 
-        batch.Seal(_identity, _nextSequence);
+        batch.Seal(_identity, _nextSequence, IsTransactional);
         _nextSequence = RecordBatchHeader.SequenceAfter(_nextSequence, batch.RecordCount);
     }
 

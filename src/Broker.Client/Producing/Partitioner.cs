@@ -1,32 +1,34 @@
+using System.Runtime.InteropServices;
+
 namespace Broker.Client.Producing;
 
 /// <summary>
 /// Places records as Java clients do: a key by its hash; records without a key stay on one partition until a batch is
 /// full and then go on to the next (KIP-480), which makes few large batches instead of many small ones.
 /// </summary>
-internal sealed class Partitioner
+internal sealed class Partitioner(ProducerOptions settings)
 {
-    private readonly Lock _lock = new();
-    private int _sticky = Random.Shared.Next();
-    private long _onSticky;
+    private readonly uint _first = (uint)Random.Shared.Next();
 
-    public int Choose(ProducerRecord record, int partitions, int size, int batchBytes)
+    // Bytes without a key, by topic. Guarded by the caller's lock.
+    private readonly Dictionary<string, long> _unkeyed = [];
+
+    public int Choose(in OutgoingRecord record, int partitions, int size)
     {
-        if (record.Key is { } key)
+        if (settings.Partitioner is { } custom)
         {
-            return (int)((Murmur2.Hash(key.Span) & int.MaxValue) % (uint)partitions);
+            return custom.Partition(record.Topic, record.Key, partitions);
         }
 
-        lock (_lock)
+        // librdkafka treats an empty key as no key.
+        bool isCrc = settings.KeyHash == KeyHash.Crc32;
+        if (record.Key is { } key && !(isCrc && key.IsEmpty))
         {
-            _onSticky += size;
-            if (_onSticky > batchBytes)
-            {
-                _sticky++;
-                _onSticky = size;
-            }
-
-            return (int)((uint)_sticky % (uint)partitions);
+            return (int)((isCrc ? Crc32.Hash(key.Span) : Murmur2.Hash(key.Span) & int.MaxValue) % (uint)partitions);
         }
+
+        ref long bytes = ref CollectionsMarshal.GetValueRefOrAddDefault(_unkeyed, record.Topic, out _);
+        bytes += Math.Min(size, settings.BatchBytes);
+        return (int)((_first + (bytes / settings.BatchBytes)) % partitions);
     }
 }

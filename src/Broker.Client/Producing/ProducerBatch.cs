@@ -1,3 +1,4 @@
+using Broker.Client.Consuming;
 using Broker.Model;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
@@ -12,7 +13,14 @@ namespace Broker.Client.Producing;
 internal sealed class ProducerBatch(CompressionType compression, long createdAt)
 {
     private readonly RecordBatchBuilder _builder = new(compression);
-    private readonly List<TaskCompletionSource<RecordPosition>> _waiting = [];
+    private readonly List<(int Index, TaskCompletionSource<RecordPosition> Ack)> _waiting = [];
+    private readonly TaskCompletionSource<Exception?> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes with null once the batch is acknowledged, or with the reason it failed.</summary>
+    public Task<Exception?> Done => _done.Task;
+
+    /// <summary>Whether it has records whose failure only a flush can report.</summary>
+    public bool HasPostedRecords { get; private set; }
 
     /// <summary>On the clock's own scale.</summary>
     public long CreatedAt => createdAt;
@@ -26,6 +34,8 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
 
     public ReadOnlyMemory<byte> Bytes { get; private set; }
 
+    public bool WasSplit { get; private set; }
+
     public bool IsSealed { get; private set; }
 
     /// <summary>What had the topic's name when this batch was first sent.</summary>
@@ -34,21 +44,57 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
     /// <summary>Whether a broker may have it although no answer said so.</summary>
     public bool MayBeWritten { get; set; }
 
-    public Task<RecordPosition> Append(ProducerRecord record, long timestamp, int reserved)
+    public void Append(in OutgoingRecord record, int reserved)
     {
-        _builder.Append(timestamp, record.Key, record.Value, record.Headers);
+        _builder.Append(record.Timestamp, record.Key, record.Value, record.Headers);
         ReservedBytes += reserved;
-        TaskCompletionSource<RecordPosition> waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting.Add(waiting);
-        return waiting.Task;
+        HasPostedRecords |= record.IsPosted;
+        if (record.Ack is { } ack)
+        {
+            _waiting.Add((RecordCount - 1, ack));
+        }
     }
 
-    public void Seal(ProducerIdentity identity, int baseSequence)
+    /// <summary>Moves the records of a sealed batch into two new ones. It is done when both are.</summary>
+    public (ProducerBatch First, ProducerBatch Second) Split()
+    {
+        ProducerBatch first = new(compression, createdAt), second = new(compression, createdAt);
+        var acks = _waiting.ToDictionary();
+        using RecordBatchReader reader = new();
+        reader.Open(Bytes);
+        while (reader.TryRead(out RecordView view))
+        {
+            OutgoingRecord record = new()
+            {
+                Key = ProducerRecord.NullIfDefault(view.HasKey ? view.Key.ToArray() : null),
+                Value = ProducerRecord.NullIfDefault(view.HasValue ? view.Value.ToArray() : null),
+                Headers = FetchedRecord.HeadersOf(view),
+                Timestamp = reader.Header.BaseTimestamp + view.TimestampDelta,
+                Ack = acks.GetValueOrDefault(view.OffsetDelta),
+                IsPosted = HasPostedRecords,
+            };
+            (view.OffsetDelta < RecordCount / 2 ? first : second).Append(record, reserved: 0);
+        }
+
+        WasSplit = true;
+        second.ReservedBytes = ReservedBytes;
+        _builder.Dispose();
+        _ = FollowAsync();
+        return (first, second);
+
+        async Task FollowAsync()
+        {
+            Exception?[] errors = await Task.WhenAll(first.Done, second.Done).ConfigureAwait(false);
+            _done.SetResult(errors[0] ?? errors[1]);
+        }
+    }
+
+    public void Seal(ProducerIdentity identity, int baseSequence, bool isTransactional)
     {
         int sequence = identity == ProducerIdentity.None ? -1 : baseSequence;
         if (Bytes.IsEmpty)
         {
-            Bytes = _builder.Build(identity.Id, identity.Epoch, sequence);
+            Bytes = _builder.Build(identity.Id, identity.Epoch, sequence, isTransactional);
         }
         else
         {
@@ -63,25 +109,19 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
 
     public void Complete(TopicPartition partition, Offset baseOffset)
     {
-        for (int i = 0; i < _waiting.Count; i++)
+        foreach ((int index, TaskCompletionSource<RecordPosition> ack) in _waiting)
         {
-            Offset offset = baseOffset.Value < 0 ? new Offset(-1) : baseOffset + i;
-            _waiting[i].SetResult(new RecordPosition(partition, offset));
+            ack.SetResult(new RecordPosition(partition, baseOffset.Value < 0 ? new Offset(-1) : baseOffset + index));
         }
 
         _builder.Dispose();
+        _done.SetResult(null);
     }
 
     public void Fail(Exception cause)
     {
-        foreach (TaskCompletionSource<RecordPosition> waiting in _waiting)
-        {
-            waiting.SetException(cause);
-
-            // Whoever did not keep the task has said that the outcome does not matter.
-            _ = waiting.Task.Exception;
-        }
-
+        _waiting.ForEach(waiting => OutgoingRecord.Fail(waiting.Ack, cause));
         _builder.Dispose();
+        _done.SetResult(cause);
     }
 }

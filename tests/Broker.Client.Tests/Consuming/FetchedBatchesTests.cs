@@ -14,10 +14,10 @@ public sealed class FetchedBatchesTests
     {
         byte[] batches = [.. Batch(10, 5), .. Batch(15, 5)];
 
-        FetchedBatches fetched = new(Partition, new Offset(12), batches);
+        FetchedBatches fetched = new(new Offset(12), batches);
 
-        Assert.Equal(Enumerable.Range(12, 8), fetched.Records().Select(record => (int)record.Offset.Value));
-        Assert.Equal(new Offset(20), FetchedBatches.NextOffset(batches, new Offset(12)));
+        Assert.Equal(Enumerable.Range(12, 8), Read(fetched).Select(record => (int)record.Offset.Value));
+        Assert.Equal(new Offset(20), fetched.NextOffset);
     }
 
     [Fact]
@@ -25,13 +25,13 @@ public sealed class FetchedBatchesTests
     {
         byte[] batches = [.. Batch(0, 2), .. Batch(2, 2)[..^1]];
 
-        Assert.Equal(2, new FetchedBatches(Partition, Offset.Zero, batches).Records().Count());
-        Assert.Equal(new Offset(2), FetchedBatches.NextOffset(batches, Offset.Zero));
+        Assert.Equal(2, Read(new(Offset.Zero, batches)).Count);
+        Assert.Equal(new Offset(2), new FetchedBatches(Offset.Zero, batches).NextOffset);
     }
 
     [Fact]
     public void Nothing_fetched_moves_nothing() =>
-        Assert.Equal(new Offset(7), FetchedBatches.NextOffset(default, new Offset(7)));
+        Assert.Equal(new Offset(7), new FetchedBatches(new Offset(7), default).NextOffset);
 
     [Theory]
     [InlineData(long.MaxValue)]
@@ -41,10 +41,27 @@ public sealed class FetchedBatchesTests
         using RecordBatchBuilder builder = new();
         builder.Append(timestamp, null, [1]);
 
-        Assert.Single(new FetchedBatches(Partition, Offset.Zero, builder.Build()).Records());
+        Assert.Single(Read(new(Offset.Zero, builder.Build())));
     }
 
-    private static byte[] Batch(long baseOffset, int count)
+    [Fact]
+    public void A_flipped_bit_is_detected()
+    {
+        byte[] batch = Batch(0, 2);
+        batch[^2] ^= 1;
+
+        Assert.Throws<Protocol.ProtocolException>(() => Read(new(Offset.Zero, batch)));
+    }
+
+    private static List<ConsumedRecord> Read(FetchedBatches fetched)
+    {
+        List<ConsumedRecord> records = [];
+        while (fetched.TryRead(out FetchedRecord record))
+            records.Add(record.Copy(Partition));
+        return records;
+    }
+
+    internal static byte[] Batch(long baseOffset, int count)
     {
         using RecordBatchBuilder builder = new();
         for (int i = 0; i < count; i++)

@@ -10,7 +10,7 @@ public sealed class PartitionQueueTests
     private static readonly ProducerIdentity First = new(new ProducerId(1), 0);
     private static readonly ProducerIdentity Second = new(new ProducerId(2), 0);
     private static readonly Term Epoch = new(3);
-    private static readonly ProducerRecord Record = new() { Topic = "t", Value = new byte[10] };
+    private static readonly OutgoingRecord Record = new() { Topic = "t", Value = new byte[10] };
 
     private readonly PartitionQueue _queue = new(new TopicPartition("t", 0), new ProducerOptions { BatchBytes = 200 });
 
@@ -91,7 +91,9 @@ public sealed class PartitionQueueTests
     [Fact]
     public async Task What_waits_too_long_expires_whole()
     {
-        Task<RecordPosition> outcome = _queue.Append(Record, 0, 30, now: 5).Outcome;
+        OutgoingRecord record = Record with { Ack = OutgoingRecord.NewAck() };
+        _queue.Append(record, 30, now: 5);
+        Task<RecordPosition> outcome = record.Ack.Task;
 
         Assert.Null(_queue.TakeExpired(5));
         ProducerBatch expired = Assert.IsType<ProducerBatch>(_queue.TakeExpired(6));
@@ -105,7 +107,7 @@ public sealed class PartitionQueueTests
     {
         for (int i = 0; i < count; i++)
         {
-            _queue.Append(Record, timestamp: 0, size: 30, now: 5);
+            _queue.Append(Record, size: 30, now: 5);
         }
     }
 

@@ -1,0 +1,14 @@
+namespace Broker.Client;
+
+/// <summary>Where a consumer reads when there is no committed offset, or its position is not in the log.</summary>
+public enum OffsetResetPolicy
+{
+    /// <summary>From the start of the log.</summary>
+    Earliest,
+
+    /// <summary>From the end of the log.</summary>
+    Latest,
+
+    /// <summary>Reading throws until the application seeks. Log truncation is reported the same way.</summary>
+    Error,
+}

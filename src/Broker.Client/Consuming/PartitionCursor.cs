@@ -1,0 +1,121 @@
+using Broker.Model;
+
+namespace Broker.Client.Consuming;
+
+/// <summary>
+/// The state of one assigned partition, guarded by <see cref="ConsumerState.Lock"/>. Once it has a position,
+/// Stored &lt;= Delivered &lt;= Position &lt;= FetchOffset. A partition that is assigned again gets a new cursor.
+/// </summary>
+internal sealed class PartitionCursor(TopicPartition partition)
+{
+    public const int NoEpoch = -1;
+    public static readonly Offset Unknown = new(-1);
+    public static readonly Offset NoLimit = new(long.MaxValue);
+
+    public TopicPartition Partition => partition;
+
+    /// <summary>The topic that the position refers to; null until the first fetch.</summary>
+    public TopicId? TopicId { get; set; }
+
+    public bool HasPosition { get; private set; }
+
+    /// <summary>Without a position: where to start; null for the group's committed offset.</summary>
+    public StartPosition? Start { get; private set; }
+
+    /// <summary>The next offset to return.</summary>
+    public Offset Position { get; set; } = Unknown;
+
+    /// <summary>The leader epoch of the offset before <see cref="Position"/>.</summary>
+    public int PositionEpoch { get; set; } = NoEpoch;
+
+    /// <summary>The offset after the last returned record. No visible record lies from here to the position.</summary>
+    public Offset Delivered { get; set; } = Unknown;
+
+    /// <summary>Every record before this offset is processed.</summary>
+    public Offset Stored { get; set; } = Unknown;
+
+    /// <summary>The group's committed offset, if known.</summary>
+    public Offset Committed { get; set; } = Unknown;
+
+    /// <summary>Where an aborted transaction rewinds to: the last commit or seek.</summary>
+    public Offset Checkpoint { get; set; } = Unknown;
+
+    /// <summary>Where the current read ends.</summary>
+    public Offset Limit { get; set; } = NoLimit;
+
+    /// <summary>The end of the readable log at the last fetch.</summary>
+    public Offset LogEnd { get; set; } = Unknown;
+
+    public Offset FetchOffset { get; private set; }
+    public int FetchEpoch { get; private set; } = NoEpoch;
+    public Queue<FetchedBatches> Buffered { get; } = [];
+
+    /// <summary>Changes whenever responses to earlier requests become obsolete.</summary>
+    public int Version { get; private set; }
+
+    /// <summary>Whether a fetch or lookup for this version is in flight.</summary>
+    public bool IsBusy { get; set; }
+
+    public bool IsPaused { get; set; }
+
+    /// <summary>Thrown to the reader after the buffered records. Fetching stops until then.</summary>
+    public Exception? Error { get; set; }
+
+    /// <summary>The next record, if it could not be deserialized.</summary>
+    public RecordDeserializationException? Undecodable { get; set; }
+
+    /// <summary>When a fetch last returned records. The partition that has waited longest is requested first.</summary>
+    public long LastServed { get; set; }
+
+    /// <summary>The replica that the leader recommended, and when to ask the leader again.</summary>
+    public (BrokerId Broker, long Expires)? PreferredReplica { get; set; }
+
+    /// <summary>The earliest next attempt, unless there is a newer leader than in <see cref="TriedEpoch"/>.</summary>
+    public long NotBefore { get; set; }
+
+    public Term TriedEpoch { get; set; }
+    public Backoff? Backoff { get; set; }
+    public long? MissingSince { get; set; }
+
+    public bool IsReadable => !IsPaused && (!HasPosition || Position < Limit);
+
+    public bool HasUncommitted => Delivered > Checkpoint;
+
+    /// <summary>Includes trailing transaction markers once all records are processed, so that lag reaches 0.</summary>
+    public Offset Committable => Stored >= Delivered ? Position : Stored;
+
+    public void Add(FetchedBatches fetched)
+    {
+        Buffered.Enqueue(fetched);
+        (FetchOffset, FetchEpoch) = (fetched.NextOffset, fetched.LastEpoch);
+    }
+
+    /// <summary>Seeking forward does not mark unfinished records as processed.</summary>
+    public void MoveTo(Offset offset, int epoch = NoEpoch)
+    {
+        Stored = Stored >= Delivered ? offset : Offset.Min(Stored, offset);
+        Checkpoint = HasUncommitted ? Offset.Min(Checkpoint, offset) : offset;
+        (Position, Delivered, PositionEpoch, HasPosition) = (offset, offset, epoch, true);
+        TopicId = null;
+        DropBuffer();
+    }
+
+    public void Restart(StartPosition? start)
+    {
+        (Start, HasPosition) = (start, false);
+        if (start?.Offset is { } offset)
+            MoveTo(offset);
+        else
+            DropBuffer();
+    }
+
+    /// <summary>Discards everything that was fetched after the position.</summary>
+    public void DropBuffer()
+    {
+        while (Buffered.TryDequeue(out FetchedBatches? fetched))
+            fetched.Dispose();
+        (FetchOffset, FetchEpoch) = (Position, PositionEpoch);
+        (Error, Undecodable, IsBusy) = (null, null, false);
+        Version++;
+    }
+}

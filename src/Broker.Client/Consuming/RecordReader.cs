@@ -1,0 +1,230 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
+using Broker.Client.Serialization;
+using Broker.Client.Telemetry;
+using Broker.Model;
+using Broker.Protocol;
+
+namespace Broker.Client.Consuming;
+
+/// <summary>
+/// Returns buffered records to the application, rotating among partitions. A position moves only past records that are
+/// returned, so an enumeration can end anywhere. Deserialization runs under the state's lock, which keeps the pooled
+/// response bytes alive.
+/// </summary>
+internal sealed class RecordReader<TKey, TValue>(
+    ConsumerOptions settings, ConsumerState state, ISerde<TKey> keys, ISerde<TValue> values)
+{
+    private readonly ISerde<TKey> _keys = PooledMemorySerde.ForOneConsumer(keys);
+    private readonly ISerde<TValue> _values = PooledMemorySerde.ForOneConsumer(values);
+    private readonly List<PartitionCursor> _unstored = [];
+    private int _turn;
+    private int _takenInTurn;
+    private bool _isReading;
+
+    public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync(
+        IReadOnlyDictionary<TopicPartition, Offset>? ends, [EnumeratorCancellation] CancellationToken token)
+    {
+        var one = new ConsumedRecord<TKey, TValue>[1];
+        Begin(ends);
+        try
+        {
+            while (true)
+            {
+                if (Poll(one, ends is not null, token, out Task? changed) > 0)
+                    yield return one[0];
+                else if (changed is null)
+                    yield break;
+                else
+                    await changed.WaitAsync(token).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            End();
+        }
+    }
+
+    public async IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync(
+        [EnumeratorCancellation] CancellationToken token)
+    {
+        var records = new ConsumedRecord<TKey, TValue>[Math.Min(settings.MaxBatchRecords, 1 << 16)];
+        Begin(null);
+        try
+        {
+            while (true)
+            {
+                if (Poll(records, isBounded: false, token, out Task? changed) is > 0 and int count)
+                {
+                    ConsumedBatch<TKey, TValue> batch = new(new(records, 0, count));
+                    yield return batch;
+                    batch.Expire();
+                }
+                else if (changed is null)
+                {
+                    yield break;
+                }
+                else
+                {
+                    await changed.WaitAsync(token).ConfigureAwait(false);
+                }
+            }
+        }
+        finally
+        {
+            End();
+        }
+    }
+
+    private void Begin(IReadOnlyDictionary<TopicPartition, Offset>? ends) => state.Update(() =>
+    {
+        ObjectDisposedException.ThrowIf(state.IsClosed, typeof(Consumer));
+        if (_isReading && settings.GroupId is not null)
+            throw new InvalidOperationException("another loop is reading this consumer; create one for each loop");
+        if (ends is null && !state.IsSubscribed && state.Cursors.Count == 0)
+            throw new InvalidOperationException("nothing to read: assign partitions or subscribe first");
+        if (ends is not null && state.IsSubscribed)
+            throw new InvalidOperationException("reading to end offsets needs AssignAsync, not a subscription");
+
+        foreach (TopicPartition partition in ends?.Keys ?? [])
+            state.CursorOf(partition);
+        foreach (PartitionCursor cursor in state.Cursors.Values)
+            cursor.Limit = ends?.GetValueOrDefault(cursor.Partition) ?? PartitionCursor.NoLimit;
+        _isReading = true;
+    });
+
+    // The last records stay unstored: the loop body may have thrown.
+    private void End() => state.Update(() => _isReading = state.IsProcessing = state.IsWaiting = false);
+
+    /// <summary>If no record is ready, <paramref name="changed"/> is what to wait for, or null at the end.</summary>
+    private int Poll(
+        Span<ConsumedRecord<TKey, TValue>> into, bool isBounded, CancellationToken token, out Task? changed)
+    {
+        changed = null;
+        lock (state.Lock)
+        {
+            FinishProcessing();
+            token.ThrowIfCancellationRequested();
+            if (state.IsClosed)
+                return 0;
+            if ((state.Error ?? state.FatalError) is { } error)
+            {
+                state.Error = null;
+                ExceptionDispatchInfo.Throw(error);
+            }
+
+            int count = state.IsRebalancing ? 0 : Fill(into);
+            (state.IsProcessing, state.IsWaiting) = (count > 0, count == 0);
+            if (count == 0 && !(isBounded && state.Cursors.Values.All(c => c.HasPosition && c.Position >= c.Limit)))
+                changed = state.Changed;
+            return count;
+        }
+    }
+
+    private void FinishProcessing()
+    {
+        foreach (PartitionCursor cursor in _unstored)
+            cursor.Stored = cursor.Delivered;
+        _unstored.Clear();
+        (_keys as PooledMemorySerde)?.Reset();
+        (_values as PooledMemorySerde)?.Reset();
+        if (state.IsProcessing && state.IsRebalancing)
+            state.Notify();
+        state.IsProcessing = false;
+        state.Polls++;
+    }
+
+    private int Fill(Span<ConsumedRecord<TKey, TValue>> into)
+    {
+        int count = 0;
+        for (int visited = 0; visited < state.Cursors.Count && count < into.Length; visited++)
+        {
+            _turn = _turn < state.Cursors.Count ? _turn : 0;
+            PartitionCursor cursor = state.Cursors.GetAt(_turn).Value;
+            int taken = Take(cursor, into[count..]);
+            count += taken;
+            _takenInTurn += taken;
+            if (taken > 0 && settings.AutoStoreOffsets)
+                _unstored.Add(cursor);
+
+            // An error gets the next read to itself, after the records before it.
+            Exception? error = cursor.Undecodable ?? (cursor.Buffered.Count == 0 ? cursor.Error : null);
+            if (error is not null && cursor.IsReadable)
+            {
+                if (count > 0)
+                    break;
+                cursor.Error = null;
+                ExceptionDispatchInfo.Throw(error);
+            }
+
+            if (count < into.Length || _takenInTurn >= settings.MaxBatchRecords)
+                (_turn, _takenInTurn) = (_turn + 1, 0);
+        }
+
+        return count;
+    }
+
+    private int Take(PartitionCursor cursor, Span<ConsumedRecord<TKey, TValue>> into)
+    {
+        int count = 0;
+        Offset before = cursor.Position;
+        try
+        {
+            while (count < into.Length && cursor.IsReadable && cursor.Undecodable is null
+                && cursor.Buffered.TryPeek(out FetchedBatches? fetched))
+            {
+                if (!fetched.TryRead(out FetchedRecord record))
+                {
+                    (cursor.Position, cursor.PositionEpoch) = (fetched.NextOffset, fetched.LastEpoch);
+                    cursor.Buffered.Dequeue().Dispose();
+                    state.FetchSignal.Set();
+                }
+                else if (record.Offset >= cursor.Limit)
+                {
+                    (cursor.Position, cursor.PositionEpoch) = (cursor.Limit, PartitionCursor.NoEpoch);
+                    cursor.DropBuffer();
+                }
+                else if (TryDecode(cursor, record, ref into[count]))
+                {
+                    cursor.Position = cursor.Delivered = record.Offset + 1;
+                    cursor.PositionEpoch = fetched.Epoch;
+                    count++;
+                }
+            }
+        }
+        catch (ProtocolException e)
+        {
+            cursor.DropBuffer();
+            cursor.Error = new ProtocolException(
+                $"{cursor.Partition} can't be read at offset {cursor.Position}: {e.Message}", e);
+        }
+
+        if (cursor.Position != before)
+            ClientMetrics.Consumed(cursor.Partition, settings.GroupId, count, cursor.LogEnd - cursor.Position);
+        return count;
+    }
+
+    private bool TryDecode(PartitionCursor cursor, in FetchedRecord record, ref ConsumedRecord<TKey, TValue> decoded)
+    {
+        try
+        {
+            decoded = new()
+            {
+                Partition = cursor.Partition,
+                Offset = record.Offset,
+                Timestamp = record.Time,
+                Key = record.View.HasKey ? _keys.Deserialize(record.View.Key) : default!,
+                Value = record.View.HasValue ? _values.Deserialize(record.View.Value) : default!,
+                HasKey = record.View.HasKey,
+                IsTombstone = !record.View.HasValue,
+                Headers = FetchedRecord.HeadersOf(record.View),
+            };
+            return true;
+        }
+        catch (Exception e)
+        {
+            cursor.Undecodable = new RecordDeserializationException(record.Copy(cursor.Partition), e);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,223 @@
+using Broker.Client.Connections;
+using Broker.Client.Consuming;
+using Broker.Client.Metadata;
+using Broker.Client.Telemetry;
+using Broker.Client.Transactions;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Client.Membership;
+
+/// <summary>
+/// Fetches and commits a consumer's offsets. Commits are sent one at a time, so that an older one can't overwrite a
+/// newer one, over a connection on which no JoinGroup blocks them. Thread-safe.
+/// </summary>
+internal sealed class GroupOffsets(
+    ClientOptions options, ConsumerOptions settings, MetadataCache metadata, ConsumerState state) : IAsyncDisposable
+{
+    private static readonly TimeSpan FinalCommitTimeout = TimeSpan.FromSeconds(10);
+    private static readonly Generation NoMember = new("", -1, null);
+
+    private readonly CoordinatorChannel _coordinator =
+        new(options, metadata, settings.GroupId!, CoordinatorChannel.Group);
+    private readonly SemaphoreSlim _committing = new(1, 1);
+    private readonly ILogger _log = options.CreateLogger();
+    private volatile Generation? _generation;
+
+    public string GroupId => settings.GroupId!;
+
+    /// <summary>Null while the consumer is not a member.</summary>
+    public Generation? Generation { get => _generation; set => _generation = value; }
+
+    public async Task RunAsync(CancellationToken token)
+    {
+        while (settings.AutoCommit && !token.IsCancellationRequested)
+        {
+            await AutoCommitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(settings.AutoCommitInterval, options.Clock, token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Logs a failure instead of throwing: it only causes records to be read again.</summary>
+    public async Task AutoCommitAsync(CancellationToken token)
+    {
+        try
+        {
+            if (settings.AutoCommit)
+                await CommitAsync(null, token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            _log.GroupStepFailed(GroupId, "automatic commit", e.Message);
+        }
+    }
+
+    /// <summary>The automatic commit before partitions are given up, which must not block shutdown.</summary>
+    public async Task FinalCommitAsync()
+    {
+        using CancellationTokenSource timeout = new(FinalCommitTimeout, options.Clock);
+        await AutoCommitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (timeout.IsCancellationRequested)
+            _log.GroupStepFailed(GroupId, "final commit", "the coordinator is unavailable");
+    }
+
+    /// <summary>Commits the given offsets or, for null, the stored offsets that have changed.</summary>
+    public async Task CommitAsync(Dictionary<TopicPartition, Offset>? offsets, CancellationToken token)
+    {
+        await _committing.WaitAsync(token).ConfigureAwait(false);
+        long started = options.Clock.GetTimestamp();
+        try
+        {
+            PartitionOffset[] committed = await AsMemberAsync(Select, SendAsync, token).ConfigureAwait(false);
+            MarkCommitted(committed);
+            if (committed.Length > 0)
+                ClientMetrics.Committed(GroupId, options.Clock.GetElapsedTime(started), null);
+        }
+        catch (RequestException e)
+        {
+            ClientMetrics.Committed(GroupId, options.Clock.GetElapsedTime(started), e);
+            throw;
+        }
+        finally
+        {
+            _committing.Release();
+        }
+
+        PartitionOffset[] Select() => offsets is null
+            ? Changed(cursor => cursor.Committable)
+            : [.. offsets.Select(each => Owned(each.Key, each.Value))];
+
+        async Task<ErrorCode> SendAsync(Generation member, PartitionOffset[] selected)
+        {
+            OffsetCommitRequest request = OffsetRequests.Commit(GroupId, member, selected);
+            var response = await _coordinator.CallAsync(request, OffsetRequests.ErrorOf, default, token)
+                .ConfigureAwait(false);
+            return OffsetRequests.ErrorOf(response);
+        }
+    }
+
+    /// <summary>Adds the positions to the open transaction, and returns them.</summary>
+    public Task<PartitionOffset[]> AddToTransactionAsync(TransactionProtocol transaction, CancellationToken token)
+    {
+        return AsMemberAsync(Select, SendAsync, token);
+
+        PartitionOffset[] Select() => state.LostUncommitted
+            ? throw Failure(ErrorCode.RebalanceInProgress, "a partition was revoked before its records were committed")
+            : Changed(cursor => cursor.Position);
+
+        async Task<ErrorCode> SendAsync(Generation member, PartitionOffset[] selected)
+        {
+            TxnOffsetCommitRequest request = await transaction.AddGroupAsync(GroupId, token).ConfigureAwait(false);
+            OffsetRequests.Fill(request, member, selected);
+            CallOptions call = transaction.Versioned;
+            var response = await _coordinator.CallAsync(request, OffsetRequests.ErrorOf, call, token)
+                .ConfigureAwait(false);
+            return OffsetRequests.ErrorOf(response);
+        }
+    }
+
+    public void MarkCommitted(PartitionOffset[] offsets)
+    {
+        lock (state.Lock)
+        {
+            foreach (PartitionOffset each in offsets)
+            {
+                if (each.Cursor is { } cursor)
+                    (cursor.Committed, cursor.Checkpoint) = (each.Offset, Offset.Min(each.Offset, cursor.Position));
+            }
+        }
+    }
+
+    /// <summary>Returns to the last commit. After a commit in doubt, only the coordinator knows which it is.</summary>
+    public void Rewind(bool isInDoubt) => state.Update(() =>
+    {
+        state.LostUncommitted = false;
+        foreach (PartitionCursor cursor in state.Cursors.Values.Where(cursor => cursor.HasUncommitted))
+        {
+            cursor.MoveTo(cursor.Checkpoint);
+            if (isInDoubt)
+                cursor.Restart(null);
+        }
+    });
+
+    public async Task<Dictionary<TopicPartition, PartitionOffset>> FetchAsync(
+        IEnumerable<TopicPartition> partitions, CancellationToken token)
+    {
+        OffsetFetchRequest request = OffsetRequests.Fetch(GroupId, partitions);
+        var response = await _coordinator.CallAsync(request, OffsetRequests.ErrorOf, default, token)
+            .ConfigureAwait(false);
+        AdminClient.ThrowIfFailed(OffsetRequests.ErrorOf(response), $"group '{GroupId}': offset fetch failed", null);
+        return OffsetRequests.OffsetsOf(response).ToDictionary(each => each.Partition);
+    }
+
+    public ValueTask DisposeAsync() => _coordinator.DisposeAsync();
+
+    /// <summary>
+    /// Retries while a rebalance changes the generation. Each attempt selects the offsets and reads the generation
+    /// under one lock, so a revoked partition is never committed in a later generation.
+    /// </summary>
+    private async Task<PartitionOffset[]> AsMemberAsync(
+        Func<PartitionOffset[]> select,
+        Func<Generation, PartitionOffset[], Task<ErrorCode>> send,
+        CancellationToken token)
+    {
+        Backoff backoff = new(options);
+        long deadline = Deadlines.After(options, options.OperationTimeout);
+        while (true)
+        {
+            Generation? member;
+            PartitionOffset[] offsets;
+            lock (state.Lock)
+                (member, offsets) = (state.IsSubscribed ? Generation : NoMember, select());
+            if (offsets.Length == 0)
+                return offsets;
+
+            ErrorCode code = member is null ? ErrorCode.UnknownMemberId : await send(member, offsets)
+                .ConfigureAwait(false);
+            if (code == ErrorCode.None)
+                return offsets;
+            if (code == ErrorCode.UnknownMemberId)
+            {
+                throw Failure(code, member == NoMember
+                    ? "the group has members, and this consumer is not one; subscribe, or use another GroupId"
+                    : "the consumer was removed from the group; check MaxProcessingTime and SessionTimeout");
+            }
+
+            if (code is not (ErrorCode.StaleMemberEpoch or ErrorCode.IllegalGeneration or ErrorCode.RebalanceInProgress)
+                || Deadlines.HasPassed(options, deadline))
+            {
+                throw Failure(code, null);
+            }
+
+            await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
+        }
+    }
+
+    private PartitionOffset[] Changed(Func<PartitionCursor, Offset> offsetOf) =>
+    [
+        .. from cursor in state.Cursors.Values
+           where (cursor.HasPosition || cursor.HasUncommitted) && offsetOf(cursor) != cursor.Committed
+           select Owned(cursor.Partition, offsetOf(cursor)),
+    ];
+
+    private PartitionOffset Owned(TopicPartition partition, Offset offset)
+    {
+        if (!state.Cursors.TryGetValue(partition, out PartitionCursor? cursor) && state.IsSubscribed)
+            throw Failure(ErrorCode.RebalanceInProgress, $"{partition} is not assigned to this member");
+        int epoch = cursor is not null && cursor.Position == offset ? cursor.PositionEpoch : PartitionCursor.NoEpoch;
+        return new PartitionOffset(partition, offset, epoch, cursor);
+    }
+
+    private RequestException Failure(ErrorCode code, string? cause) =>
+        new(code, $"group '{GroupId}': offset commit failed", cause);
+}
+
+/// <summary>A member's identity with its generation (classic protocol) or member epoch (consumer protocol).</summary>
+internal sealed record Generation(string MemberId, int Epoch, string? InstanceId);
+
+/// <summary>An offset to read next, with the leader epoch of the offset before it.</summary>
+internal readonly record struct PartitionOffset(
+    TopicPartition Partition, Offset Offset, int Epoch, PartitionCursor? Cursor = null);

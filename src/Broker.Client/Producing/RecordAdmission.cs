@@ -1,0 +1,241 @@
+using Broker.Client.Metadata;
+using Broker.Client.Telemetry;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Client.Producing;
+
+/// <summary>
+/// Puts records into batches in call order. A record that must wait for metadata or buffer space is copied, and later
+/// records of its topic queue behind it. Other records are appended at once, without allocating. Thread-safe.
+/// </summary>
+internal sealed class RecordAdmission(
+    ClientOptions options, ProducerOptions settings, MetadataCache metadata, BufferBudget budget, BatchQueues queues)
+{
+    private readonly Lock _lock = new();
+    private readonly Partitioner _partitioner = new(settings);
+    private readonly ILogger _log = options.CreateLogger();
+    private readonly Dictionary<string, Queue<Waiting>> _waiting = [];
+    private bool _needsTransaction = settings.TransactionalId is not null;
+    private bool _isClosed;
+
+    public long TimestampOf(DateTimeOffset? time) => (time ?? options.Clock.GetUtcNow()).ToUnixTimeMilliseconds();
+
+    /// <summary>Admits a record that has an <see cref="OutgoingRecord.Ack"/>, which receives every failure.</summary>
+    public Task<RecordPosition> SendAsync(in OutgoingRecord record, CancellationToken token)
+    {
+        Admit(record, token, out _);
+        return record.Ack!.Task;
+    }
+
+    /// <summary>Completes when the record is in a batch.</summary>
+    public ValueTask<ProducerBatch> AdmitAsync(in OutgoingRecord record, CancellationToken token) =>
+        Admit(record, token, out Task<ProducerBatch>? later) is { } batch ? new(batch) : new(later!);
+
+    public async Task FlushAsync(CancellationToken token)
+    {
+        Task admitted;
+        lock (_lock)
+            admitted = Task.WhenAll(_waiting.Values.SelectMany(line => line).Select(each => each.Admitted.Task));
+        await admitted.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        token.ThrowIfCancellationRequested();
+        await queues.FlushAsync(token).ConfigureAwait(false);
+    }
+
+    /// <summary>A transactional producer admits records only while a transaction is open.</summary>
+    public void SetTransactionOpen(bool isOpen)
+    {
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed && isOpen, typeof(Producer));
+            _needsTransaction = !isOpen;
+        }
+    }
+
+    /// <summary>Rejects further records. False if it was closed already.</summary>
+    public bool Close()
+    {
+        lock (_lock)
+            return !Interlocked.Exchange(ref _isClosed, true);
+    }
+
+    /// <summary>The record's batch; or null, and a task for it if the record must wait or has failed.</summary>
+    public ProducerBatch? Admit(OutgoingRecord record, CancellationToken token, out Task<ProducerBatch>? later)
+    {
+        later = null;
+        try
+        {
+            if (ClientTelemetry.Source.HasListeners())
+                record = ClientTelemetry.TraceSend(record, options.ClientId);
+            lock (_lock)
+            {
+                ObjectDisposedException.ThrowIf(_isClosed, typeof(Producer));
+                if (_needsTransaction)
+                    throw new InvalidOperationException("no transaction is open; call BeginTransactionAsync first");
+                token.ThrowIfCancellationRequested();
+                ArgumentNullException.ThrowIfNull(record.Topic);
+                int size = RecordBatchBuilder.MaxSizeOf(
+                    record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
+                if ((_waiting.Count == 0 || !_waiting.ContainsKey(record.Topic))
+                    && KnownPartitions(record) is > 0 and int partitions && budget.TryReserve(size))
+                {
+                    return Append(record, partitions, size);
+                }
+
+                later = Enqueue(new Waiting(record.Copy(), size, options.Clock.GetTimestamp(), token));
+            }
+        }
+        catch (Exception e)
+        {
+            TaskCompletionSource<ProducerBatch> failed = new();
+            if (!Volatile.Read(ref _needsTransaction))
+                queues.RecordFailure(e, isPosted: false);
+            OutgoingRecord.Fail(record.Ack, e);
+            OutgoingRecord.Fail(failed, e);
+            later = failed.Task;
+        }
+
+        return null;
+    }
+
+    /// <summary>The topic's partition count; 0 if the cached metadata is not enough to place the record.</summary>
+    private int KnownPartitions(in OutgoingRecord record) =>
+        metadata.Current.Topics.TryGetValue(record.Topic, out TopicSnapshot? topic)
+        && (record.Partition ?? 0) < topic.Leaders.Length
+            ? topic.Leaders.Length
+            : 0;
+
+    private ProducerBatch Append(in OutgoingRecord record, int partitions, int reserved)
+    {
+        try
+        {
+            int partition = record.Partition ?? _partitioner.Choose(record, partitions, reserved);
+            return (uint)partition < (uint)partitions
+                ? queues.Append(new TopicPartition(record.Topic, partition), record, reserved)
+                : throw new ArgumentOutOfRangeException(
+                    nameof(record), partition, $"topic '{record.Topic}' has {partitions} partitions");
+        }
+        catch
+        {
+            budget.Release(reserved);
+            throw;
+        }
+    }
+
+    private Task<ProducerBatch> Enqueue(Waiting waiting)
+    {
+        string topic = waiting.Record.Topic;
+        if (!_waiting.TryGetValue(topic, out Queue<Waiting>? line))
+        {
+            TopicNames.Validate(topic);
+            _waiting.Add(topic, line = []);
+            _ = Task.Run(() => DrainAsync(topic, line));
+        }
+
+        line.Enqueue(waiting);
+        waiting.Cancellation = waiting.Token.UnsafeRegister(
+            (_, token) => Fail(waiting, new OperationCanceledException(token)), null);
+        return waiting.Admitted.Task;
+    }
+
+    private async Task DrainAsync(string topic, Queue<Waiting> line)
+    {
+        while (NextOf(topic, line) is { } next)
+        {
+            try
+            {
+                int partitions = await PartitionCountAsync(next).ConfigureAwait(false);
+                ValueTask reserved = budget.ReserveAsync(next.Size, next.Token);
+                if (!reserved.IsCompleted)
+                    queues.Wake();
+                await reserved.ConfigureAwait(false);
+                lock (_lock)
+                {
+                    if (next.Admitted.Task.IsCompleted)
+                        budget.Release(next.Size);
+                    else
+                        next.Admitted.SetResult(Append(next.Record, partitions, next.Size));
+                }
+            }
+            catch (RequestException e)
+            {
+                // The topic can't be written: every waiting record has the same result.
+                lock (_lock)
+                    line.ToList().ForEach(waiting => Fail(waiting, e));
+            }
+            catch (Exception e)
+            {
+                Fail(next, e);
+            }
+        }
+    }
+
+    private Waiting? NextOf(string topic, Queue<Waiting> line)
+    {
+        lock (_lock)
+        {
+            Waiting? next;
+            while (line.TryPeek(out next) && next.Admitted.Task.IsCompleted)
+                line.Dequeue().Cancellation.Unregister();
+            if (next is null)
+                _waiting.Remove(topic);
+            return next;
+        }
+    }
+
+    private void Fail(Waiting waiting, Exception cause)
+    {
+        lock (_lock)
+        {
+            if (waiting.Admitted.Task.IsCompleted)
+                return;
+            queues.RecordFailure(cause, isPosted: false);
+            OutgoingRecord.Fail(waiting.Record.Ack, cause);
+            OutgoingRecord.Fail(waiting.Admitted, cause);
+        }
+    }
+
+    private async ValueTask<int> PartitionCountAsync(Waiting waiting)
+    {
+        if (KnownPartitions(waiting.Record) is > 0 and int cached)
+            return cached;
+
+        string topic = waiting.Record.Topic;
+        Backoff backoff = new(options);
+        for (int attempt = 1; queues.Rejection is null; attempt++)
+        {
+            (ErrorCode code, string cause) =
+                (ErrorCode.UnknownTopicOrPartition, "the topic does not exist; create it first");
+            try
+            {
+                ClusterSnapshot snapshot = await metadata.RefreshForWriterAsync(topic, waiting.Token)
+                    .ConfigureAwait(false);
+                if (snapshot.Topics.TryGetValue(topic, out TopicSnapshot? known) && known.Leaders.Length > 0)
+                    return known.Leaders.Length;
+            }
+            catch (UnreachableException e)
+            {
+                (code, cause) = (ErrorCode.RequestTimedOut, e.Message);
+            }
+
+            TimeSpan waited = options.Clock.GetElapsedTime(waiting.Since);
+            if (waited >= options.OperationTimeout || waited >= settings.DeliveryTimeout)
+                throw new RequestException(code, $"topic '{topic}' can't be written", cause);
+            if (attempt == 8)
+                _log.WaitingForTopic(topic, cause);
+            await Task.Delay(backoff.Next(), options.Clock, waiting.Token).ConfigureAwait(false);
+        }
+
+        throw new RequestException(ErrorCode.TransactionAbortable, "the record was not sent", "its transaction failed");
+    }
+
+    private sealed record Waiting(OutgoingRecord Record, int Size, long Since, CancellationToken Token)
+    {
+        public TaskCompletionSource<ProducerBatch> Admitted { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public CancellationTokenRegistration Cancellation { get; set; }
+    }
+}

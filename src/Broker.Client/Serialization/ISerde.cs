@@ -1,0 +1,18 @@
+using System.Buffers;
+
+namespace Broker.Client;
+
+/// <summary>
+/// Serializes and deserializes keys or values. It must be thread-safe and should not block. The client handles null
+/// keys and tombstones itself, without calling the serde.
+/// </summary>
+public interface ISerde<T>
+{
+    void Serialize(T value, IBufferWriter<byte> output);
+
+    /// <summary>An exception reaches the reader as a <see cref="RecordDeserializationException"/>.</summary>
+    T Deserialize(ReadOnlySpan<byte> data);
+
+    /// <summary>Whether this non-null value is sent as a null key or tombstone.</summary>
+    bool IsNull(T value) => false;
+}

@@ -1,0 +1,166 @@
+using System.Runtime.ExceptionServices;
+using Broker.Client.Consuming;
+using Broker.Client.Membership;
+using Broker.Client.Producing;
+using Broker.Client.Telemetry;
+using Broker.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Client.Transactions;
+
+/// <summary>Begins and ends one producer's transactions, one step at a time, and recovers from failed ones.</summary>
+internal sealed class TransactionSession(
+    ClientOptions options, TransactionProtocol protocol, RecordAdmission admission, BatchQueues queues)
+    : IAsyncDisposable
+{
+    private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly SemaphoreSlim _step = new(1, 1);
+    private readonly ILogger _log = options.CreateLogger();
+    private volatile Transaction? _open;
+    private bool _needsEpoch = true;
+
+    public TransactionProtocol Protocol => protocol;
+
+    public Task InitAsync(CancellationToken token) => StepAsync(() => EnsureEpochAsync(token), token);
+
+    public async Task<IBrokerTransaction> BeginAsync(IConsumerControl? consumer, CancellationToken token)
+    {
+        GroupOffsets? offsets = consumer is null ? null : OffsetsOf(consumer);
+        Transaction transaction = new(this, offsets);
+        await StepAsync(OpenAsync, CancellationToken.None).ConfigureAwait(false);
+        return transaction;
+
+        async Task OpenAsync()
+        {
+            if (_open is not null)
+                throw new InvalidOperationException("this producer has an open transaction; commit or abort it first");
+            try
+            {
+                await EnsureEpochAsync(token).ConfigureAwait(false);
+            }
+            catch
+            {
+                offsets?.Rewind(isInDoubt: false);
+                throw;
+            }
+
+            queues.ClearRejection();
+            admission.SetTransactionOpen(true);
+            _open = transaction;
+        }
+    }
+
+    public static GroupOffsets OffsetsOf(IConsumerControl consumer) =>
+        consumer is ConsumerControl { Settings: { AutoCommit: false, GroupId: not null } } control
+            ? control.Offsets
+            : throw new ArgumentException("create the consumer with a GroupId and AutoCommit=false", nameof(consumer));
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_open is { } open)
+            await open.DisposeAsync().ConfigureAwait(false);
+        await protocol.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task StepAsync(Func<Task> step, CancellationToken token)
+    {
+        await _step.WaitAsync(token).ConfigureAwait(false);
+        try
+        {
+            await step().ConfigureAwait(false);
+        }
+        finally
+        {
+            _step.Release();
+        }
+    }
+
+    private async Task EnsureEpochAsync(CancellationToken token)
+    {
+        if (_needsEpoch)
+            await protocol.InitAsync(token).ConfigureAwait(false);
+        _needsEpoch = false;
+    }
+
+    private async Task CommitAsync(Transaction transaction, CancellationToken token)
+    {
+        if (_open != transaction)
+            throw new InvalidOperationException("the transaction has already ended");
+        admission.SetTransactionOpen(false);
+        bool isEnding = false, isInDoubt = false;
+        try
+        {
+            await admission.FlushAsync(token).ConfigureAwait(false);
+            if (queues.Rejection is { } failure)
+                ExceptionDispatchInfo.Throw(failure);
+            PartitionOffset[] consumed = transaction.Offsets is { } offsets
+                ? await offsets.AddToTransactionAsync(protocol, token).ConfigureAwait(false)
+                : [];
+            isEnding = true;
+            await protocol.EndAsync(commit: true, () => isInDoubt = true, token).ConfigureAwait(false);
+            transaction.Offsets?.MarkCommitted(consumed);
+            (_open, transaction.IsCommitted) = (null, true);
+        }
+        catch (Exception e)
+        {
+            isInDoubt |= isEnding && e is not RequestException;
+            _log.TransactionStepFailed("commit", e.Message);
+            queues.Reject(e);
+            await AbortAsync(transaction, isInDoubt).ConfigureAwait(false);
+            if (e is RequestException request)
+                throw request.ForTransaction(isInDoubt);
+            throw;
+        }
+    }
+
+    private async Task AbortAsync(Transaction transaction, bool isInDoubt)
+    {
+        if (_open != transaction)
+            return;
+        admission.SetTransactionOpen(false);
+        queues.Reject(new RequestException(ErrorCode.TransactionAbortable, "not sent", "the transaction was aborted"));
+        await admission.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        queues.TakePostError();
+        transaction.Offsets?.Rewind(isInDoubt);
+        _open = null;
+
+        // A new epoch restarts the sequences, in which failed batches leave gaps, and fences delayed requests. Version
+        // 2 returns one with the abort. A commit in doubt may not be followed by an abort; the new epoch settles it.
+        using CancellationTokenSource timeout = new(AbortTimeout, options.Clock);
+        ProducerIdentity before = protocol.Identity;
+        if (!isInDoubt)
+            await TryAsync("abort", protocol.EndAsync(commit: false, null, timeout.Token)).ConfigureAwait(false);
+        _needsEpoch = protocol.Identity == before;
+        await TryAsync("recovery", EnsureEpochAsync(timeout.Token)).ConfigureAwait(false);
+    }
+
+    private async Task TryAsync(string step, Task attempt)
+    {
+        try
+        {
+            await attempt.ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RequestException or OperationCanceledException or ObjectDisposedException)
+        {
+            _log.TransactionStepFailed(step, e.Message);
+        }
+    }
+
+    private sealed class Transaction(TransactionSession session, GroupOffsets? offsets) : IBrokerTransaction
+    {
+        public GroupOffsets? Offsets => offsets;
+
+        public bool IsCommitted { get; set; }
+
+        public Task CommitAsync(CancellationToken token = default) =>
+            session.StepAsync(() => session.CommitAsync(this, token), CancellationToken.None);
+
+        public Task AbortAsync() => IsCommitted
+            ? throw new InvalidOperationException("the transaction is already committed")
+            : DisposeAsync().AsTask();
+
+        public ValueTask DisposeAsync() =>
+            new(session.StepAsync(() => session.AbortAsync(this, isInDoubt: false), CancellationToken.None));
+    }
+}

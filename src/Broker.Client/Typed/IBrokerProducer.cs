@@ -1,0 +1,37 @@
+namespace Broker.Client;
+
+/// <summary>
+/// Serializes and sends records. Thread-safe. Records are serialized before a call returns, and each partition stores
+/// them in call order, whether or not the calls are awaited. Disposal flushes, and aborts an open transaction.
+/// </summary>
+public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncDisposable
+{
+    /// <summary>Returns the record's position once it is acknowledged. A cancelled send may still be written.</summary>
+    /// <exception cref="RequestException">See <see cref="RequestException.MayHaveBeenWritten"/>.</exception>
+    Task<RecordPosition> SendAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default);
+
+    /// <inheritdoc cref="SendAsync(ProducerRecord{TKey, TValue}, CancellationToken)"/>
+    Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default);
+
+    /// <summary>
+    /// Waits only for buffer space, and allocates nothing per record. A later delivery failure is thrown by the next
+    /// <see cref="FlushAsync"/>, transaction commit or disposal.
+    /// </summary>
+    ValueTask PostAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default);
+
+    /// <inheritdoc cref="PostAsync(ProducerRecord{TKey, TValue}, CancellationToken)"/>
+    ValueTask PostAsync(string topic, TKey? key, TValue? value, CancellationToken token = default);
+
+    /// <summary>
+    /// Sends records without lingering and waits until all are acknowledged. It is not atomic: if it throws, some
+    /// records may have been written.
+    /// </summary>
+    Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default);
+
+    /// <summary>Waits for all earlier records, then throws the first unreported failure of a posted record.</summary>
+    Task FlushAsync(CancellationToken token = default);
+
+    /// <summary>A view for other types, sharing this producer's buffer and transactions. Needs no disposal.</summary>
+    IBrokerProducer<TOtherKey, TOtherValue> As<TOtherKey, TOtherValue>(
+        ISerde<TOtherKey>? keys = null, ISerde<TOtherValue>? values = null);
+}

@@ -1,0 +1,13 @@
+namespace Broker.Client;
+
+/// <summary>A record to serialize and send. A null key is no key, and a null value is a tombstone.</summary>
+public readonly record struct ProducerRecord<TKey, TValue>(string Topic, TKey? Key, TValue? Value)
+{
+    /// <summary>Null lets the partitioner choose.</summary>
+    public int? Partition { get; init; }
+
+    public IReadOnlyList<KeyValuePair<string, byte[]?>>? Headers { get; init; }
+
+    /// <summary>Null is the time of the call.</summary>
+    public DateTimeOffset? Timestamp { get; init; }
+}
