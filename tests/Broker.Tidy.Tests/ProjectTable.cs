@@ -55,7 +55,7 @@ internal static class ProjectTable
             "OpenTelemetry.Exporter.OpenTelemetryProtocol", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
             "Microsoft.Extensions.Hosting",
         ],
-        ["Broker.Client"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["Broker.Client"] = ["MessagePack", "Microsoft.Extensions.Logging.Abstractions"],
         ["Broker.Testing"] = [],
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
