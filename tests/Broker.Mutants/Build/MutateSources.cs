@@ -2,12 +2,17 @@ using System;
 using System.Collections.Generic;
 using System.IO;
 using System.Linq;
+using System.Text.RegularExpressions;
 using Microsoft.Build.Framework;
 using Microsoft.Build.Utilities;
 
 /// <summary>Copies sources, changed as the mutations say. Compiled by the build itself (Mutations.targets).</summary>
 public sealed class MutateSources : Task
 {
+    // The copies share an assembly with Proposal, so overrides of its protected internal members need both modifiers.
+    private static readonly Regex ProposalOverride = new Regex(
+        @"protected (?=override (ProposalStep Prepare\(|void Completed\(LogIndex|void Failed\(ProposalFailure))");
+
     public string Root { get; set; }
 
     public ITaskItem[] Sources { get; set; }
@@ -24,7 +29,7 @@ public sealed class MutateSources : Task
         string root = Path.GetFullPath(Root);
         Dictionary<string, string> texts = Sources.ToDictionary(
             source => Relative(root, source.ItemSpec),
-            source => File.ReadAllText(source.ItemSpec));
+            source => ProposalOverride.Replace(File.ReadAllText(source.ItemSpec), "protected internal "));
         foreach (ITaskItem mutation in Mutations)
             Apply(mutation.ItemSpec, texts);
 
