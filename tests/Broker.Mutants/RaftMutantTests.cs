@@ -52,6 +52,8 @@ public sealed class RaftMutantTests
         "abstaining-vote-counts", "last-resort-by-majority", "lost-tail-ignored",
     ];
 
+    private static readonly HashSet<string> CaughtWithTornTails = ["quarantined-voter-blocks", "tail-bound-ignored"];
+
     public static TheoryData<string> Mutations =>
         [.. Mutant.All.Where(mutation => mutation.StartsWith("Raft/", StringComparison.Ordinal))
             .Select(mutation => mutation["Raft/".Length..])
@@ -68,6 +70,7 @@ public sealed class RaftMutantTests
             Assert.Null(SeedRun.Try(WorldSetup.DrawMoving(seed)));
             Assert.Null(SeedRun.Try(WorldSetup.DrawSleeping(seed)));
             Assert.Null(SeedRun.Try(WorldSetup.DrawRelaxed(seed)));
+            Assert.Null(SeedRun.Try(WorldSetup.DrawTorn(seed)));
         }
     }
 
@@ -84,6 +87,7 @@ public sealed class RaftMutantTests
         CaughtWhereMembersChange.Contains(mutation) ? WorldSetup.DrawMoving
         : CaughtWhereNodesSleep.Contains(mutation) ? WorldSetup.DrawSleeping
         : CaughtWherePowerFails.Contains(mutation) ? WorldSetup.DrawRelaxed
+        : CaughtWithTornTails.Contains(mutation) ? WorldSetup.DrawTorn
         : WorldSetup.Draw;
 
     private static string? FirstBrokenSeed(Func<int, WorldSetup> draw)

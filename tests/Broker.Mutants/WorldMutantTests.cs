@@ -34,7 +34,7 @@ public sealed class WorldMutantTests
         "Storage/checkpoint-not-flushed", "Storage/decayed-version-believed", "Storage/deleted-without-checkpoint",
         "Storage/log-start-not-with-checkpoint", "Storage/lost-end-taken-for-torn", "Storage/lower-damage-ignored",
         "Storage/power-loss-not-flushed", "Storage/predecessors-name-not-flushed", "Storage/recovered-not-rewritten",
-        "Storage/scrub-takes-truncated-for-damaged",
+        "Storage/scrub-takes-truncated-for-damaged", "Storage/cut-tail-trusted", "Storage/uncertain-tail-not-flushed",
     ];
 
     /// <summary>They need worlds that promise by what is written.</summary>

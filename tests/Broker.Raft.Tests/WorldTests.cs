@@ -23,6 +23,9 @@ public sealed class WorldTests
         TrySeeds(WorldSetup.DrawRelaxed);
 
     [Fact]
+    public void Every_invariant_holds_with_torn_tails_and_one_bad_disk() => TrySeeds(WorldSetup.DrawTorn);
+
+    [Fact]
     public void The_worlds_whose_members_change_show_what_they_are_for()
     {
         var seen = new Sightings();

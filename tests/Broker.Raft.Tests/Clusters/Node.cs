@@ -16,6 +16,7 @@ public sealed class Node
     private readonly bool _isRelaxed;
     private readonly HashSet<(LogIndex, long)> _everKept = [];
     private bool _hasForgottenVotes;
+    private LogIndex? _tailBound;
     private HardState? _unsaved;
     private DiskWrite? _writing;
     private int _truncations;
@@ -217,6 +218,13 @@ public sealed class Node
     public void LoseFrom(LogIndex index) =>
         DurableLog = KeptLog = new MemoryLog(DurableLog.Entries.Take((int)index.Value - 1));
 
+    /// <summary>The next start finds a bad tail, which may be a torn write or a loss.</summary>
+    public void SuspectTail(LogIndex? bound)
+    {
+        _tailBound = MayHaveLostTail ? null : bound;
+        MayHaveLostTail = true;
+    }
+
     /// <summary>An empty disk is put in the place of the old one: log, term and vote are gone.</summary>
     public void Wipe()
     {
@@ -270,6 +278,7 @@ public sealed class Node
         Log = new MemoryLog(DurableLog.Entries) { EntryBytes = Log.EntryBytes };
         _truncations = _writtenTruncations = 0;
         Core = NewCore(abstains);
+        _tailBound = null;
     }
 
     /// <summary>The latest configuration in a log of this node; that of the start when there is none.</summary>
@@ -291,6 +300,7 @@ public sealed class Node
             HasForgottenVotes = _hasForgottenVotes,
             IsRelaxed = _isRelaxed,
             MayHaveLostTail = MayHaveLostTail,
+            TailBound = _tailBound,
         };
         return new RaftCore(Id, _voters, start, Log, _options, _random);
     }

@@ -6,6 +6,8 @@ namespace Broker.Raft.Tests.Worlds;
 /// <summary>What goes wrong, and how it ends.</summary>
 public sealed class Faults(World world, Links links, Sessions sessions, Random random, WorldSetup setup)
 {
+    private Node? _badDisk;
+
     /// <summary>Half of all blows are aimed at a leader: there they hurt most.</summary>
     public void Strike(Node node)
     {
@@ -66,6 +68,12 @@ public sealed class Faults(World world, Links links, Sessions sessions, Random r
         if (random.Next(3) > 0)
             return;
 
+        if (setup.HasTornTails)
+        {
+            RestartWithBadTail(node);
+            return;
+        }
+
         bool damaged = random.NextDouble() < setup.Damage && MayLose(node);
         if (damaged && random.Next(2) == 0)
             world.Do(node, "gets an empty disk", node.Wipe);
@@ -93,6 +101,26 @@ public sealed class Faults(World world, Links links, Sessions sessions, Random r
             if (both)
                 links.Cut(other.Id, node.Id);
         }
+    }
+
+    private void RestartWithBadTail(Node node)
+    {
+        LogIndex end = node.DurableLog.LastIndex;
+        bool loses = random.NextDouble() < setup.Damage && world.Voters.Voters.Length > 1
+            && (_badDisk is null || !Abstains(_badDisk));
+        if (loses || random.Next(2) == 0)
+            node.SuspectTail(random.Next(3) == 0 ? null : end + random.Next(2));
+        if (loses)
+        {
+            _badDisk = node;
+            world.NoteLoss(node);
+            if (random.Next(6) == 0)
+                world.Do(node, "gets an empty disk", node.Wipe);
+            else
+                node.LoseFrom(new LogIndex(random.Next(1, (int)end.Value + 2)));
+        }
+
+        Restart(node, IsDamaged(node) || (loses && random.Next(5) == 0));
     }
 
     private void Crash(Node node, bool power = false)

@@ -36,6 +36,9 @@ public sealed record WorldSetup
     /// <summary>What is written counts, and half of the crashes are power cuts: what is not flushed is lost.</summary>
     public bool IsRelaxed { get; init; }
 
+    /// <summary>Any node may restart with a bad tail; on one node at a time, flushed entries are lost.</summary>
+    public bool HasTornTails { get; init; }
+
     public int Events { get; init; } = 1500;
 
     /// <summary>
@@ -86,6 +89,9 @@ public sealed record WorldSetup
         };
         return setup with { IsRelaxed = true, Damage = setup.Damage / 4 };
     }
+
+    public static WorldSetup DrawTorn(int seed) =>
+        (seed % 3 == 0 ? DrawMoving(seed) : Draw(seed) with { Damage = 0.5 }) with { HasTornTails = true };
 
     public static WorldSetup Draw(int seed)
     {

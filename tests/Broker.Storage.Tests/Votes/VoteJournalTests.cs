@@ -103,12 +103,37 @@ public sealed class VoteJournalTests
         Fill(generations: 1);
         for (int sector = 0; sector < 40; sector++)
         {
-            _disk.FlipBit("/votes/journal.1", (sector * 512) + 100, 3);
-            VoteJournal journal = VoteJournal.Open(_disk, "/votes", Life);
+            SimulatedFileSystem disk = _disk.Present();
+            disk.FlipBit("/votes/journal.1", (sector * 512) + 100, 3);
+            using VoteJournal journal = VoteJournal.Open(disk, "/votes", Life);
             Assert.Equal(new Term(10), journal.Get(Group(9)).Term);
-            journal.Dispose();
-            _disk.FlipBit("/votes/journal.1", (sector * 512) + 100, 3);
         }
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(1024, false)]
+    [InlineData(1024, true)]
+    public void The_loss_of_the_newest_blocks_is_reported(int keptBytes, bool isZeroed)
+    {
+        Fill(generations: 1);
+        using (VoteJournal journal = VoteJournal.Open(_disk, "/votes", Life))
+        {
+            journal.RecordVote(Group(0), new Term(99), new BrokerId(2));
+            journal.Flush();
+        }
+
+        using (IFile file = _disk.Open("/votes/journal.0", FileMode.Open))
+        {
+            file.SetLength(keptBytes);
+            if (isZeroed)
+                file.SetLength(1 << 20);
+            else
+                _disk.DeleteFile("/votes/progress");
+        }
+
+        Assert.Throws<VoteJournalDamagedException>(() => VoteJournal.Open(_disk, "/votes", Life));
     }
 
     [Fact]
@@ -164,7 +189,8 @@ public sealed class VoteJournalTests
         journal.Flush();
         journal.Flush();
 
-        Assert.Equal(2, _disk.Operations - before);
+        // One write and one flush of the journal, and one write of the progress file.
+        Assert.Equal(3, _disk.Operations - before);
     }
 
     [Fact]

@@ -1,0 +1,8 @@
+namespace Broker.Simulation.Tests.Worlds.Corruption;
+
+public enum Shutdown
+{
+    Clean,
+    Kill,
+    PowerLoss,
+}
