@@ -167,7 +167,9 @@ public sealed class TransactionGateTests : IDisposable
         Assert.Equal((Offset.Zero, 0), (known.OpenSince, known.LastSequence));
 
         _bench.Group.Become(_bench.Group.Status with { Role = RaftRole.Follower });
-        Assert.Equal(PartitionFault.NotLeader, (await _bench.Partition.ProducersAsync()).Fault);
+        asked = _bench.Partition.ProducersAsync();
+        _bench.Group.TakeProposals();
+        Assert.Equal(Offset.Zero, Assert.Single((await asked).Producers).Value.OpenSince);
     }
 
     [Fact]
