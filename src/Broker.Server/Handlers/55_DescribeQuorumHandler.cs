@@ -104,6 +104,8 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
         partition.LeaderId = quorum.Leadership.Leader;
         partition.LeaderEpoch = (int)quorum.Leadership.Term;
         partition.HighWatermark = quorum.Applied;
+        foreach (BrokerId broker in quorum.Diverged)
+            partition.Diverged.Add(broker);
         foreach (QuorumMember member in quorum.Members)
         {
             if (member.IsListed)

@@ -39,17 +39,20 @@ internal sealed class ClusterHealth
     /// <summary>Taken for alive by the others, and not answering; with the reason.</summary>
     public required IReadOnlyDictionary<BrokerId, string> Silent { get; init; }
 
+    /// <summary>Brokers whose metadata image differs from the other brokers' at the same index.</summary>
+    public IReadOnlyList<BrokerId> MetadataMismatch { get; init; } = [];
+
     public required IReadOnlyList<Leaver> Leavers { get; init; }
 
     /// <summary>Null where somebody does not tell.</summary>
     public required FeatureDescription? Features { get; init; }
 
     /// <summary>Only somebody can change what is left.</summary>
-    public bool IsSettled => ExitCode != Wrong;
+    public bool IsSettled => ExitCode != Wrong || MetadataMismatch.Count > 0;
 
     public int ExitCode =>
         Ailments.Count > 0 || Down.Count > 0 || Silent.Count > 0 || QuorumSilent is not null ? Wrong
-        : QuorumLost is not null ? Wrong
+        : QuorumLost is not null || MetadataMismatch.Count > 0 ? Wrong
         : VotersDown.Count > 0 || VotesLost.Count > 0 ? Warned
         : Healthy;
 
@@ -73,6 +76,7 @@ internal sealed class ClusterHealth
         VotesLost = VotesLost.Select(broker => broker.Value),
         QuorumSilent,
         QuorumLost,
+        MetadataMismatch = MetadataMismatch.Select(broker => broker.Value),
         Silent = Silent.OrderBy(broker => broker.Key).Select(
             broker => new { Broker = broker.Key.Value, Why = broker.Value }),
         Partitions = Ailments.Select(ailment => ailment.ForMachines()),
@@ -95,6 +99,13 @@ internal sealed class ClusterHealth
         {
             Console.WriteLine(
                 $"the metadata group does not answer, and nothing can be created or moved: {QuorumSilent}");
+        }
+
+        foreach (BrokerId broker in MetadataMismatch)
+        {
+            Console.WriteLine(
+                $"metadata mismatch: broker {broker} has different metadata than the other brokers. Stop it, move "
+                + "metadata/ out of its data.dir and start it: it copies the metadata from the quorum");
         }
 
         foreach (BrokerId voter in VotersDown)

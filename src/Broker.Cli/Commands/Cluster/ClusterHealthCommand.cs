@@ -37,7 +37,8 @@ internal sealed class ClusterHealthCommand()
         DiskSurvey disks = partitions.Any(each => each.Partition.Offline.Count > 0)
             ? await client.Disks.SurveyAsync(brokers, token)
             : DiskSurvey.Nothing;
-        (IReadOnlyList<QuorumReplica> voters, string? quorumSilent) = await VotersAsync(client, brokers, token);
+        (QuorumDescription? quorum, string? quorumSilent) = await VotersAsync(client, brokers, token);
+        IReadOnlyList<QuorumReplica> voters = quorum?.Voters ?? [];
         var health = new ClusterHealth
         {
             Ailments =
@@ -50,6 +51,7 @@ internal sealed class ClusterHealthCommand()
             VotesLost = Voteless(brokers, voters),
             QuorumSilent = quorumSilent,
             QuorumLost = QuorumLoss(voters),
+            MetadataMismatch = quorum?.Diverged ?? [],
             Silent = survey.Silent,
             Leavers = LeaversOf(draining, topics),
             Features = await FeaturesAsync(client, token),
@@ -80,7 +82,7 @@ internal sealed class ClusterHealthCommand()
         || (quorum.Leader == BrokerId.None && QuorumLoss(quorum.Voters) is null);
 
     // A voter that does not answer in time looks like one without a vote: it is asked again before that is said.
-    private static async Task<(IReadOnlyList<QuorumReplica> Voters, string? Silent)> VotersAsync(
+    private static async Task<(QuorumDescription? Quorum, string? Silent)> VotersAsync(
         BrokerClient client, IReadOnlyList<BrokerDescription> alive, CancellationToken token)
     {
         try
@@ -92,11 +94,11 @@ internal sealed class ClusterHealthCommand()
                 quorum = await client.Quorum.DescribeAsync(token);
             }
 
-            return (quorum.Voters, quorum.Leader == BrokerId.None ? "it has no leader" : null);
+            return (quorum, quorum.Leader == BrokerId.None ? "it has no leader" : null);
         }
         catch (Exception e) when (e is RequestException or UnreachableException)
         {
-            return ([], e.Message);
+            return (null, e.Message);
         }
     }
 
