@@ -28,6 +28,7 @@ public sealed partial record BrokerEnvironment
             PeerNetwork = new TcpPeerNetwork(),
             Listen = listener => SocketListener.Listen(listener.Name, listener.Bind),
             OpenMetadataLog = QuorumOn(files, time, quorumRandom, loggers),
+            MetadataStore = new MetadataStore(files, time),
             Random = random,
             Loggers = loggers,
         };

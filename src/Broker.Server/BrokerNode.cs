@@ -7,6 +7,7 @@ using Broker.Server.Controller;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Node;
+using Broker.Server.Recovery;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -38,7 +39,7 @@ public sealed class BrokerNode
     private readonly BrokerEnvironment _environment;
     private readonly ILogger _logger;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Departure _departure;
     private volatile NodeControl? _control;
     private volatile NodeReplicas? _replicas;
@@ -94,6 +95,11 @@ public sealed class BrokerNode
         {
             await OpenAndServeAsync(stop);
         }
+        catch (RefusedByClusterException fenced) when (fenced.InnerException is ClusterFence.RestartRequired)
+        {
+            _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            await RunAsync(stop);
+        }
         catch (NewerVersionException newer)
         {
             throw new RefusedByClusterException(newer.Message, newer);
@@ -111,6 +117,8 @@ public sealed class BrokerNode
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);
         using DataDirectory directory = DataDirectory.Open(
             _environment.Files, _options.DataDirectory, _options.Id, _environment.Random);
+        var fence = new ClusterFence(_environment.Files, directory, Fail);
+        fence.Check();
         using var storage = new NodeStorage(directory, _environment, _options);
         var identity = new NodeIdentity(
             _options.Id, directory.Incarnation, ProcessIncarnation.New(_environment.Random))
@@ -118,10 +126,13 @@ public sealed class BrokerNode
             Rack = _options.Rack,
             Listeners = listeners.Advertised,
         };
-        await using var peers = new NodePeers(identity, directory.Cluster, _options, _environment);
+        var recovery = new StartupRecovery(_options.Id, directory, storage.Resources, _environment);
+        await using var peers = new NodePeers(identity, recovery.Cluster, _options, _environment);
+        peers.Mesh.ObserveClusters(fence.Observe);
         HostAndPort bound = peers.Start(_options.PeerBind);
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
 
+        await recovery.RunAsync(peers, stop);
         NodeLog.JoiningMetadata(_logger, _options.Id);
         IMetadataLog log = await _environment.OpenMetadataLog(
             MetadataSeat.For(_options, directory, storage.Resources.Reserve), peers.Channel, Fail, stop);
@@ -199,6 +210,8 @@ public sealed class BrokerNode
         work.Add(replicas.Retention.RunAsync);
         work.Add(replicas.Moves.RunAsync);
         work.Add(replicas.Leaders.RunAsync);
+        var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
+        work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
         parts.Listeners.Serve(HandlersOf(parts, control, replicas), work, ClientGrace);
         await rejoined;
