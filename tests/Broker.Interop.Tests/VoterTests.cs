@@ -49,7 +49,7 @@ public sealed class VoterTests
 
     [Fact]
     [Trait("Tier", "Full")]
-    public async Task A_wiped_voter_votes_again_after_it_was_removed_and_added()
+    public async Task A_wiped_voter_rejoins_by_itself_and_can_still_be_removed_and_added()
     {
         await using ProcessCluster cluster = await ProcessCluster.StartAsync();
         await cluster.Broker(3).KillAsync();
@@ -57,11 +57,8 @@ public sealed class VoterTests
         cluster.Broker(3).Start();
         await cluster.WaitUntilReadyAsync();
         JsonNode wiped = (await VotersAsync(cluster.Bootstrap, "list"))["voters"]!.AsArray()[2]!;
-        Assert.Null(wiped["logEnd"]);
-        var warned = await Assert.ThrowsAsync<StockClientException>(
-            () => cluster.RunAsync("cluster", "health", "--watch"));
-        Assert.Contains("ended with 3\n", warned.Message, StringComparison.Ordinal);
-        Assert.Contains("broker 3 is to vote on the metadata and has lost", warned.Message, StringComparison.Ordinal);
+        Assert.NotNull(wiped["logEnd"]);
+        await cluster.RunAsync("cluster", "health", "--watch");
 
         var refused = await Assert.ThrowsAsync<StockClientException>(
             () => VotersAsync(cluster.Bootstrap, "add", "3"));

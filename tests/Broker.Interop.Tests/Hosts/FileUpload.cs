@@ -8,7 +8,7 @@ namespace Broker.Interop.Tests.Hosts;
 /// <summary>One idempotent kcat producer that writes a file slowly, as raw chunks, until it is completed.</summary>
 internal sealed class FileUpload : IDisposable
 {
-    private const int ChunkBytes = 256;
+    private const int ChunkBytes = 128;
     private const string Delimiter = "<end-of-record>";
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(40);
 
