@@ -6,7 +6,7 @@ namespace Broker.Simulation.Tests;
 /// <summary>A seed is one story: told twice, by two processes, it is the same, event by event.</summary>
 public sealed class ReplayTests
 {
-    private static readonly int Seeds = Tier.Scale(10);
+    private static readonly int Seeds = Tier.IsFull ? 10 : 1;
 
     public static TheoryData<string> Worlds =>
         Tier.IsFull ? ["replica", "cluster", "losses", "groups", "moves", "gone"] : ["replica", "groups"];

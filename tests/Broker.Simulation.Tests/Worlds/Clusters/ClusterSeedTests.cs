@@ -79,7 +79,7 @@ public sealed class ClusterSeedTests
 
     private static void TrySeeds(int first, WorldOptions options)
     {
-        for (int seed = first; seed < first + Tier.Scale(PerTest); seed++)
+        for (int seed = first; seed < first + (Tier.IsFull ? PerTest : 1); seed++)
         {
             string? finding = new ClusterWorld(seed, options).Run();
             Assert.True(finding is null, $"seed {seed}: {finding}");

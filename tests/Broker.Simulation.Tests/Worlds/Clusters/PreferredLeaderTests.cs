@@ -99,6 +99,10 @@ public sealed class PreferredLeaderTests
             Assert.True(world.RunUntil(TimeSpan.FromSeconds(10), world.AllReady));
             world.Workload.Begin();
             world.RunFor(TimeSpan.FromSeconds(6));
+
+            // The workload also deletes topics, and the scenarios need a partition that prefers the victim.
+            Assert.True(world.RunUntil(
+                TimeSpan.FromMinutes(1), () => Partitions(world).Any(partition => partition.Replicas[0] == Victim)));
             world.Workload.Stop();
             Assert.True(world.RunUntil(TimeSpan.FromSeconds(10), () => world.Workload.IsIdle));
             story(world);

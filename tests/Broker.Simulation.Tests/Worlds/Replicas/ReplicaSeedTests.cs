@@ -16,7 +16,7 @@ public sealed class ReplicaSeedTests
     [MemberData(nameof(Firsts))]
     public void Worlds_keep_every_promise_from_seed(int first)
     {
-        for (int seed = first; seed < first + Tier.Scale(PerTest); seed++)
+        for (int seed = first; seed < first + (Tier.IsFull ? PerTest : 2); seed++)
         {
             string? finding = new ReplicaWorld(seed, WorldOptions.Default).Run();
             Assert.True(finding is null, $"seed {seed}: {finding}");
