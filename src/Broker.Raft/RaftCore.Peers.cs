@@ -6,6 +6,12 @@ namespace Broker.Raft;
 public sealed partial class RaftCore
 {
     /// <summary>
+    /// Asked before a leader sends this many bytes of entries to a follower. If it returns false, the leader asks again
+    /// by the next heartbeat. Null admits everything.
+    /// </summary>
+    public Func<BrokerId, long, bool>? AdmitsAppend { get; set; }
+
+    /// <summary>
     /// A peer's process is known to be gone (reset, then refused): nothing more is to be expected of it.
     /// </summary>
     public void PeerGone(BrokerId peer)

@@ -17,7 +17,8 @@ internal sealed class AppendSender(RaftCore core)
                 return;
             }
 
-            SendAppend(follower, prevTerm);
+            if (!TrySendAppend(follower, prevTerm))
+                return;
         }
     }
 
@@ -41,7 +42,7 @@ internal sealed class AppendSender(RaftCore core)
     /// <summary>
     /// An append's entries are of one term, so that it names them completely and nobody can add others to it.
     /// </summary>
-    private void SendAppend(FollowerProgress follower, Term prevTerm)
+    private bool TrySendAppend(FollowerProgress follower, Term prevTerm)
     {
         LogIndex from = follower.Next;
         LogIndex last = from - 1;
@@ -53,6 +54,8 @@ internal sealed class AppendSender(RaftCore core)
             LogIndex sameTerm = core.Log.LastIndexAtOrBelowTerm(term, core.Log.LastIndex);
             long room = Math.Min(core.Options.MaxMessageBytes, follower.Room);
             last = core.Log.LastIndexWithin(from, sameTerm, room, out bytes);
+            if (follower.State != ProgressState.Stranded && core.AdmitsAppend?.Invoke(follower.Peer, bytes) == false)
+                return false;
         }
 
         core.Send(new RaftMessage
@@ -67,5 +70,6 @@ internal sealed class AppendSender(RaftCore core)
             Commit = core.CommitIndex,
         });
         follower.Sent(last, bytes);
+        return true;
     }
 }

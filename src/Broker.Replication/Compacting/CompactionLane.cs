@@ -98,6 +98,8 @@ internal sealed class CompactionLane : IDisposable
 
     private void Choose()
     {
+        if (_rests)
+            _targets.PrepareIdleLogs();
         _rests = false;
         _chosen = _targets.Dirtiest(_done);
         if (_chosen is { } chosen)

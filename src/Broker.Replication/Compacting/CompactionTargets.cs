@@ -7,6 +7,22 @@ namespace Broker.Replication;
 internal sealed class CompactionTargets(
     Func<IReadOnlyList<Replica>> replicas, ICompactedLogs logs, CleanPoints points)
 {
+    /// <summary>
+    /// Compaction needs a closed segment that a checkpoint covers. Writes bring about both; this does so for idle logs.
+    /// </summary>
+    public void PrepareIdleLogs()
+    {
+        foreach (Replica replica in replicas())
+        {
+            if (logs.TermsOf(replica.Id) is not { } terms)
+                continue;
+            if (replica.Log.HasUncoveredSegment(replica.CommitIndex))
+                replica.Tell(owner => owner.CheckpointForCompaction());
+            if (replica.Status.IsLeaderReady && replica.Log.HasDirtyRecordsSince(terms.OverdueBefore, active: true))
+                replica.Tell(owner => owner.RollAgedSegments());
+        }
+    }
+
     /// <summary>The dirtiest log, by its own commit index; null if none is dirty enough.</summary>
     public Replica? Dirtiest(IReadOnlySet<PartitionId> but)
     {
@@ -17,7 +33,7 @@ internal sealed class CompactionTargets(
             if (but.Contains(replica.Id) || logs.TermsOf(replica.Id) is not { } terms)
                 continue;
             double ratio = replica.Log.NeedOfCompaction(replica.CommitIndex, terms.OlderThan, terms.Before).Ratio;
-            if (ratio > most && ratio >= terms.LeastRatio)
+            if (ratio > most && IsDue(replica, terms, ratio))
                 (dirtiest, most) = (replica, ratio);
         }
 
@@ -34,7 +50,7 @@ internal sealed class CompactionTargets(
             return null;
         LogIndex notAbove = LogIndex.Min(cleanPoint, replica.CommitIndex);
         CompactionNeed need = replica.Log.NeedOfCompaction(notAbove, terms.OlderThan, terms.Before);
-        if (need.DirtyBytes == 0 || need.Ratio < terms.LeastRatio)
+        if (need.DirtyBytes == 0 || !IsDue(replica, terms, need.Ratio))
             return null;
 
         ICompactionPolicy policy = terms.NewPolicy(need);
@@ -43,4 +59,7 @@ internal sealed class CompactionTargets(
         policy.Dispose();
         return null;
     }
+
+    private static bool IsDue(Replica replica, CompactionTerms terms, double ratio) =>
+        ratio >= terms.LeastRatio || replica.Log.HasDirtyRecordsSince(terms.OverdueBefore, active: false);
 }

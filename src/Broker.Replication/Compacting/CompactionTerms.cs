@@ -9,4 +9,8 @@ namespace Broker.Replication;
 /// <param name="LeastRatio">How much of what could be compacted has to be new, from 0 to 1.</param>
 /// <param name="NewPolicy">What a pass keeps, given what there is to do.</param>
 public sealed record CompactionTerms(
-    long OlderThan, Offset Before, double LeastRatio, Func<CompactionNeed, ICompactionPolicy> NewPolicy);
+    long OlderThan, Offset Before, double LeastRatio, Func<CompactionNeed, ICompactionPolicy> NewPolicy)
+{
+    /// <summary>Records written before this time (Unix milliseconds) are compacted whatever the dirty ratio.</summary>
+    public long OverdueBefore { get; init; } = long.MinValue;
+}

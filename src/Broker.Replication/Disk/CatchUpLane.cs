@@ -31,10 +31,13 @@ internal sealed class CatchUpLane : IDisposable
         _services = services;
         _most = options.MaxCatchUpReads;
         _pace = new CatchUpPace(options.CatchUpBytesPerSecond, services.Time);
+        Quota = new ReplicationQuota(services.Time);
         _loop = scheduler.CreateLoop("catch-up", LoopKind.Disk, Round);
         _wake = services.Time.CreateTimer(
             _ => _loop.Signal(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
+
+    public ReplicationQuota Quota { get; }
 
     private readonly record struct Wanted(GroupOwner Owner, RaftMessage Message, int Truncations);
 

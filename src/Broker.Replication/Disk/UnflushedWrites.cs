@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Storage;
 
 namespace Broker.Replication;
@@ -10,6 +11,7 @@ internal sealed class UnflushedWrites(GroupLog log, bool isRelaxed, long mostByt
 {
     private long _bytes;
     private bool _isDue;
+    private Offset _flushedOffset;
 
     public bool IsRelaxed => isRelaxed;
 
@@ -22,12 +24,17 @@ internal sealed class UnflushedWrites(GroupLog log, bool isRelaxed, long mostByt
     public bool MustFlush(in WriteOutcome outcome)
     {
         _bytes += outcome.Bytes;
-        return !isRelaxed || _isDue || _bytes >= mostBytes || log.OwnIndex > log.Log.FlushedIndex;
+        return !isRelaxed || _isDue || _bytes >= mostBytes || log.OwnIndex > log.Log.FlushedIndex
+            || IsAtTopicLimit();
     }
 
     public void Flushed()
     {
         _bytes = 0;
         _isDue = false;
+        _flushedOffset = log.Log.WrittenOffset;
     }
+
+    private bool IsAtTopicLimit() => log.Log.WriteOptions.FlushInterval == TimeSpan.Zero
+        || log.Log.WrittenOffset - _flushedOffset >= log.Log.WriteOptions.FlushRecords;
 }

@@ -24,6 +24,7 @@ internal sealed class WriteLane : IDisposable
     private volatile bool _mustLook;
     private readonly List<GroupOwner> _unflushed = [];
     private volatile bool _hasUnflushed;
+    private long _shortestFlushInterval = long.MaxValue;
     private volatile bool _mustFlushAll;
 
     public WriteLane(string name, IScheduler scheduler, FlushPlanner planner, LaneServices services)
@@ -64,6 +65,10 @@ internal sealed class WriteLane : IDisposable
         _mustLook = true;
         _loop.Signal();
     }
+
+    /// <summary>Any thread: the broker's interval, or that of an unflushed log whose topic has a shorter one.</summary>
+    public TimeSpan FlushInterval(TimeSpan longest) =>
+        TimeSpan.FromTicks(Math.Min(longest.Ticks, Volatile.Read(ref _shortestFlushInterval)));
 
     /// <summary>Any thread: what relaxed groups have written is flushed in the next round.</summary>
     public void FlushSoon()
@@ -162,6 +167,7 @@ internal sealed class WriteLane : IDisposable
     private void DemandAll()
     {
         _mustFlushAll = false;
+        Volatile.Write(ref _shortestFlushInterval, long.MaxValue);
         foreach (GroupOwner owner in _unflushed)
         {
             owner.Unflushed.Demand();
@@ -208,6 +214,7 @@ internal sealed class WriteLane : IDisposable
 
     private void List(GroupOwner owner)
     {
+        Volatile.Write(ref _shortestFlushInterval, FlushInterval(owner.Log.Log.WriteOptions.FlushInterval).Ticks);
         if (owner.Unflushed.ListedAt >= 0)
             return;
 

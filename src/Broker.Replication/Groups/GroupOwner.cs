@@ -51,6 +51,8 @@ internal sealed partial class GroupOwner
         _proposals = new GroupProposals(_core, Log, replica.Quota, context.Metrics);
         LogStarts = new LogStarts(
             this, _core, context.Options.InTicks(context.Options.RebuildDelay), context.Log);
+        _core.AdmitsAppend = (peer, bytes) =>
+            !_inSync.MayThrottle(peer) || context.CatchUp.Quota.TryCharge(Id, context.Self, peer, bytes);
         _checkpoints = new Checkpoints(this, context.Options);
         _beginningAnew = new BeginningAnew(this, _core, context);
         LostState = new LostState(this, _core, _leaderless, context.Log);

@@ -40,6 +40,10 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
         && core.Progress(peer) is { State: ProgressState.Replicate, Abstains: false } progress
         && (progress.Match == end || core.Now - progress.CaughtUpAt <= levelTicks);
 
+    /// <summary>A lagging replica may be throttled, as long as the group can commit without it.</summary>
+    public bool MayThrottle(BrokerId peer) =>
+        !IsInSync(peer) && core.Configuration.ReachedByMajority(voter => IsInSync(voter) ? 1 : 0) > 0;
+
     /// <summary>True when the list is another one now.</summary>
     public bool Refresh()
     {

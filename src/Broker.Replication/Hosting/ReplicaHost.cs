@@ -97,6 +97,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// <summary>What compaction has done so far.</summary>
     internal CompactionRecord Compaction => _context.Metrics.Compaction;
 
+    public ReplicationQuota Quota => _catchUp.Quota;
+
     public Replica? Find(PartitionId id) => Volatile.Read(ref _replicas).GetValueOrDefault(id);
 
     /// <summary>From here on logs are compacted, as these say. Once, unless the options rule it out.</summary>
@@ -281,8 +283,12 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             _lanes[0].LookSoon();
         if (_ticks % _options.InTicks(_options.UnusedFileLimit) == 0)
             _ = _lanes[0].RunAsync(CloseUnusedFiles);
-        if (_ticks % _options.InTicks(_options.RelaxedFlushInterval) == 0)
-            Array.ForEach(_lanes, lane => lane.FlushSoon());
+        foreach (WriteLane lane in _lanes)
+        {
+            if (_ticks % _options.InTicks(lane.FlushInterval(_options.RelaxedFlushInterval)) == 0)
+                lane.FlushSoon();
+        }
+
         if (_context.Reserve.IsShort != _wasShort)
         {
             _wasShort = !_wasShort;

@@ -123,6 +123,7 @@ internal sealed class Rebuilds
                 }
 
                 have += reply.Body.Length;
+                await _reads.Quota.ChargeAsync(owner.Id, from, _mesh.Self.Broker, reply.Body.Length, _ended.Token);
             }
         }
 

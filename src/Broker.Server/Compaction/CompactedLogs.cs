@@ -28,7 +28,10 @@ internal sealed class CompactedLogs(
         long olderThan = settings.MinCompactionLagMs == 0 ? long.MaxValue : now - settings.MinCompactionLagMs;
         Offset stable = partition.LastStable;
         return new CompactionTerms(
-            olderThan, stable, settings.MinCleanableDirtyRatio, need => PolicyFor(partition, need, now));
+            olderThan, stable, settings.MinCleanableDirtyRatio, need => PolicyFor(partition, need, now))
+        {
+            OverdueBefore = now - settings.MaxCompactionLagMs,
+        };
     }
 
     private RecordCompaction PolicyFor(Partition partition, CompactionNeed need, long now) => new(

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
 using Broker.Replication;
@@ -225,6 +226,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
     private void PaceAs(NodeControl control)
     {
         var gate = new Lock();
+        _host.Quota.LeaderRate = (id, broker) => ReplicationThrottles.OfLeader(control.Watch.Image, id, broker);
+        _host.Quota.FollowerRate = (id, broker) => ReplicationThrottles.OfFollower(control.Watch.Image, id, broker);
         control.Watch.Changed += Pace;
         Pace();
 

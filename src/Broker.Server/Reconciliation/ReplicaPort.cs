@@ -53,10 +53,15 @@ internal sealed class ReplicaPort(Replica replica) : IPartitionReplica
     internal static LogOptions OptionsOf(TopicSettings settings) => LogOptions.Default with
     {
         SegmentBytes = settings.SegmentBytes,
-        SegmentAge = settings.SegmentMs >= TimeSpan.MaxValue.TotalMilliseconds
-            ? TimeSpan.MaxValue
-            : TimeSpan.FromMilliseconds(settings.SegmentMs),
+        SegmentAge = Duration(
+            settings.Compacts ? Math.Min(settings.SegmentMs, settings.MaxCompactionLagMs) : settings.SegmentMs),
+        SegmentJitter = Duration(settings.SegmentJitterMs),
+        FlushRecords = settings.FlushMessages,
+        FlushInterval = Duration(settings.FlushMs),
     };
+
+    private static TimeSpan Duration(long ms) =>
+        ms >= TimeSpan.MaxValue.TotalMilliseconds ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(ms);
 
     private static BatchTime? TimeOf(TimestampHit? hit) =>
         hit is { } batch ? new BatchTime(batch.Offset, batch.MaxTimestamp) : null;

@@ -11,6 +11,15 @@ public sealed record LogOptions
     /// <summary>A segment is closed when it is older than this.</summary>
     public TimeSpan SegmentAge { get; init; } = TimeSpan.FromDays(7);
 
+    /// <summary>Up to this much is taken off <see cref="SegmentAge"/>, a different amount for each segment.</summary>
+    public TimeSpan SegmentJitter { get; init; }
+
+    /// <summary>A relaxed log is flushed once this many records are unflushed.</summary>
+    public long FlushRecords { get; init; } = long.MaxValue;
+
+    /// <summary>The longest that a relaxed log stays unflushed; zero flushes every write.</summary>
+    public TimeSpan FlushInterval { get; init; } = TimeSpan.MaxValue;
+
     /// <summary>The most that one round writes, so that other logs of a disk loop get their turn.</summary>
     public int RoundBytes { get; init; } = 16 << 20;
 
@@ -19,4 +28,13 @@ public sealed record LogOptions
     /// ones: those are dear on virtual machines. 0 leaves them all.
     /// </summary>
     public long KeptInPageCache { get; init; } = 32L << 20;
+
+    /// <summary>The age at which this segment rolls. The jitter is a hash, so that it survives a restart.</summary>
+    internal TimeSpan RollAgeOf(SegmentHeader header)
+    {
+        const ulong goldenRatio = 0x9E3779B97F4A7C15;
+        long seed = header.CreatedAt + ((long)header.Group.Index << 20);
+        ulong most = (ulong)Math.Min(SegmentJitter.Ticks, SegmentAge.Ticks);
+        return SegmentAge - TimeSpan.FromTicks((long)Math.BigMul(unchecked((ulong)seed * goldenRatio), most, out _));
+    }
 }

@@ -241,7 +241,8 @@ internal sealed class LogWriter
         Segment? active = _state.Active;
         if (active is null)
             return Begin(null);
-        if (Fits(active, active.End, entry) && (active.IsEmpty || !_files.IsOlder(active, Options.SegmentAge)))
+        if (Fits(active, active.End, entry)
+            && (active.IsEmpty || !_files.IsOlder(active, Options.RollAgeOf(active.Header))))
             return active;
         return Roll();
     }

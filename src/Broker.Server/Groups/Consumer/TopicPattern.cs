@@ -23,9 +23,11 @@ internal static class TopicPattern
 
         try
         {
+            string translated = new Re2Syntax(text).Translate();
+
             // First by itself: what closes a bracket too many would otherwise close ours.
-            _ = new Regex(text, Options);
-            pattern = new Regex($@"\A(?:{text})\z", Options);
+            _ = new Regex(translated, Options);
+            pattern = new Regex($@"\A(?:{translated})\z", Options);
             return true;
         }
         catch (Exception refused) when (refused is ArgumentException or NotSupportedException)

@@ -56,6 +56,7 @@ public static class HandlerTable
             new DescribeProducersHandler(services),
             new DescribeTransactionsHandler(services),
             new ListTransactionsHandler(services),
+            new ListConfigResourcesHandler(services),
             new DescribeTopicPartitionsHandler(services),
         ];
         if (services.Voters is { } voters)
