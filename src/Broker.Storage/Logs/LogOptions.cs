@@ -30,10 +30,10 @@ public sealed record LogOptions
     public long KeptInPageCache { get; init; } = 32L << 20;
 
     /// <summary>The age at which this segment rolls. The jitter is a hash, so that it survives a restart.</summary>
-    internal TimeSpan RollAgeOf(SegmentHeader header)
+    internal TimeSpan RollAgeOf(Segment segment)
     {
         const ulong goldenRatio = 0x9E3779B97F4A7C15;
-        long seed = header.CreatedAt + ((long)header.Group.Index << 20);
+        long seed = segment.Header.CreatedAt + ((long)segment.Header.Group.Index << 20);
         ulong most = (ulong)Math.Min(SegmentJitter.Ticks, SegmentAge.Ticks);
         return SegmentAge - TimeSpan.FromTicks((long)Math.BigMul(unchecked((ulong)seed * goldenRatio), most, out _));
     }

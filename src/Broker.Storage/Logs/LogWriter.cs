@@ -241,8 +241,7 @@ internal sealed class LogWriter
         Segment? active = _state.Active;
         if (active is null)
             return Begin(null);
-        if (Fits(active, active.End, entry)
-            && (active.IsEmpty || !_files.IsOlder(active, Options.RollAgeOf(active.Header))))
+        if (Fits(active, active.End, entry) && (active.IsEmpty || !_files.IsOlder(active, Options.RollAgeOf(active))))
             return active;
         return Roll();
     }

@@ -21,7 +21,7 @@ public sealed class GroupClientTests : IAsyncDisposable
         _broker.On<DescribeGroupsRequest>(ApiKey.DescribeGroups, _ => Described("Stable", WorkZeroAndOne));
         _broker.On<OffsetFetchRequest>(
             ApiKey.OffsetFetch, _ => Committed(("work", 0, 4), ("work", 2, 7), ("gone", 0, 1)));
-        _broker.On<ListOffsetsRequest>(ApiKey.ListOffsets, request => Ends(request, 6));
+        _broker.On<ListOffsetsRequest>(ApiKey.ListOffsets, request => Ends(request, AsksForStart(request) ? 0 : 6));
 
         GroupDescription group = await DescribeAsync();
 
@@ -38,6 +38,21 @@ public sealed class GroupClientTests : IAsyncDisposable
             ],
             group.Progress);
         Assert.Equal([null, 2, null, 0], group.Progress.Select(partition => partition.Lag));
+    }
+
+    [Theory]
+    [InlineData(10, 90)]
+    [InlineData(60, 40)]
+    [InlineData(100, 0)]
+    public async Task Expired_records_are_not_counted_as_lag(long logStart, long lag)
+    {
+        _broker.Topics["work"] = 2;
+        _broker.On<DescribeGroupsRequest>(ApiKey.DescribeGroups, _ => Described("Stable", WorkZeroAndOne));
+        _broker.On<OffsetFetchRequest>(ApiKey.OffsetFetch, _ => Committed(("work", 0, 10)));
+        _broker.On<ListOffsetsRequest>(
+            ApiKey.ListOffsets, request => Ends(request, AsksForStart(request) ? logStart : 100));
+
+        Assert.Equal(lag, (await DescribeAsync()).Progress[0].Lag);
     }
 
     [Fact]
@@ -258,6 +273,8 @@ public sealed class GroupClientTests : IAsyncDisposable
 
         return response;
     }
+
+    private static bool AsksForStart(ListOffsetsRequest request) => request.Topics[0].Partitions[0].Timestamp == -2;
 
     private static ListOffsetsResponse Ends(ListOffsetsRequest request, long end)
     {

@@ -14,6 +14,7 @@ internal sealed class FaultyFiles : IFileSystem, IDisposable
     private volatile string? _failedPath;
     private int _failing;
     private int _failed;
+    private int _flushes;
     private int _afterFailure;
 
     /// <summary>How many flushes have failed.</summary>
@@ -21,6 +22,9 @@ internal sealed class FaultyFiles : IFileSystem, IDisposable
 
     /// <summary>How often the file whose flush has failed was flushed again, alone or with its whole disk.</summary>
     public int AfterFailure => Volatile.Read(ref _afterFailure);
+
+    /// <summary>How many flushes were begun.</summary>
+    public int Flushes => Volatile.Read(ref _flushes);
 
     /// <summary>So many of the next flushes of a path that contains this fail.</summary>
     public void FailFlushes(int count, string of = "")
@@ -81,6 +85,7 @@ internal sealed class FaultyFiles : IFileSystem, IDisposable
 
     private void Flushing(string path)
     {
+        Interlocked.Increment(ref _flushes);
         if (_failedPath?.StartsWith(path, StringComparison.Ordinal) == true)
             Interlocked.Increment(ref _afterFailure);
         if (!path.Contains(_failingIn, StringComparison.Ordinal) || Interlocked.Decrement(ref _failing) < 0)
