@@ -54,6 +54,7 @@ public static class HandlerTable
             new UpdateFeaturesHandler(services),
             new DescribeClusterHandler(services),
             new DescribeProducersHandler(services),
+            new UnregisterBrokerHandler(services),
             new DescribeTransactionsHandler(services),
             new ListTransactionsHandler(services),
             new ListConfigResourcesHandler(services),
