@@ -55,7 +55,8 @@ public sealed class HttpServer : IAsyncDisposable
     public static async Task<HttpServer> StartAsync(
         HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers, CancellationToken cancellation)
     {
-        WebApplication application = Build(bind, loggers);
+        Socket socket = Bind(bind);
+        WebApplication application = Build(socket, loggers);
         if (node is not null)
             application.MapGet("/health/quorum", context => QuorumProbe.RespondAsync(node, context));
         application.MapGet("/health/live", () => Results.Text("live\n"));
@@ -67,13 +68,13 @@ public sealed class HttpServer : IAsyncDisposable
         {
             await application.StartAsync(cancellation);
         }
-        catch (Exception refused) when (refused is IOException or SocketException)
+        catch (Exception failure)
         {
             await application.DisposeAsync();
-            string cause = refused.GetBaseException() is SocketException failure
-                ? ListenSockets.Explain(failure)
-                : refused.Message;
-            throw new ListenerException($"HTTP cannot bind {bind}: {cause}.", refused);
+            socket.Dispose();
+            if (failure is IOException or SocketException)
+                throw new ListenerException($"HTTP cannot listen on {bind}: {failure.Message}", failure);
+            throw;
         }
 
         string address = application.Services.GetRequiredService<IServer>().Features
@@ -83,7 +84,19 @@ public sealed class HttpServer : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _application.DisposeAsync();
 
-    private static WebApplication Build(HostAndPort bind, ILoggerFactory loggers)
+    private static Socket Bind(HostAndPort bind)
+    {
+        try
+        {
+            return ListenSockets.Bind(bind);
+        }
+        catch (SocketException refused)
+        {
+            throw new ListenerException($"HTTP cannot bind {bind}: {ListenSockets.Explain(refused)}.", refused);
+        }
+    }
+
+    private static WebApplication Build(Socket socket, ILoggerFactory loggers)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
@@ -91,11 +104,11 @@ public sealed class HttpServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen(IPAddress.Loopback, bind.Port);
+            kestrel.Listen((IPEndPoint)socket.LocalEndPoint!);
         });
 
-        // Replaces the placeholder address above.
-        builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => ListenSockets.Bind(bind));
+        // Kestrel owns the socket once it has started.
+        builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => socket);
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = MaxReadBufferBytes);
         builder.Services.RemoveAll<IConnectionListenerFactory>();
         builder.Services.AddSingleton<SocketTransportFactory>();
