@@ -21,9 +21,12 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     /// <summary>Every broker version accepts peer frames of 64 MiB, and a batch travels in one frame.</summary>
     private const int MaxReplicatedBatchBytes = (64 * MiB) - (128 << 10);
 
-    internal int MaxBatchBytes => Share(16, MaxReplicatedBatchBytes);
+    internal int MaxBatchBytes => Share(24, MaxReplicatedBatchBytes);
 
-    internal int DecompressionBytes => Share(32, 256 * MiB);
+    internal int DecompressionBytes => Share(48, 256 * MiB);
+
+    /// <summary>For requests forwarded to a new leader. Each is copied several times, on both brokers.</summary>
+    internal int ForwardingBytes => Share(96, MaxReplicatedBatchBytes);
 
     internal int BufferPoolBytes => Share(16, 256 * MiB);
 

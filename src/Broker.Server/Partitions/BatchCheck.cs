@@ -56,7 +56,7 @@ internal static class BatchCheck
             Message = bytes > settings.MaxMessageBytes
                 ? $"the batch has {bytes} bytes, max.message.bytes allows {settings.MaxMessageBytes}"
                 : $"the batch has {bytes} bytes, and this broker replicates at most {rules.MaxBatchBytes} "
-                    + "(under 64 MiB, and 1/16 of its heap); send smaller records",
+                    + "(under 64 MiB, and 1/24 of its heap); send smaller records",
         };
 
     private static PartitionFault FaultOf(BatchFault fault) => fault switch

@@ -15,6 +15,8 @@ namespace Broker.Server.Partitions;
 internal sealed class BatchIntake(Partition partition, PartitionResources resources)
 {
     private const int InlineBytes = 2 << 20;
+    private const long RecordErrorsPerRequest = 10_000;
+    private const int MinRecordErrors = 8;
 
     /// <summary>Batches on the decompression loop. While there are any, later ones queue after them.</summary>
     private int _queued;
@@ -66,7 +68,7 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
 
         if (!verdict.IsValid)
         {
-            outcome = new(BatchCheck.Reject(verdict, settings, rules));
+            outcome = new(BatchCheck.Reject(WithShareOfErrors(verdict, batch), settings, rules));
             return true;
         }
 
@@ -75,6 +77,15 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
             ? ProduceRecoded(batch, target, settings, rules, terms)
             : partition.Enter(batch, header, terms);
         return true;
+    }
+
+    // The batches of a request share one limit, so that the response stays small however many there are.
+    private static BatchVerdict WithShareOfErrors(in BatchVerdict verdict, in ProduceBatch batch)
+    {
+        int share = (int)Math.Max(MinRecordErrors, RecordErrorsPerRequest * batch.Length / batch.Buffer.Length);
+        return !batch.Exclusive && verdict.RecordErrors is { } errors && errors.Count > share
+            ? verdict with { RecordErrors = [.. errors.Take(share)] }
+            : verdict;
     }
 
     private ValueTask<ProduceOutcome> ProduceRecoded(

@@ -51,7 +51,11 @@ internal static class BufferPool
     }
 
     // Not pinned: the pinned heap is never compacted, and its fragmentation counts against the heap limit.
-    private static byte[] Allocate(int length) => GC.AllocateUninitializedArray<byte>(length);
+    private static byte[] Allocate(int length)
+    {
+        HeapGuard.BeforeAllocation(length);
+        return GC.AllocateUninitializedArray<byte>(length);
+    }
 
     private static int ClassOf(int length)
     {

@@ -3,8 +3,10 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 using Broker.Server.Partitions;
+using Broker.Storage;
 using Xunit;
 
 namespace Broker.Server.Tests.Handlers;
@@ -245,6 +247,20 @@ public sealed class FetchHandlerTests : IDisposable
         _partition.Append(5000);
         await _bench.AskAsync(Fetching(12, (0, 0)), 12);
         Assert.Equal(0, _bench.Services.ResponseMemory.Used);
+    }
+
+    [Fact]
+    public async Task Under_memory_pressure_large_requests_are_shed_and_small_ones_served()
+    {
+        _partition.Append(10);
+        MemoryBudget budget = _bench.Services.MessageMemory.Budget;
+        budget.Reserve(budget.Capacity);
+        FetchRequest wide = Fetching(12, [.. Enumerable.Repeat((0, 0L), 100)]);
+
+        await Assert.ThrowsAsync<ClientLostException>(() => _bench.AskAsync(wide, 12));
+        Assert.Equal(10, One(await _bench.AskAsync(Fetching(12, (0, 0)), 12)).Records.Length);
+        Assert.False(_bench.Dispatcher.AllowsPipelining);
+        Assert.Equal(budget.Capacity, budget.Used);
     }
 
     private static FetchResponse.PartitionData One(FetchResponse response) =>

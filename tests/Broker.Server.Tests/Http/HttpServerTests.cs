@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
 using System.Net;
+using System.Net.Sockets;
 using Broker.Model;
+using Broker.Server.Configuration;
 using Broker.Server.Http;
 using Broker.Server.Network;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -22,6 +24,26 @@ public sealed class HttpServerTests : IAsyncLifetime
     {
         await Server.DisposeAsync();
         _client.Dispose();
+    }
+
+    [Fact]
+    public async Task At_the_connection_limit_the_oldest_is_closed_and_probes_succeed()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        List<TcpClient> idle = [];
+        try
+        {
+            for (int left = ResourceLimits.OfProcess().HttpConnections; left > 0; left--)
+                idle.Add(new TcpClient(Server.BoundAddress.Host, Server.BoundAddress.Port));
+
+            Assert.Equal((HttpStatusCode.OK, "live\n"), await GetAsync("/health/live"));
+            await Assert.ThrowsAnyAsync<IOException>(
+                async () => await idle[0].GetStream().ReadExactlyAsync(new byte[1], timeout.Token));
+        }
+        finally
+        {
+            idle.ForEach(client => client.Dispose());
+        }
     }
 
     [Fact]

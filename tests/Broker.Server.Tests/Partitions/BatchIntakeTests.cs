@@ -10,7 +10,7 @@ namespace Broker.Server.Tests.Partitions;
 
 public sealed class BatchIntakeTests
 {
-    private static readonly ResourceLimits SmallHeap = new(128 << 20, 1024);
+    private static readonly ResourceLimits SmallHeap = new(192 << 20, 1024);
 
     [Theory]
     [InlineData(CompressionType.None, -1, false)]

@@ -9,6 +9,7 @@ using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Network;
 using Broker.Server.Partitions;
+using Broker.Storage;
 using Late = Broker.Server.Handlers.AnsweredBatch;
 
 namespace Broker.Server.Handlers.Departing;
@@ -41,6 +42,7 @@ internal sealed class LateBatches(HandlerServices services)
     private readonly Departure _departure = services.Departure;
     private readonly TimeProvider _time = services.Deadlines.Time;
     private readonly ConditionalWeakTable<ClientSession, Farewell> _farewells = [];
+    private readonly MemoryBudget _memory = new(services.Options.Resources.ForwardingBytes);
 
     /// <summary>Leaders that have taken a late batch.</summary>
     private readonly ConcurrentDictionary<(string Topic, int Partition), LeaderView> _ready = new();
@@ -122,9 +124,21 @@ internal sealed class LateBatches(HandlerServices services)
         BrokerId leader, List<Led> late, ProduceRequest request, RequestContext context)
     {
         List<Late> batches = [.. late.Select(each => each.Batch)];
-        PeerReply reply = await services.OtherBrokers.AskAsync(
-            leader, PassedOnBatches.Write(batches, request, context), AnswerLimit);
-        return PassedOnBatches.TryRead(reply, batches, context) ? late : [];
+        long bytes = batches.Sum(each => (long)each.Data.Records.Length);
+
+        // Batches that are not forwarded keep their NOT_LEADER_OR_FOLLOWER, and the client sends them again.
+        if (bytes > _memory.Capacity || !_memory.TryReserve(bytes))
+            return [];
+        try
+        {
+            PeerReply reply = await services.OtherBrokers.AskAsync(
+                leader, PassedOnBatches.Write(batches, request, context), AnswerLimit);
+            return PassedOnBatches.TryRead(reply, batches, context) ? late : [];
+        }
+        finally
+        {
+            _memory.Release(bytes);
+        }
     }
 
     private bool IsLedElsewhere(Led late) =>

@@ -69,6 +69,13 @@ internal sealed class FrameReader
         if (!await _account.TakeAsync(length))
             throw new ClientLostException("it waited for memory");
 
+        if (!HeapGuard.HasHeadroom(length))
+        {
+            _account.FrameComplete();
+            _account.Give(length);
+            throw new ClientLostException($"the broker has too little free memory for its request of {length} bytes");
+        }
+
         _clock.Received(midFrame: true);
 
         return await ReceiveFrameAsync(length);

@@ -46,6 +46,19 @@ public sealed class LateBatchesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_batch_too_large_for_a_peer_frame_is_not_forwarded()
+    {
+        Lead(0, 1);
+        ProduceRequest request = Producing(-1, (0, "a"));
+        request.TopicData[0].PartitionData[0].Records = new byte[64 << 20];
+
+        ProduceResponse response = await _leaving.AskAsync(request, 12);
+
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, response.Responses[0].PartitionResponses[0].ErrorCode);
+        Assert.Empty(_taken.Produced);
+    }
+
+    [Fact]
     public async Task A_batch_sent_by_topic_id_is_forwarded_in_a_version_that_older_brokers_serve()
     {
         Lead(0, 1);

@@ -92,5 +92,35 @@ public sealed class RequestMemoryTests : IDisposable
         Assert.True(await waiting);
     }
 
+    [Fact]
+    public async Task A_connection_that_just_got_memory_has_a_full_interval_to_send()
+    {
+        RequestAccount first = Account("first");
+        Assert.True(await first.TakeAsync(900));
+        first.FrameComplete();
+        Task<bool> second = Account("second").TakeAsync(900).AsTask();
+        Task<bool> third = Account("third").TakeAsync(900).AsTask();
+        _time.Advance(TimeSpan.FromSeconds(0.9));
+        first.Give(900);
+        Assert.True(await second);
+
+        _time.Advance(TimeSpan.FromSeconds(0.2));
+        Assert.Empty(_evicted);
+        _time.Advance(TimeSpan.FromSeconds(1.1));
+        Assert.Equal(["second"], _evicted);
+        Assert.False(third.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_request_larger_than_the_budget_is_admitted_alone()
+    {
+        RequestAccount small = Account("small");
+        Assert.True(await small.TakeAsync(10));
+        Task<bool> large = Account("large").TakeAsync(3000).AsTask();
+        Assert.Equal(10, _memory.Used);
+        small.Give(10);
+        Assert.True(await large);
+    }
+
     private RequestAccount Account(string name) => new(_memory, () => _evicted.Add(name));
 }

@@ -1,0 +1,37 @@
+namespace Broker.Storage;
+
+/// <summary>
+/// Keeps a small heap away from its limit. Left alone, the collector lets discarded buffers fill the whole heap, which
+/// leaves a small container no memory for the runtime and the sockets. Process-wide and thread-safe.
+/// </summary>
+public static class HeapGuard
+{
+    /// <summary>A larger heap has headroom enough, and a blocking collection of it could take too long.</summary>
+    private const long MaxGuardedBytes = 1L << 30;
+
+    private static long _allocated;
+
+    /// <summary>The limit of the managed heap in bytes. The guard does nothing until it is set.</summary>
+    public static long Limit { get; set; } = long.MaxValue;
+
+    /// <summary>Whether a third of the heap would stay free after allocating a buffer of this size.</summary>
+    public static bool HasHeadroom(int bytes)
+    {
+        long limit = Limit;
+        if (limit > MaxGuardedBytes || bytes < limit / 12 || Fits(bytes, limit / 3 * 2))
+            return true;
+        GC.Collect();
+        return Fits(bytes, limit / 3 * 2);
+    }
+
+    internal static void BeforeAllocation(int bytes)
+    {
+        long limit = Limit;
+        if (limit > MaxGuardedBytes || Interlocked.Add(ref _allocated, bytes) < limit / 12)
+            return;
+        if (Interlocked.Exchange(ref _allocated, 0) >= limit / 12 && !Fits(bytes, limit / 2))
+            GC.Collect();
+    }
+
+    private static bool Fits(int bytes, long limit) => GC.GetTotalMemory(forceFullCollection: false) + bytes <= limit;
+}
