@@ -128,8 +128,9 @@ internal sealed class BrokerConnection : IAsyncDisposable
         long now = _options.Clock.GetTimestamp();
         if (throttledUntil > now)
         {
-            await Task.Delay(_options.Clock.GetElapsedTime(now, throttledUntil), _options.Clock, token)
-                .ConfigureAwait(false);
+            // Closing the connection ends the wait, and the write below then fails.
+            await _receiving.WaitAsync(_options.Clock.GetElapsedTime(now, throttledUntil), _options.Clock, token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         Task<ResponseFrame> answer = await WriteAsync(request, version, expectsAnswer: true, token)

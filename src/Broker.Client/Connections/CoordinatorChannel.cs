@@ -17,6 +17,9 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
     public const sbyte Group = 0;
     public const sbyte Transaction = 1;
 
+    // Enough for a coordinator to learn of a new topic, without a deleted one blocking all other commits.
+    private const int UnknownTopicRetries = 8;
+
     private readonly ConnectionPool _pool = new(options);
     private readonly ILogger _log = options.CreateLogger();
     private volatile BrokerConnection? _connection;
@@ -25,8 +28,11 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
 
     private string Subject => keyType == Transaction ? $"transactional id '{key}'" : $"group '{key}'";
 
-    public static ErrorCode FirstError(IEnumerable<ErrorCode> codes) =>
-        codes.FirstOrDefault(code => code is not (ErrorCode.None or ErrorCode.OperationNotAttempted));
+    /// <summary>The error that decides what happens to a request. An unknown topic hides no other error.</summary>
+    public static ErrorCode FirstError(IEnumerable<ErrorCode> codes) => codes
+        .Where(code => code is not (ErrorCode.None or ErrorCode.OperationNotAttempted))
+        .OrderBy(code => code == ErrorCode.UnknownTopicOrPartition)
+        .FirstOrDefault();
 
     /// <summary>Returns the first response that has no error, or one that is not retriable.</summary>
     /// <exception cref="RequestException">There was none in time. The message names the last error.</exception>
@@ -37,13 +43,16 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
         TimeSpan timeout = call.Timeout ?? options.OperationTimeout;
         long deadline = Deadlines.After(options, timeout);
         Backoff backoff = new(options);
-        for (int attempt = 1; ; attempt++)
+        for (int attempt = 1, unknownTopic = 0; ; attempt++)
         {
             try
             {
                 TResponse response = await SendAsync(request, call, token).ConfigureAwait(false);
                 ErrorCode code = codeOf(response);
-                return Retriable.Is(code) ? throw new RequestException(code, $"{request.ApiKey} failed") : response;
+                bool isDeleted = code == ErrorCode.UnknownTopicOrPartition && ++unknownTopic > UnknownTopicRetries;
+                return Retriable.Is(code) && !isDeleted
+                    ? throw new RequestException(code, $"{request.ApiKey} failed")
+                    : response;
             }
             catch (Exception e) when (Retriable.Is(e))
             {

@@ -31,8 +31,7 @@ internal sealed class FetchResults(
         }
 
         cursor.MissingSince = null;
-        TopicId? id = snapshot.IdOf(cursor.Partition.Topic);
-        if ((cursor.TopicId ??= id) != id)
+        if (cursor.TopicId is { } id && id != snapshot.IdOf(cursor.Partition.Topic))
         {
             Reset(cursor, "the topic was deleted and created again");
             return null;
@@ -70,6 +69,8 @@ internal sealed class FetchResults(
             {
                 if (!sent.TryGetValue(new(name, data.PartitionIndex), out CursorRequest part) || !part.IsCurrent)
                     continue;
+                if (data.ErrorCode == ErrorCode.None && !topic.TopicId.IsEmpty)
+                    part.Cursor.TopicId = topic.TopicId;
                 if (data.ErrorCode != ErrorCode.None)
                     ApplyError(part.Cursor, data, response);
                 else if (data.DivergingEpoch is { EndOffset: >= 0 } diverging)

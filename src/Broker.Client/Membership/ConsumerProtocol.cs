@@ -15,6 +15,7 @@ internal sealed class ConsumerProtocol(GroupMember member, ConsumerOptions setti
 
     private readonly Dictionary<TopicId, string> _names = [];
     private string _memberId = KafkaUuid.Format(Guid.NewGuid());
+    private bool _mayBeMember;
 
     public async Task RunAsync(CancellationToken token)
     {
@@ -22,6 +23,7 @@ internal sealed class ConsumerProtocol(GroupMember member, ConsumerOptions setti
         HashSet<(TopicId Topic, int Index)> owned = [], applying = [], target = [];
         int epoch = 0;
         double interval;
+        _mayBeMember = true;
         do
         {
             if (!member.IsChanging)
@@ -46,8 +48,11 @@ internal sealed class ConsumerProtocol(GroupMember member, ConsumerOptions setti
         while (await member.WaitAsync(TimeSpan.FromMilliseconds(interval), token).ConfigureAwait(false));
     }
 
-    public Task LeaveAsync(CancellationToken token) => member.CallAsync(
-        Request(settings.GroupInstanceId is null ? Leave : LeaveTemporarily), each => each.ErrorCode, token);
+    public Task LeaveAsync(CancellationToken token)
+    {
+        ConsumerGroupHeartbeatRequest request = Request(settings.GroupInstanceId is null ? Leave : LeaveTemporarily);
+        return _mayBeMember ? member.CallAsync(request, each => each.ErrorCode, token) : Task.CompletedTask;
+    }
 
     /// <summary>The partitions whose topic name is known. The others wait for the next metadata refresh.</summary>
     private HashSet<(TopicId Topic, int Index)> Named(HashSet<(TopicId Topic, int Index)> target)

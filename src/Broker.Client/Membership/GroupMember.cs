@@ -30,6 +30,8 @@ internal sealed class GroupMember(
     private Task _running = Task.CompletedTask;
     private bool _isRunning;
     private bool _hasJoined;
+    private long _quietUntil;
+    private readonly long _joinDeadline = Deadlines.After(options, settings.SessionTimeout);
     private volatile bool _isChanging;
     private (long Polls, long At) _progress = (-1, 0);
 
@@ -164,13 +166,21 @@ internal sealed class GroupMember(
         }
         catch (Exception e) when (Retriable.Is(e) || (e is RequestException request && IsEviction(request.Code)))
         {
-            // A member rides out an outage. One that has never joined is more likely misconfigured.
-            _log.GroupStepFailed(GroupId, "membership", e.Message);
-            if (!_hasJoined && e is RequestException { Code: ErrorCode.RequestTimedOut })
-                state.Update(() => state.Error ??= e);
+            ReportRetry(e);
         }
 
         return protocol;
+    }
+
+    /// <summary>A member rides out an outage. One that has never joined is more likely misconfigured.</summary>
+    private void ReportRetry(Exception cause)
+    {
+        if (offsets.Generation is null && !Deadlines.HasPassed(options, _quietUntil))
+            return;
+        _quietUntil = Deadlines.After(options, settings.SessionTimeout / 4);
+        _log.GroupStepFailed(GroupId, "membership", cause.Message);
+        if (!_hasJoined && Deadlines.HasPassed(options, _joinDeadline))
+            state.Update(() => state.Error ??= cause);
     }
 
     private bool IsEviction(ErrorCode code) =>

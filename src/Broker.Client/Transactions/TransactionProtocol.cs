@@ -137,6 +137,7 @@ internal sealed class TransactionProtocol(ClientOptions options, ProducerOptions
         {
             ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch =>
                 "a newer producer uses this id, or the transaction exceeded TransactionTimeout",
+            ErrorCode.InvalidTxnState => "the coordinator has ended the transaction, as after TransactionTimeout",
             ErrorCode.InvalidTransactionTimeout => "TransactionTimeout exceeds the broker's transaction.max.timeout.ms",
             _ => null,
         });

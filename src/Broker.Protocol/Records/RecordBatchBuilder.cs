@@ -168,7 +168,8 @@ public sealed class RecordBatchBuilder(CompressionType compression = Compression
         Write(count);
         for (int i = 0; i < count; i++)
         {
-            Write(MemoryOf(Encoding.UTF8.GetBytes(headers![i].Key)));
+            Write(Encoding.UTF8.GetByteCount(headers![i].Key));
+            Encoding.UTF8.GetBytes(headers[i].Key, _batch);
             Write(MemoryOf(headers[i].Value));
         }
     }
