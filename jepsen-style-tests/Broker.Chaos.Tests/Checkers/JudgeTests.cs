@@ -1,4 +1,5 @@
 using Broker.Chaos.Checkers;
+using Broker.Chaos.Clients;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Tests.Models;
 using Broker.Chaos.Tests.Stories;
@@ -60,6 +61,22 @@ public sealed class JudgeTests
 
         Assert.False(Judge.Check(history, Promises.Default).IsValid);
         Assert.True(Judge.Check(history, Promises.Default with { Idempotent = false }).IsValid);
+    }
+
+    [Fact]
+    public void An_empty_history_fails() =>
+        Assert.Equal(["no-progress: no operation succeeded"], FailuresOf(new Story().ToHistory()));
+
+    [Fact]
+    public async Task A_record_that_cannot_be_parsed_fails_the_run()
+    {
+        Recorder recorder = new(TimeProvider.System);
+        await new ClientProcess(recorder, new ProcessNumbers()).DoAsync(
+            Functions.Poll,
+            new Steps([Poll.Empty]),
+            () => Task.FromResult<OperationValue>(new Steps([Story.From(0, Story.At(0, RecordValue.Read("1@"u8)))])));
+
+        Assert.Contains("corrupt-record: corrupt record: 0x3140 is not a number", FailuresOf(recorder.ToHistory()));
     }
 
     private static string[] FailuresOf(History history) =>

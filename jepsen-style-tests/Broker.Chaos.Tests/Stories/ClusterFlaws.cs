@@ -54,6 +54,21 @@ internal static class ClusterFlaws
         new("broker-ended",
             Bad: story => story.Tells(Functions.Ended, new Told("broker 2"), "ended with 134 though nobody told it to"),
             Good: story => story.Tells(Functions.Start + "kill", new Told("broker 2"))),
+        new("no-progress",
+            Bad: story => story.Assigns(1, 0).Polls(1, 0).Does(0, OperationType.Fail, Functions.Send, To(0, 1)),
+            Good: story => story.Does(0, OperationType.Fail, Functions.Send, To(0, 1)).Sends(0, 0, 2, 0)),
+        new("no-progress",
+            Bad: story => Unknown(story, 1).Reads(1, 0, null),
+            Good: story => Unknown(story, 1).Writes(1, 0, 2)),
+        new("fault-not-fired",
+            Bad: story => story.Tells(Functions.FaultNotFired, new Told("kill")),
+            Good: story => story.Tells(Functions.Start + "kill", new Told("broker 2"))),
+        new("corrupt-record",
+            Bad: story => PollFails(story, Operation.CorruptRecord + "0x40 is not a number"),
+            Good: story => PollFails(story, "timed out")),
+        new("unavailable",
+            Bad: story => Unknown(story, 1).Wait(15).Reads(1, 0, null).Wait(15).Writes(1, 0, 2),
+            Good: story => story.Writes(0, 0, 1).Wait(30).Writes(0, 0, 2)),
         new("unhealed",
             Bad: story => story.Tells(Functions.Unhealed, new Told("a replica of t-0"), "a replica is missing"),
             Good: story => story.Tells(Functions.Stop + "kill", new Told(""))),
@@ -75,6 +90,10 @@ internal static class ClusterFlaws
         return story.Record(0, OperationType.Invoke, Functions.Commit, offsets)
             .Record(0, type, Functions.Commit, offsets);
     }
+
+    private static Story PollFails(Story story, string error) => story
+        .Record(0, OperationType.Invoke, Functions.Poll, new Steps([Poll.Empty]))
+        .Record(0, OperationType.Info, Functions.Poll, new Steps([Poll.Empty]), error);
 
     private static Story Made(Story story) =>
         story.Creates(0, 0).Creates(0, 1).Creates(0, 2);

@@ -10,6 +10,7 @@ public static class Glossary
         ["duplicate"] = "One value at several offsets, though it was sent once",
         ["inconsistent-offsets"] = "Several values at one offset",
         ["garbage-read"] = "Polled, though nobody had sent it to that key",
+        ["corrupt-record"] = "A client received a record that it could not parse",
         ["poll-skip"] = "A reader went on, and left something out that is there",
         ["nonmonotonic-poll"] = "A reader polled again what it had polled",
         ["nonmonotonic-send"] = "A process's values stand in another order than it sent them",
@@ -35,6 +36,8 @@ public static class Glossary
         ["different-replicas"] = "After all was healed, replicas of a log differ",
         ["broker-ended"] = "A broker ended though nobody told it to",
         ["unhealed"] = "Minutes after the last fault the cluster still lacks something",
+        ["no-progress"] = "No write succeeded in the whole run",
+        ["fault-not-fired"] = "A requested fault was never injected",
         ["unavailable"] = "Nothing was acknowledged for longer than promised",
     };
 

@@ -21,13 +21,14 @@ public static class Judge
     public static ImmutableArray<IChecker> Checkers(Promises promises) =>
     [
         new LostWrite(), new Unseen(), new Duplicate(), new InconsistentOffsets(), new GarbageRead(),
+        new CorruptRecord(),
         new PollSkip(), new NonmonotonicPoll(), new NonmonotonicSend(),
         new IntPollSkip(), new IntNonmonotonicPoll(), new IntSendSkip(), new IntNonmonotonicSend(),
         new G0(), new G0Realtime(), new G1a(), new G1b(), new G1c(),
         new PrecommittedRead(), new TornTransaction(), new ConsumedTwice(), new BankTotal(),
         new ConsumerStuck(), new NonmonotonicCommit(), new GroupSkip(),
         new Nonlinearizable(), new LostTopic(), new UndeadTopic(),
-        new DifferentReplicas(), new BrokerEnded(), new Unhealed(),
+        new DifferentReplicas(), new BrokerEnded(), new Unhealed(), new NoProgress(), new FaultNotFired(),
         new Unavailable(promises.Unavailability),
     ];
 
@@ -66,6 +67,7 @@ public static class Judge
     {
         G0 or IntSendSkip => "Kafka's writers are not kept apart, not even in transactions",
         Duplicate when !promises.Idempotent => "the producers of this run were not idempotent",
+        FaultNotFired => "the broker is not at fault, but it was not tested; increase --time",
         _ => null,
     };
 }

@@ -1,4 +1,7 @@
 using Broker.Chaos.Histories;
+using Broker.Client;
+using Broker.Protocol;
+using Rdkafka = Confluent.Kafka;
 
 namespace Broker.Chaos.Clients;
 
@@ -27,14 +30,26 @@ public sealed class ClientProcess(IRecorder recorder, ProcessNumbers numbers)
         }
         catch (RefusedException refused)
         {
-            recorder.Record(Number, OperationType.Fail, function, partly?.Invoke() ?? wanted, refused.Message);
+            recorder.Record(Number, OperationType.Fail, function, partly?.Invoke() ?? wanted, ErrorOf(refused));
             return OperationType.Fail;
         }
         catch (InDoubtException doubt)
         {
-            recorder.Record(Number, OperationType.Info, function, partly?.Invoke() ?? wanted, doubt.Message);
+            recorder.Record(Number, OperationType.Info, function, partly?.Invoke() ?? wanted, ErrorOf(doubt));
             Number = numbers.Next();
             return OperationType.Info;
         }
     }
+
+    private static string ErrorOf(Exception failure) =>
+        IsCorruption(failure) ? Operation.CorruptRecord + failure.Message : failure.Message;
+
+    private static bool IsCorruption(Exception? failure) => failure switch
+    {
+        null => false,
+        InvalidDataException or RequestException { Code: ErrorCode.CorruptMessage } => true,
+        Rdkafka.ConsumeException consume =>
+            consume.Error.Code is Rdkafka.ErrorCode.Local_BadMsg or Rdkafka.ErrorCode.Local_BadCompression,
+        _ => IsCorruption(failure.InnerException),
+    };
 }

@@ -36,6 +36,7 @@ public sealed class RdkafkaLibrary(string bootstrap, TimeSpan? patience = null) 
             new ConsumerConfig(Settings())
             {
                 GroupId = "reads-without-a-group",
+                CheckCrcs = true,
                 EnableAutoCommit = false,
                 EnableAutoOffsetStore = false,
 
@@ -53,6 +54,7 @@ public sealed class RdkafkaLibrary(string bootstrap, TimeSpan? patience = null) 
             new ConsumerConfig(Settings())
             {
                 GroupId = group,
+                CheckCrcs = true,
                 EnableAutoCommit = false,
                 EnableAutoOffsetStore = false,
                 AutoOffsetReset = AutoOffsetReset.Earliest,

@@ -18,5 +18,5 @@ public static class RecordValue
     public static long Read(ReadOnlySpan<byte> bytes) =>
         Utf8Parser.TryParse(bytes, out long value, out int read) && read == bytes.Length
             ? value
-            : throw new InDoubtException($"a record holds {Convert.ToHexString(bytes)}, which nobody wrote");
+            : throw new InDoubtException($"0x{Convert.ToHexString(bytes)} is not a number", new InvalidDataException());
 }

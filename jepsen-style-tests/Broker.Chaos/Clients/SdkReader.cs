@@ -1,4 +1,5 @@
 using Broker.Client;
+using Broker.Protocol;
 using Stopwatch = System.Diagnostics.Stopwatch;
 
 namespace Broker.Chaos.Clients;
@@ -35,6 +36,10 @@ internal sealed class SdkReader(BrokerClient client, Consumer consumer) : IRecor
             }
 
             return read;
+        }
+        catch (Exception failure) when (failure is ProtocolException or InvalidDataException)
+        {
+            throw new InDoubtException(failure.Message, new InvalidDataException(failure.Message, failure));
         }
         catch (Exception failure) when (failure is RequestException or UnreachableException)
         {

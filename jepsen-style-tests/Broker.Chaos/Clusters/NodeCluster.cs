@@ -1,7 +1,5 @@
 using System.Net;
 using Broker.Chaos.Network;
-using Broker.Client;
-using Broker.Model;
 using Stopwatch = System.Diagnostics.Stopwatch;
 
 namespace Broker.Chaos.Clusters;
@@ -85,21 +83,6 @@ public sealed class NodeCluster : IAsyncDisposable
         }
 
         return null;
-    }
-
-    /// <summary>
-    /// Does what an operator does for a voter of the metadata group that has lost its disk: takes its seat from it
-    /// and gives it back. Nothing, where it has not lost it.
-    /// </summary>
-    public async Task ReseatAsync(Node node)
-    {
-        await using BrokerClient client = await BrokerClient.ConnectAsync(ClientOptions.For(Bootstrap));
-        BrokerId id = new(node.Id);
-        if ((await client.Quorum.DescribeAsync()).Voters.Any(voter => voter.Broker == id && voter.LogEnd < 0))
-        {
-            await client.Quorum.RemoveVoterAsync(id);
-            await client.Quorum.AddVoterAsync(id);
-        }
     }
 
     /// <summary>All at once.</summary>

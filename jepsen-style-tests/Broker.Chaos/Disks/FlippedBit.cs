@@ -30,10 +30,10 @@ internal sealed class FlippedBit
         }
     }
 
-    public static FlippedBit In(string file, Random dice)
+    public static FlippedBit In(string file, Random dice, long from = 0)
     {
         using FileStream stream = new(file, FileMode.Open);
-        long position = dice.NextInt64(stream.Length);
+        long position = dice.NextInt64(from, stream.Length);
         stream.Position = position;
         int wrong = stream.ReadByte() ^ (1 << dice.Next(8));
         stream.Position = position;

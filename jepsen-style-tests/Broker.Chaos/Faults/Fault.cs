@@ -5,6 +5,9 @@ namespace Broker.Chaos.Faults;
 /// <summary>One way to break a cluster. It begins and ends by turns; several are on at the same time.</summary>
 public abstract class Fault
 {
+    /// <summary>The result of <see cref="BeginAsync"/> when the fault found nothing to act on.</summary>
+    public const string NoEffect = "no effect: there is no target yet";
+
     /// <summary>As the command line and the history name it.</summary>
     public abstract string Name { get; }
 

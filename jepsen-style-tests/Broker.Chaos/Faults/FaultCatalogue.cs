@@ -17,6 +17,7 @@ public static class FaultCatalogue
         () => new Reset(), () => new Clock(), () => new ClientKill(),
         () => new PowerLoss(), () => new DiskFull(), () => new SlowDisk(),
         () => new Wipe(), () => new FlipBit(), () => new CutOff(),
+        () => new CorruptTail(), () => new CorruptMetadata(),
     ];
 
     /// <summary>Names and what they mean, in the order in which help shows them.</summary>

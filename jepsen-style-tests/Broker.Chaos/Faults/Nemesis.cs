@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Broker.Chaos.Histories;
 
@@ -10,6 +11,7 @@ public sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(100);
 
+    private readonly ConcurrentBag<string> _fired = [];
     private int _struck;
 
     /// <summary>How many faults there were by now.</summary>
@@ -33,6 +35,15 @@ public sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         finally
         {
             await Task.WhenAll(schedule.Throughout.Select(EndAsync));
+        }
+    }
+
+    /// <summary>Records each requested fault that was never injected.</summary>
+    public void ReportUnfired(IEnumerable<string> requested)
+    {
+        foreach (string name in requested.Except(_fired))
+        {
+            Tell(Functions.FaultNotFired, name);
         }
     }
 
@@ -74,6 +85,11 @@ public sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         Tell(Functions.Start + strike.Fault.Name, $"{victims}");
         Interlocked.Increment(ref _struck);
         string told = await strike.Fault.BeginAsync(rig, victims.Nodes, dice);
+        if (told != Fault.NoEffect)
+        {
+            _fired.Add(strike.Fault.Name);
+        }
+
         if (told.Length > 0)
         {
             Tell(strike.Fault.Name, told);

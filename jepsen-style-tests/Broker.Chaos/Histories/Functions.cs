@@ -81,6 +81,9 @@ public static class Functions
     /// </summary>
     public const string Unhealed = "unhealed";
 
+    /// <summary><see cref="Told"/> by the nemesis at the end: the name of a fault that it never injected.</summary>
+    public const string FaultNotFired = "fault-not-fired";
+
     /// <summary>
     /// <see cref="Keys"/>, told by the nemesis before anything else: these are accounts, their values
     /// <see cref="LedgerEntry"/>s.

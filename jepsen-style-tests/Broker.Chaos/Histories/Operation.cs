@@ -13,4 +13,7 @@ public sealed record Operation(
 {
     /// <summary>The process of all that the nemesis does.</summary>
     public const int Nemesis = -1;
+
+    /// <summary>The prefix of the error of an operation that received an unparsable record.</summary>
+    public const string CorruptRecord = "corrupt record: ";
 }

@@ -1,4 +1,5 @@
 using Broker.Chaos.Checkers;
+using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Reports;
 
@@ -13,7 +14,8 @@ public static class Summary
         {
             string allowed = finding.Allowed is { } why ? $" (allowed: {why})" : "";
             to.WriteLine($"{finding.Name}: {Text.Count(finding)}{allowed}");
-            foreach (Anomaly anomaly in finding.Allowed is null ? finding.Examples.Take(Examples) : [])
+            int shown = finding.Name == Functions.FaultNotFired ? int.MaxValue : finding.Allowed is null ? Examples : 0;
+            foreach (Anomaly anomaly in finding.Examples.Take(shown))
             {
                 to.WriteLine($"  {anomaly.What}");
             }

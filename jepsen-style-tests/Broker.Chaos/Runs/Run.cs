@@ -88,6 +88,7 @@ public sealed class Run
         Task breaking = _nemesis.RunAsync(schedule, end.Token);
         await Task.WhenAll(playing, breaking);
         token.ThrowIfCancellationRequested();
+        _nemesis.ReportUnfired(_options.Faults.Concat(_options.Throughout));
 
         _progress.Say("all is healed; waiting until all replicas are in sync");
         bool isHealed = await HealAsync(cluster, token);

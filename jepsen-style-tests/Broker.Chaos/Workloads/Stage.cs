@@ -20,6 +20,13 @@ public sealed record Stage(IClientLibrary Library, IRecorder Recorder, int Seed,
 
     public KeyTable Keys { get; } = new();
 
+    /// <summary>Records are tiny, so only tiny segments roll during a run.</summary>
+    public static TopicSettings TopicWith(int partitions) => new()
+    {
+        Partitions = partitions,
+        Configs = new Dictionary<string, string?> { ["segment.bytes"] = "8192" },
+    };
+
     /// <summary>A client as the history sees it.</summary>
     public ClientProcess NewProcess() => new(Recorder, Processes);
 
@@ -27,7 +34,7 @@ public sealed record Stage(IClientLibrary Library, IRecorder Recorder, int Seed,
     public async Task<ImmutableArray<int>> CreateTopicAsync(string name, int partitions, CancellationToken token)
     {
         await using BrokerClient client = await BrokerClient.ConnectAsync(ClientOptions.For(Library.Bootstrap), token);
-        await client.Admin.CreateTopicAsync(name, new TopicSettings { Partitions = partitions }, token);
+        await client.Admin.CreateTopicAsync(name, TopicWith(partitions), token);
         return
         [
             .. Enumerable.Range(0, partitions).Select(partition => Keys.KeyOf(new TopicPartition(name, partition))),

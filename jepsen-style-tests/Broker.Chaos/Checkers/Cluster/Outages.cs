@@ -14,14 +14,14 @@ public static class Outages
         Dictionary<int, Trying> keys = [];
         foreach (Operation operation in history.Operations)
         {
-            foreach (Send send in operation.Sends())
+            foreach (int key in KeysWrittenBy(operation))
             {
-                if (!keys.TryGetValue(send.Key, out Trying? trying))
+                if (!keys.TryGetValue(key, out Trying? trying))
                 {
-                    keys.Add(send.Key, trying = new Trying());
+                    keys.Add(key, trying = new Trying());
                 }
 
-                if (trying.Take(operation, send.Key) is { } outage)
+                if (trying.Take(operation, key) is { } outage)
                 {
                     yield return outage;
                 }
@@ -36,6 +36,12 @@ public static class Outages
             }
         }
     }
+
+    /// <summary>The partitions that an operation sends to, or the register that it writes.</summary>
+    internal static IEnumerable<int> KeysWrittenBy(Operation operation) =>
+        operation is { Function: Functions.Write, Value: Register register }
+            ? [register.Key]
+            : operation.Sends().Select(send => send.Key);
 
     /// <summary>What is known of one key at the moment.</summary>
     private sealed class Trying

@@ -14,7 +14,9 @@ internal sealed class ClientKill : Fault
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         int killed = await rig.Clients.KillHalfAsync(dice);
-        return string.Create(CultureInfo.InvariantCulture, $"{killed} producers and consumers");
+        return killed == 0
+            ? NoEffect
+            : string.Create(CultureInfo.InvariantCulture, $"{killed} producers and consumers");
     }
 
     // Others take their places by themselves.

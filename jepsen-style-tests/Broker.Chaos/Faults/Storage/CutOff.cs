@@ -12,5 +12,5 @@ internal sealed class CutOff : Loss
     protected override string Lose(Node node, Random dice) =>
         ReplicaFiles.AnySegment(node.Data, dice) is { } segment
             ? ReplicaFiles.CutOff(segment, dice)
-            : "nothing is there yet";
+            : NoEffect;
 }

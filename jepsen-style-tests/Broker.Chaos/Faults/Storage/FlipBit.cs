@@ -18,7 +18,7 @@ internal sealed class FlipBit : Loss
     protected override string Lose(Node node, Random dice)
     {
         _flipped = ReplicaFiles.AnySegment(node.Data, dice) is { } segment ? FlippedBit.In(segment, dice) : null;
-        return _flipped?.ToString() ?? "nothing is there yet";
+        return _flipped?.ToString() ?? NoEffect;
     }
 
     protected override async Task FindAsync()

@@ -18,10 +18,10 @@ internal abstract class Loss : Fault
     {
         _loser = victims[0];
 
-        // In order, so that all that it has flushed is marked so: beyond the mark a loss can't be told from a torn
-        // write.
-        await _loser.StopAsync();
-        return Lose(_loser, dice);
+        bool kills = dice.Next(2) == 0;
+        await (kills ? _loser.KillAsync() : _loser.StopAsync());
+        string effect = Lose(_loser, dice);
+        return effect == NoEffect ? effect : $"{effect} after {(kills ? "SIGKILL" : "a clean stop")}";
     }
 
     public override async Task EndAsync(Rig rig)
@@ -31,7 +31,6 @@ internal abstract class Loss : Fault
             _loser = null;
             await back.StartAsync();
             await rig.Cluster.WaitReadyAsync(back, CancellationToken.None);
-            await rig.Cluster.ReseatAsync(back);
             await FindAsync();
             await rig.Cluster.FindMissingAsync(CancellationToken.None);
         }
