@@ -1,0 +1,109 @@
+using System.Collections;
+using System.Globalization;
+using System.Reflection;
+using Broker.Metadata;
+using Broker.MetadataQuorum;
+using Broker.Raft;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Node;
+using Broker.Storage;
+using Xunit;
+
+namespace Broker.Server.Tests.Configuration;
+
+/// <summary>
+/// Catches settings that are parsed and then ignored: each must change an option that the broker reads outside of
+/// loading and validation. What the broker does with the value is covered by each feature's tests.
+/// </summary>
+public sealed class SettingEffectTests
+{
+    private const string Minimal =
+        """{"broker.id": 1, "data.dir": "d", "listeners.c.bind": "a:9092", "metadata.voters": "2@b:9192"}""";
+
+    private static readonly Type[] ComponentOptions =
+    [
+        typeof(ReplicaHostOptions), typeof(RaftOptions), typeof(QuorumOptions), typeof(LogOptions),
+        typeof(TopicSettings), typeof(TopicDefaults),
+    ];
+
+    private static readonly Type[] Loading =
+        [typeof(BrokerOptionsLoader), typeof(BrokerOptionsRules), typeof(AddressDefaults)];
+
+    private static readonly HashSet<string> Read = PropertyReads.In(
+        ComponentOptions.Append(typeof(BrokerNode)).Select(type => type.Assembly).Distinct()
+            .SelectMany(assembly => assembly.GetTypes())
+            .Where(type => !Loading.Contains(type.DeclaringType ?? type))
+            .Where(type => type.Namespace != "Broker.Server.Configuration.Live"));
+
+    public static TheoryData<string> Keys => [.. Settings.All.Select(setting => setting.Key)];
+
+    [Theory]
+    [MemberData(nameof(Keys))]
+    public void A_setting_changes_an_option_that_the_broker_reads(string key)
+    {
+        (string Name, string Value)[] defaults = [.. Flatten(Load())];
+        string[] changed = [.. Samples(Settings.All.Single(setting => setting.Key == key))
+            .Select(value => TryLoad($"--{key}={value}")).OfType<BrokerOptions>()
+            .SelectMany(Flatten).Except(defaults).Select(option => option.Name).Distinct()];
+
+        Assert.True(changed.Length > 0, $"No sample value of {key} changes any option.");
+        Assert.True(changed.Any(IsRead), $"{key} sets {string.Join(", ", changed)}, which nothing reads.");
+    }
+
+    [Fact]
+    public void Options_that_are_passed_on_to_a_component_are_read() => Assert.Empty(
+        ComponentOptions.SelectMany(Settable).Select(NameOf).Except(Read));
+
+    [Theory]
+    [InlineData(1200, 12)]
+    [InlineData(5600, 100)]
+    [InlineData(601, 2)]
+    public void The_election_timeout_range_reaches_Raft(int max, int jitterTicks)
+    {
+        BrokerOptions options = Load($"--raft.election.max.ms={max}");
+        RaftOptions raft = NodeReplicas.OptionsOf(ReplicaHostOptions.Default, options).Raft;
+        Assert.Equal((12, jitterTicks), (raft.ElectionTicks, raft.ElectionJitterTicks));
+    }
+
+    // The executable, which this suite does not reference, starts the HTTP server and the rehearsal.
+    private static bool IsRead(string option) => Read.Contains(option)
+        || RepositoryFiles.Read("src", "Broker.Cli", "Commands", "Serving", "BrokerService.cs").Contains(
+            option.Replace("BrokerOptions.", "options.", StringComparison.Ordinal), StringComparison.Ordinal);
+
+    private static IEnumerable<string> Samples(SettingDefinition setting) =>
+        decimal.TryParse(setting.Default, CultureInfo.InvariantCulture, out decimal number)
+            ? new[] { number - 1, number + 1, number / 2, 3 }
+                .Select(each => each.ToString(CultureInfo.InvariantCulture))
+            : [.. setting.Allowed.Split(' ', ','), "3", "200000000", "c:1", "3@c:1"];
+
+    private static BrokerOptions Load(params string[] settings) =>
+        BrokerOptionsLoader.Load("test", Minimal, [], settings);
+
+    private static BrokerOptions? TryLoad(string setting)
+    {
+        try
+        {
+            return Load(setting);
+        }
+        catch (ConfigurationException)
+        {
+            return null;
+        }
+    }
+
+    private static IEnumerable<(string Name, string Value)> Flatten(object options) => Settable(options.GetType())
+        .Where(property => property.Name != nameof(BrokerOptions.Given))
+        .SelectMany(property => property.GetValue(options) switch
+        {
+            IEnumerable items => [(NameOf(property), string.Join(',', items.Cast<object>()))],
+            { } nested and not ValueType => Flatten(nested),
+            var value => [(NameOf(property), $"{value}")],
+        });
+
+    private static IEnumerable<PropertyInfo> Settable(Type type) =>
+        type.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Where(property => property.CanWrite);
+
+    private static string NameOf(PropertyInfo property) => $"{property.DeclaringType!.Name}.{property.Name}";
+}
