@@ -44,23 +44,27 @@ internal sealed class ConsumeCommand : ClientCommand
     {
         StartPosition start = Position(parsed.GetRequiredValue(_from));
         await using Consumer consumer = client.CreateConsumer();
-        ConsumeLimit limit = new(parsed.GetValue(_count));
+        long limit = parsed.GetValue(_count) ?? long.MaxValue;
+        Dictionary<TopicPartition, Offset>? ends = parsed.GetValue(_untilEnd) ? [] : null;
         Dictionary<TopicPartition, StartPosition> positions = [];
         foreach (TopicPartition partition in await PartitionsAsync(consumer, parsed, token))
         {
             Offset first = await consumer.ResolveAsync(partition, start, token);
             positions[partition] = StartPosition.At(first);
-            if (parsed.GetValue(_untilEnd))
+            if (ends is not null)
             {
-                limit.EndAt(partition, first, await consumer.ResolveAsync(partition, StartPosition.Latest, token));
+                ends[partition] = await consumer.ResolveAsync(partition, StartPosition.Latest, token);
             }
         }
 
-        if (!limit.IsReached)
+        if (limit > 0)
         {
             await consumer.AssignAsync(positions, token);
             RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator));
-            await StandardOutput.WhileOpenAsync(open => PrintAsync(consumer, limit, printer, open), token);
+            await StandardOutput.WhileOpenAsync(
+                open => PrintAsync(
+                    ends is null ? consumer.ReadAsync(open) : consumer.ReadUntilAsync(ends, open), limit, printer),
+                token);
         }
     }
 
@@ -73,17 +77,12 @@ internal sealed class ConsumeCommand : ClientCommand
                 .Select(index => new TopicPartition(topic, index))];
     }
 
-    private static async Task PrintAsync(
-        Consumer consumer, ConsumeLimit limit, RecordPrinter printer, CancellationToken token)
+    private static async Task PrintAsync(IAsyncEnumerable<ConsumedRecord> records, long limit, RecordPrinter printer)
     {
-        await foreach (ConsumedRecord record in consumer.ReadAsync(token))
+        await foreach (ConsumedRecord record in records)
         {
-            if (limit.Takes(record))
-            {
-                printer.Print(record);
-            }
-
-            if (limit.IsReached)
+            printer.Print(record);
+            if (--limit == 0)
             {
                 break;
             }
