@@ -36,8 +36,12 @@ public sealed partial record BrokerEnvironment
     }
 
     /// <summary>A real environment with another file system, for the partitions and the metadata log alike.</summary>
-    public BrokerEnvironment WithFiles(IFileSystem files) =>
-        this with { Files = files, OpenMetadataLog = QuorumOn(files, Time, new Random(Random.Next()), Loggers) };
+    public BrokerEnvironment WithFiles(IFileSystem files) => this with
+    {
+        Files = files,
+        OpenMetadataLog = QuorumOn(files, Time, new Random(Random.Next()), Loggers),
+        MetadataStore = new MetadataStore(files, Time),
+    };
 
     private static OpenMetadataLog QuorumOn(
         IFileSystem files, TimeProvider time, Random random, ILoggerFactory loggers) =>

@@ -6,7 +6,15 @@ namespace Broker.Testing;
 internal static class ClusterConfigs
 {
     /// <exception cref="ConfigurationException">A setting is unknown or invalid.</exception>
-    public static BrokerOptions[] Create(TestClusterOptions options, string root, PortReservation ports)
+    public static BrokerOptions Load(KeyValuePair<string, string>[] settings) => BrokerOptionsLoader.Load(
+        "the test cluster",
+        "{}",
+        [],
+        [.. settings.GroupBy(setting => setting.Key, (key, values) => $"--{key}={values.Last().Value}")]);
+
+    /// <summary>The settings of each broker. A later value of a key overrides an earlier one.</summary>
+    public static List<KeyValuePair<string, string>[]> Create(
+        TestClusterOptions options, string root, PortReservation ports)
     {
         int[] ids = [.. Enumerable.Range(1, options.Brokers)];
         string Address(int offset) => $"127.0.0.1:{options.FirstPort + offset ?? ports.Next()}";
@@ -22,11 +30,7 @@ internal static class ClusterConfigs
             settings["peer.bind"] = peers[id];
             settings["metadata.voters"] = string.Join(',', peers.Select(peer => $"{peer.Key}@{peer.Value}"));
             IEnumerable<KeyValuePair<string, string>>? own = options.BrokerSettings?.Invoke(id);
-            foreach ((string key, string value) in options.Settings.Concat(own ?? []))
-                settings[key] = value;
-
-            return BrokerOptionsLoader.Load(
-                "the test cluster", "{}", [], [.. settings.Select(setting => $"--{setting.Key}={setting.Value}")]);
+            return settings.Concat(options.Settings).Concat(own ?? []).ToArray();
         })];
     }
 

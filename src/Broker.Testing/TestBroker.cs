@@ -13,14 +13,16 @@ public sealed class TestBroker
     private readonly PeerLinks _links;
     private readonly Lock _gate = new();
     private volatile BrokerRun _run;
+    private KeyValuePair<string, string>[] _settings;
     private bool _closed;
 
-    internal TestBroker(TestCluster cluster, BrokerOptions options, PeerLinks links)
+    internal TestBroker(TestCluster cluster, KeyValuePair<string, string>[] settings, PeerLinks links)
     {
         _cluster = cluster;
         _links = links;
-        Options = options;
-        _run = new BrokerRun(options, cluster.Options, links);
+        _settings = settings;
+        Options = ClusterConfigs.Load(settings);
+        _run = new BrokerRun(Options, cluster.Options, links);
     }
 
     /// <summary>The broker id, from 1.</summary>
@@ -30,7 +32,7 @@ public sealed class TestBroker
     public HostAndPort Address => Options.Listeners.First(listener => listener.Name == "client").Advertised;
 
     /// <summary>The effective configuration, including the data directory.</summary>
-    public BrokerOptions Options { get; }
+    public BrokerOptions Options { get; private set; }
 
     /// <summary>The embedded broker of the latest start.</summary>
     public BrokerNode Node => _run.Node;
@@ -59,8 +61,23 @@ public sealed class TestBroker
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_closed, _cluster);
-            if (!IsRunning)
-                _run = new BrokerRun(Options, _cluster.Options, _links);
+            if (IsRunning)
+                return;
+
+            Options = ClusterConfigs.Load(_settings);
+            _run = new BrokerRun(Options, _cluster.Options, _links);
+        }
+    }
+
+    /// <summary>Changes settings by their configuration keys. They take effect at the next start.</summary>
+    /// <exception cref="ConfigurationException">A setting is unknown or invalid.</exception>
+    public void Configure(IReadOnlyDictionary<string, string> settings)
+    {
+        lock (_gate)
+        {
+            KeyValuePair<string, string>[] changed = [.. _settings, .. settings];
+            ClusterConfigs.Load(changed);
+            _settings = changed;
         }
     }
 

@@ -61,7 +61,7 @@ public sealed class TestCluster : IAsyncDisposable
         try
         {
             var links = new PeerLinks();
-            foreach (BrokerOptions config in ClusterConfigs.Create(options, cluster._root.FullName, cluster._ports))
+            foreach (var config in ClusterConfigs.Create(options, cluster._root.FullName, cluster._ports))
                 cluster._brokers.Add(new TestBroker(cluster, config, links));
             await cluster.WaitUntilReadyAsync(token).ConfigureAwait(false);
             return cluster;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Console;
 
 namespace Broker.Cli.Output;
 
@@ -16,13 +15,5 @@ internal static class ConsoleLogs
             console.SingleLine = true;
             console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
         });
-    }
-
-    /// <summary>The same work, and nothing is printed.</summary>
-    public static void AddUnheard(ILoggingBuilder logging)
-    {
-        Add(logging, LogLevel.Information);
-        logging.AddConsoleFormatter<UnheardLines, ConsoleFormatterOptions>();
-        logging.AddConsole(console => console.FormatterName = UnheardLines.FormatterName);
     }
 }

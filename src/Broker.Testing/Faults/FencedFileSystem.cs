@@ -29,6 +29,8 @@ internal sealed class FencedFileSystem(IFileSystem inner) : IFileSystem
 
     public bool FileExists(string path) => inner.FileExists(path);
 
+    public long? LastWriteTime(string path) => inner.LastWriteTime(path);
+
     public bool DirectoryExists(string path) => inner.DirectoryExists(path);
 
     public IReadOnlyList<string> ListFiles(string directory) => inner.ListFiles(directory);

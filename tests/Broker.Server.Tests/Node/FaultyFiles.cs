@@ -2,14 +2,9 @@ using Broker.Storage;
 
 namespace Broker.Server.Tests.Node;
 
-/// <summary>
-/// A real file system whose flushes can be made to fail, and that can be taken away from a process as SIGKILL does it:
-/// from then on nothing that it still does reaches a file.
-/// </summary>
-internal sealed class FaultyFiles : IFileSystem, IDisposable
+/// <summary>A real file system whose flushes can be made to fail.</summary>
+internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
 {
-    private readonly PosixFileSystem _inner = new();
-    private volatile bool _isGone;
     private volatile string _failingIn = "";
     private volatile string? _failedPath;
     private int _failing;
@@ -33,30 +28,28 @@ internal sealed class FaultyFiles : IFileSystem, IDisposable
         Volatile.Write(ref _failing, count);
     }
 
-    public void TakeAway() => _isGone = true;
+    public IFile Open(string path, FileMode mode) => new File(this, inner.Open(path, mode), path);
 
-    public IFile Open(string path, FileMode mode) => new File(this, Inner.Open(path, mode), path);
+    public bool FileExists(string path) => inner.FileExists(path);
 
-    public bool FileExists(string path) => Inner.FileExists(path);
+    public bool DirectoryExists(string path) => inner.DirectoryExists(path);
 
-    public bool DirectoryExists(string path) => Inner.DirectoryExists(path);
+    public void CreateDirectory(string path) => inner.CreateDirectory(path);
 
-    public void CreateDirectory(string path) => Inner.CreateDirectory(path);
+    public IReadOnlyList<string> ListFiles(string directory) => inner.ListFiles(directory);
 
-    public IReadOnlyList<string> ListFiles(string directory) => Inner.ListFiles(directory);
+    public IReadOnlyList<string> ListDirectories(string directory) => inner.ListDirectories(directory);
 
-    public IReadOnlyList<string> ListDirectories(string directory) => Inner.ListDirectories(directory);
+    public void Rename(string from, string to) => inner.Rename(from, to);
 
-    public void Rename(string from, string to) => Inner.Rename(from, to);
+    public void DeleteFile(string path) => inner.DeleteFile(path);
 
-    public void DeleteFile(string path) => Inner.DeleteFile(path);
-
-    public void DeleteDirectory(string path) => Inner.DeleteDirectory(path);
+    public void DeleteDirectory(string path) => inner.DeleteDirectory(path);
 
     public void FlushDirectory(string path)
     {
         Flushing(path);
-        Inner.FlushDirectory(path);
+        inner.FlushDirectory(path);
     }
 
     public void FlushFiles(IReadOnlyList<IFile> files)
@@ -68,20 +61,14 @@ internal sealed class FaultyFiles : IFileSystem, IDisposable
     public void FlushFileSystem(string path)
     {
         Flushing(path);
-        Inner.FlushFileSystem(path);
+        inner.FlushFileSystem(path);
     }
 
-    public long AvailableBytes(string path) => Inner.AvailableBytes(path);
+    public long AvailableBytes(string path) => inner.AvailableBytes(path);
 
-    public long TotalBytes(string path) => Inner.TotalBytes(path);
+    public long TotalBytes(string path) => inner.TotalBytes(path);
 
-    public IDisposable? TryLock(string path) => Inner.TryLock(path);
-
-    public void Dispose() => _inner.Dispose();
-
-    private PosixFileSystem Inner => _isGone
-        ? throw new FlushFailedException("the process has no files any more")
-        : _inner;
+    public IDisposable? TryLock(string path) => inner.TryLock(path);
 
     private void Flushing(string path)
     {
@@ -103,32 +90,27 @@ internal sealed class FaultyFiles : IFileSystem, IDisposable
 
         public void Write(ReadOnlySpan<byte> bytes, long position)
         {
-            _ = system.Inner;
             inner.Write(bytes, position);
         }
 
         public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
         {
-            _ = system.Inner;
             inner.Write(pieces, position);
         }
 
         public void SetLength(long length)
         {
-            _ = system.Inner;
             inner.SetLength(length);
         }
 
         public void Flush()
         {
-            _ = system.Inner;
             system.Flushing(path);
             inner.Flush();
         }
 
         public void FlushWithMetadata()
         {
-            _ = system.Inner;
             system.Flushing(path);
             inner.FlushWithMetadata();
         }

@@ -1,10 +1,9 @@
-using Broker.Interop.Tests.Cluster;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Configuration;
 using Broker.Server.Partitions;
+using Broker.Testing;
 using Xunit;
 
 namespace Broker.Server.Tests.Node;
@@ -18,27 +17,10 @@ internal sealed class NodeCluster : IAsyncDisposable
     // is known at once.
     private static readonly string[] Elections = ["--raft.election.min.ms=2000", "--raft.election.max.ms=4000"];
 
-    private readonly string _root = Directory.CreateTempSubdirectory("broker-nodes-").FullName;
+    private TestCluster _cluster = null!;
 
-    private NodeCluster(int brokers, string[] settings)
-    {
-        int[] ports = FreePorts.Take(2 * brokers);
-        string voters = string.Join(
-            ", ", Enumerable.Range(1, brokers).Select(id => $"\"{id}@127.0.0.1:{ports[brokers + id - 1]}\""));
-        Nodes = [.. Enumerable.Range(1, brokers).Select(id => new NodeUnderTest(
-            BrokerOptionsLoader.Load(
-                "test",
-                $$"""
-                {
-                  "broker.id": {{id}}, "data.dir": "{{_root}}/{{id}}", "metadata.voters": [{{voters}}],
-                  "listeners.client.bind": "127.0.0.1:{{ports[id - 1]}}",
-                  "peer.bind": "127.0.0.1:{{ports[brokers + id - 1]}}"
-                }
-                """,
-                [],
-                [.. Elections, .. settings]),
-            Log))];
-    }
+    private NodeCluster(int brokers) =>
+        Nodes = [.. Enumerable.Range(1, brokers).Select(id => new NodeUnderTest(() => _cluster[id]))];
 
     public IReadOnlyList<NodeUnderTest> Nodes { get; }
 
@@ -50,11 +32,17 @@ internal sealed class NodeCluster : IAsyncDisposable
     /// <param name="settings">For each of them, as on the command line.</param>
     public static async Task<NodeCluster> StartAsync(int brokers, params string[] settings)
     {
-        var cluster = new NodeCluster(brokers, settings);
-        foreach (NodeUnderTest node in cluster.Nodes)
-            node.Start();
-        foreach (NodeUnderTest node in cluster.Nodes)
-            await node.Current!.Ready.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        var cluster = new NodeCluster(brokers);
+        var options = new TestClusterOptions
+        {
+            Brokers = brokers,
+            Loggers = cluster.Log,
+            ConfigureEnvironment = (id, environment) => cluster.Nodes[id - 1].Configure(environment),
+            Settings = { ["auto.create.topics.enable"] = "false" },
+        };
+        foreach (string[] setting in Elections.Concat(settings).Select(text => text[2..].Split('=', 2)))
+            options.Settings[setting[0]] = setting[1];
+        cluster._cluster = await TestCluster.StartAsync(options, TestContext.Current.CancellationToken);
         return cluster;
     }
 
@@ -143,11 +131,7 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     /// <summary>Where a broker keeps the topic's first partition.</summary>
     public string DirectoryOf(NodeUnderTest node, string topic) =>
-        Path.Combine(_root, $"{node.Id}", "topics", $"{Topic(topic)!.Id}", "0");
+        Path.Combine(_cluster[node.Id.Value].Options.DataDirectory, "topics", $"{Topic(topic)!.Id}", "0");
 
-    public async ValueTask DisposeAsync()
-    {
-        await Task.WhenAll(Nodes.Select(node => node.DisposeAsync().AsTask()));
-        Directory.Delete(_root, recursive: true);
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Model;
+using Broker.Testing;
 using Spectre.Console;
 
 namespace Broker.Cli.Commands.Dev;
@@ -7,11 +8,12 @@ namespace Broker.Cli.Commands.Dev;
 /// <summary>What is shown once the cluster is ready: who is there, and what to try.</summary>
 internal static class DevBanner
 {
-    public static void Show(IReadOnlyList<DevBroker> brokers)
+    public static void Show(TestCluster cluster)
     {
+        IReadOnlyList<TestBroker> brokers = cluster.Brokers;
         var table = new Table().Border(TableBorder.Rounded).Title("Three brokers, ready");
         table.AddColumns("broker", "clients", "peers", "");
-        foreach (DevBroker broker in brokers)
+        foreach (TestBroker broker in brokers)
         {
             bool leads = brokers[0].Node.MetadataLeader == broker.Options.Id;
             table.AddRow(

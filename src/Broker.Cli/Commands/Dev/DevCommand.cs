@@ -33,14 +33,14 @@ internal sealed class DevCommand : Command
     {
         LogLevel level = parsed.GetValue(_verbose) ? LogLevel.Information : LogLevel.Warning;
         using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, level));
-        using var directory = DevDirectory.Open(parsed.GetValue(_data));
+        string? directory = parsed.GetValue(_data)?.FullName;
         try
         {
-            await new DevCluster(parsed.GetValue(_port), directory.Path, loggers).RunAsync(DevBanner.Show, stop);
+            await new DevCluster(parsed.GetValue(_port), directory, loggers).RunAsync(DevBanner.Show, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Ctrl-C before all were up.
+            // Ctrl-C is the normal way to stop.
         }
     }
 }

@@ -21,14 +21,12 @@ internal sealed class BrokerService(
         // What the host does before it stops its services is time in which others could lead already.
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(
             stoppingToken, lifetime.ApplicationStopping);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
         using var trimmer = new MemoryTrimmer();
-        Task rehearsed = RehearseAsync(ending.Token);
         try
         {
             await using HttpServer? http = options.HttpBind is { } bind
                 ? await HttpServer.StartAsync(
-                    bind, () => node.IsReady && rehearsed.IsCompleted, node, loggers, stopping.Token)
+                    bind, () => node.IsReady, node, loggers, stopping.Token)
                 : null;
             await node.RunAsync(stopping.Token);
         }
@@ -42,24 +40,7 @@ internal sealed class BrokerService(
         }
         finally
         {
-            await ending.CancelAsync();
-            await rehearsed;
             lifetime.StopApplication();
-        }
-    }
-
-    // Beside a broker that follows already: its replicas lose no time, and its directory is locked by now.
-    private async Task RehearseAsync(CancellationToken ending)
-    {
-        if (!options.Rehearses)
-            return;
-
-        var ended = new TaskCompletionSource();
-        await using CancellationTokenRegistration registration = ending.Register(ended.SetResult);
-        if (await Task.WhenAny(node.Ready, ended.Task) == node.Ready)
-        {
-            string directory = Path.Combine(options.DataDirectory, "rehearsal");
-            await new Rehearsal(directory, loggers.CreateLogger("Broker.Serve")).RunAsync(ending);
         }
     }
 }
