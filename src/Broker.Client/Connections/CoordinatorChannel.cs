@@ -47,7 +47,7 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
         {
             try
             {
-                TResponse response = await SendAsync(request, call, token).ConfigureAwait(false);
+                TResponse response = await SendAsync(request, call, deadline, token).ConfigureAwait(false);
                 ErrorCode code = codeOf(response);
                 bool isDeleted = code == ErrorCode.UnknownTopicOrPartition && ++unknownTopic > UnknownTopicRetries;
                 return Retriable.Is(code) && !isDeleted
@@ -76,7 +76,7 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
     private async Task<TResponse> SendAsync<TResponse>(
-        IRequestFor<TResponse> request, CallOptions call, CancellationToken token)
+        IRequestFor<TResponse> request, CallOptions call, long deadline, CancellationToken token)
         where TResponse : class, IResponse, new()
     {
         if (_connection is not { IsBroken: false } connection)
@@ -87,7 +87,8 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
             TransactionVersion = connection.TransactionVersion;
         }
 
-        TimeSpan timeout = call.Timeout < options.RequestTimeout ? call.Timeout.Value : options.RequestTimeout;
+        TimeSpan left = options.Clock.GetElapsedTime(Math.Min(options.Clock.GetTimestamp(), deadline), deadline);
+        TimeSpan timeout = left < options.RequestTimeout ? left + options.SilenceLimit : options.RequestTimeout;
         Task<TResponse> response =
             connection.SendAsync(request, call.MaxVersion ?? short.MaxValue, timeout + call.BrokerWait, token);
         return await WatchAsync(connection.Address, response, token).ConfigureAwait(false);

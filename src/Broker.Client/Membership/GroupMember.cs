@@ -164,7 +164,7 @@ internal sealed class GroupMember(
         {
             return new ClassicProtocol(this, settings);
         }
-        catch (Exception e) when (Retriable.Is(e) || (e is RequestException request && IsEviction(request.Code)))
+        catch (Exception e) when (Retriable.Is(e) || (e is RequestException request && CanRejoin(request.Code)))
         {
             ReportRetry(e);
         }
@@ -183,9 +183,11 @@ internal sealed class GroupMember(
             state.Update(() => state.Error ??= cause);
     }
 
-    private bool IsEviction(ErrorCode code) =>
+    // A static member that restarts after a crash gets its instance id back when the old session expires.
+    private bool CanRejoin(ErrorCode code) =>
         code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.IllegalGeneration
-        || (code == ErrorCode.GroupIdNotFound && offsets.Generation is not null);
+        || (code == ErrorCode.GroupIdNotFound && offsets.Generation is not null)
+        || (code == ErrorCode.UnreleasedInstanceId && !Deadlines.HasPassed(options, _joinDeadline));
 
     private Task LoseAsync()
     {

@@ -163,6 +163,26 @@ public sealed class GroupTests(SharedCluster shared) : ClusterTest(shared)
     }
 
     [Fact]
+    public async Task A_static_member_waits_one_session_for_its_instance_id()
+    {
+        await FillAsync(1, 0);
+        ConsumerOptions options = InGroup with { GroupInstanceId = "a" };
+        await using Worker holder = new(Client, options, Topic);
+        await UntilAsync(() => holder.Owned == 1);
+        await using Worker next = new(Client, options, Topic);
+        await using var duplicate =
+            Client.CreateConsumer<string, int>(options with { SessionTimeout = TimeSpan.FromSeconds(1) });
+        duplicate.Subscribe(Topic);
+
+        var error = await Assert.ThrowsAsync<RequestException>(() => TakeAsync(duplicate, 1).AsTask());
+        await holder.DisposeAsync();
+        await UntilAsync(() => next.Owned == 1);
+
+        Assert.Equal(ErrorCode.UnreleasedInstanceId, error.Code);
+        Assert.Equal(["+1", "-1"], holder.Events);
+    }
+
+    [Fact]
     public async Task A_rejected_member_reports_the_option_to_change()
     {
         await using var consumer = Client.CreateConsumer<string, int>(
