@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Model;
+using Broker.Server.Security;
 
 namespace Broker.Server.Network;
 
@@ -10,6 +11,8 @@ public sealed record ClientIdentity(string Listener, string Address)
 {
     /// <summary>Another broker, which passes on what a client asked of it.</summary>
     public bool IsBroker { get; private init; }
+
+    public Principal Principal { get; init; } = Principal.Anonymous;
 
     public static ClientIdentity Of(BrokerId broker) =>
         new("", string.Create(CultureInfo.InvariantCulture, $"broker {broker}")) { IsBroker = true };

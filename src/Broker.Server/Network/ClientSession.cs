@@ -47,7 +47,8 @@ public sealed class ClientSession : IDisposable
         Client = client;
     }
 
-    public ClientIdentity Client { get; }
+    /// <summary>Replaced when the client authenticates.</summary>
+    public ClientIdentity Client { get; set; }
 
     /// <summary>Lets the client's network know what has been received, before an answer does.</summary>
     public Action AcknowledgeNow { get; init; } = static () => { };

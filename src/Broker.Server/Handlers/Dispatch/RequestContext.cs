@@ -1,6 +1,7 @@
 using Broker.Protocol;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
+using Broker.Server.Security;
 
 namespace Broker.Server.Handlers.Dispatch;
 
@@ -12,4 +13,7 @@ internal readonly record struct RequestContext(ClientSession Session, RequestFra
 
     /// <summary>The name of the listener that the client came in by: it is told the brokers' addresses there.</summary>
     public string Listener => Session.Client.Listener;
+
+    public CallContext Call =>
+        new(Session.Client.Principal, Session.Client.Address, Header.ClientId ?? "", Listener, Session.Closed);
 }

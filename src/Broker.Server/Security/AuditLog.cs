@@ -1,0 +1,74 @@
+using System.Globalization;
+using System.Text;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Security;
+
+/// <summary>
+/// Logs authentication, denials and administrative changes, one line each. Every value is quoted and escaped, so text
+/// from a client cannot forge a line or a field. Callers never pass secrets. Thread-safe.
+/// </summary>
+internal sealed partial class AuditLog(ILogger logger)
+{
+    public const string Category = "Broker.Audit";
+
+    private const int MaxValueLength = 1024;
+
+    public void Authenticated(Principal principal, string address, string listener, string mechanism) =>
+        LogAuthenticated(logger, new(principal.ToString()), new(address), new(listener), new(mechanism));
+
+    /// <param name="user">The name that the client claimed; null if it did not get that far.</param>
+    public void AuthenticationFailed(string? user, string address, string listener, string mechanism, string reason) =>
+        LogAuthenticationFailed(logger, new(user), new(address), new(listener), new(mechanism), new(reason));
+
+    public void Denied(in CallContext call, string operation, string resource) => LogDenied(
+        logger, new(call.Principal.ToString()), new(call.Address), new(call.ClientId), new(operation), new(resource));
+
+    /// <param name="action">Such as <c>CreateTopic</c>.</param>
+    /// <param name="resource">Such as <c>Topic:orders</c>.</param>
+    public void Changed(in CallContext call, string action, string resource, string detail = "") => LogChanged(
+        logger, new(call.Principal.ToString()), new(call.Address), new(action), new(resource), new(detail));
+
+    /// <summary>Quotes untrusted text for a log line, escaping all but printable ASCII and letters.</summary>
+    public static string Quote(string? text)
+    {
+        var quoted = new StringBuilder("\"");
+        foreach (char c in text.AsSpan(0, Math.Min(text?.Length ?? 0, MaxValueLength)))
+        {
+            if (c is '"' or '\\')
+                quoted.Append('\\').Append(c);
+            else if (c is >= ' ' and <= '~' || char.IsLetter(c))
+                quoted.Append(c);
+            else
+                quoted.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}");
+        }
+
+        return quoted.Append(text?.Length > MaxValueLength ? "...\"" : "\"").ToString();
+    }
+
+    [LoggerMessage(LogLevel.Information,
+        "authenticated principal={Principal} address={Address} listener={Listener} mechanism={Mechanism}")]
+    private static partial void LogAuthenticated(
+        ILogger logger, Quoted principal, Quoted address, Quoted listener, Quoted mechanism);
+
+    [LoggerMessage(LogLevel.Warning, "authentication failed user={User} address={Address} listener={Listener} "
+        + "mechanism={Mechanism} reason={Reason}")]
+    private static partial void LogAuthenticationFailed(
+        ILogger logger, Quoted user, Quoted address, Quoted listener, Quoted mechanism, Quoted reason);
+
+    [LoggerMessage(LogLevel.Warning,
+        "denied principal={Principal} address={Address} client={Client} operation={Operation} resource={Resource}")]
+    private static partial void LogDenied(
+        ILogger logger, Quoted principal, Quoted address, Quoted client, Quoted operation, Quoted resource);
+
+    [LoggerMessage(LogLevel.Information,
+        "changed principal={Principal} address={Address} action={Action} resource={Resource} detail={Detail}")]
+    private static partial void LogChanged(
+        ILogger logger, Quoted principal, Quoted address, Quoted action, Quoted resource, Quoted detail);
+
+    /// <summary>Escapes its text only if the line is written.</summary>
+    private readonly struct Quoted(string? text)
+    {
+        public override string ToString() => Quote(text);
+    }
+}

@@ -1,0 +1,13 @@
+namespace Broker.Server.Security;
+
+/// <summary>The caller of a service, whichever protocol it uses.</summary>
+/// <param name="Address">The client's IP address, without the port.</param>
+/// <param name="ClientId">Chosen by the client and not authenticated; empty if it sent none.</param>
+/// <param name="Listener">The listener whose broker addresses the client can reach.</param>
+/// <param name="Cancellation">Cancelled when the caller no longer waits for the result.</param>
+internal readonly record struct CallContext(
+    Principal Principal, string Address, string ClientId, string Listener, CancellationToken Cancellation)
+{
+    /// <summary>How long the call may wait for a quorum.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
+}
