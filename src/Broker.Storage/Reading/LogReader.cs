@@ -12,7 +12,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
     /// <summary>A read from files takes at least this much, unless the segment ends before.</summary>
     private const int SmallestPiece = 4 << 10;
 
-    private const int LargestPiece = 16 << 20;
+    private const int LargestPiece = 4 << 20;
 
     public ReadOutcome Read(ReadRequest request, LogSlices into)
     {
@@ -90,6 +90,10 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
                 floor++;
             end = floor < index.Count ? index[floor].Position : end;
         }
+
+        // Stop after the last requested entry: each entry that is returned keeps the whole piece in memory.
+        if (!request.IsByOffset && index.FloorByIndex(request.LastIndex) + 1 is var after && after < index.Count)
+            end = Math.Min(end, index[after].Position);
 
         if (into.Entries > 0 && end - start.Position > left + SegmentIndex.Spacing)
             end = start.Position;

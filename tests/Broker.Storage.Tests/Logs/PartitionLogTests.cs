@@ -10,6 +10,21 @@ public sealed class PartitionLogTests : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("broker-log-").FullName;
 
     [Fact]
+    public void A_read_for_a_follower_holds_no_more_of_the_file_than_its_entries()
+    {
+        var written = new LogBench(_files, _root);
+        for (int i = 0; i < 30; i++)
+            written.Append(EntryKind.Data, 1, 100_000);
+        written.Round();
+        using LogBench bench = written.Reopen();
+        using var slices = new LogSlices();
+
+        bench.Log.ReadFrames(new LogIndex(3), new LogIndex(4), int.MaxValue, bench.Log.Truncations, slices);
+
+        Assert.Equal((2, slices.Bytes), (slices.Entries, slices.Frames[0].Buffer.Length));
+    }
+
+    [Fact]
     public void What_was_flushed_is_there_after_a_restart()
     {
         var bench = new LogBench(_files, _root);

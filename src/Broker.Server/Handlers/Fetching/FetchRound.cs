@@ -13,6 +13,9 @@ namespace Broker.Server.Handlers.Fetching;
 /// </summary>
 internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : IDisposable
 {
+    /// <summary>A response counts as full after this many reads whose first batch did not fit in it.</summary>
+    private const int MaxWastedReads = 8;
+
     private readonly List<FetchPart> _parts = [];
 
     /// <summary>The parts kept for reuse.</summary>
@@ -68,17 +71,23 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         int room = memory.Room(maxBytes);
         IsThrottled = room == 0 && maxBytes > 0;
         long total = 0;
+        int wasted = 0;
         bool isDecided = false;
         for (int i = 0; i < Count; i++)
         {
             FetchPart part = _parts[i];
             if (part.Partition is not null)
             {
-                bool reads = part.Preferred == BrokerId.None && !IsThrottled;
+                bool reads = part.Preferred == BrokerId.None && !IsThrottled && wasted < MaxWastedReads;
                 int most = reads ? (int)Math.Clamp(room - total, 0, part.MaxBytes) : 0;
                 part.Outcome = await part.Partition.ReadAsync(part.Position, most, total == 0, part.Slices);
                 total += part.Slices.Bytes;
                 IsThrottled |= part.Slices.IsThrottled;
+                if (reads && most < part.MaxBytes && total > 0 && part.Slices.Bytes == 0
+                    && part.Position.Offset < part.Outcome.LastStable)
+                {
+                    wasted++;
+                }
             }
 
             isDecided |= part.IsDecided;
