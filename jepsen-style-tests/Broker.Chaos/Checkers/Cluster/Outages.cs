@@ -8,6 +8,12 @@ namespace Broker.Chaos.Checkers.Cluster;
 /// </summary>
 public static class Outages
 {
+    /// <summary>
+    /// All registers count as this key: they share the metadata log, and a writer abandons its register after a failed
+    /// write, so only a write to another register can end the outage.
+    /// </summary>
+    private const int AllRegisters = 0;
+
     /// <summary>All of them, however short.</summary>
     public static IEnumerable<Outage> Of(History history)
     {
@@ -32,16 +38,18 @@ public static class Outages
         {
             if (trying.Since is { } since)
             {
-                yield return new Outage(key, trying.From, trying.LastHeard, since, EndedBy: null);
+                // A writer's attempts to create its next register are not in the history.
+                long end = since.Function == Functions.Write
+                    ? history.Operations.Last(operation => operation.Process != Operation.Nemesis).Time
+                    : trying.LastHeard;
+                yield return new Outage(key, trying.From, end, since, EndedBy: null);
             }
         }
     }
 
-    /// <summary>The partitions that an operation sends to, or the register that it writes.</summary>
+    /// <summary>The partitions that an operation sends to, or the key of all registers.</summary>
     internal static IEnumerable<int> KeysWrittenBy(Operation operation) =>
-        operation is { Function: Functions.Write, Value: Register register }
-            ? [register.Key]
-            : operation.Sends().Select(send => send.Key);
+        operation.Function == Functions.Write ? [AllRegisters] : operation.Sends().Select(send => send.Key);
 
     /// <summary>What is known of one key at the moment.</summary>
     private sealed class Trying
