@@ -16,7 +16,7 @@ internal static class ProjectTable
         ["Broker.Storage"] = ["Broker.Model"],
         ["Broker.Raft"] = ["Broker.Model"],
         ["Broker.Replication"] = ["Broker.Model", "Broker.Raft", "Broker.Storage"],
-        ["Broker.Metadata"] = ["Broker.Model"],
+        ["Broker.Metadata"] = ["Broker.Model", "Broker.Generators" + Analyzer],
         ["Broker.MetadataQuorum"] = ["Broker.Model", "Broker.Metadata", "Broker.Storage"],
         ["Broker.Server"] =
         [

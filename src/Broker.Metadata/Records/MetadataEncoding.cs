@@ -9,19 +9,22 @@ namespace Broker.Metadata;
 /// <summary>How the model's values stand in records: identities as 16 bytes, numbers as numbers.</summary>
 internal static class MetadataEncoding
 {
-    public static readonly MessagePackSerializerOptions Options = MessagePackSerializerOptions.Standard
-        .WithSecurity(MessagePackSecurity.UntrustedData)
-        .WithResolver(CompositeResolver.Create(
-            [
-                new NumberFormatter<BrokerId>(id => id.Value, value => new BrokerId(value)),
-                new NumberFormatter<Term>(term => term.Value, value => new Term(value)),
-                new IdentityFormatter<TopicId>(id => id.Value, value => new TopicId(value)),
-                new IdentityFormatter<ClusterId>(id => id.Value, value => new ClusterId(value)),
-                new IdentityFormatter<Incarnation>(id => id.Value, value => new Incarnation(value)),
-                new IdentityFormatter<ProcessIncarnation>(id => id.Value, value => new ProcessIncarnation(value)),
-                new AddressFormatter(),
-            ],
-            [StandardResolver.Instance]));
+    public static readonly IMessagePackFormatter[] ModelFormatters =
+    [
+        new NumberFormatter<BrokerId>(id => id.Value, value => new BrokerId(value)),
+        new NumberFormatter<Term>(term => term.Value, value => new Term(value)),
+        new IdentityFormatter<TopicId>(id => id.Value, value => new TopicId(value)),
+        new IdentityFormatter<ClusterId>(id => id.Value, value => new ClusterId(value)),
+        new IdentityFormatter<Incarnation>(id => id.Value, value => new Incarnation(value)),
+        new IdentityFormatter<ProcessIncarnation>(id => id.Value, value => new ProcessIncarnation(value)),
+        new AddressFormatter(),
+    ];
+
+    /// <summary>Has no dynamic fallback, so a missing formatter fails in every build, not only under AOT.</summary>
+    public static readonly MessagePackSerializerOptions Options =
+        new MessagePackSerializerOptions(
+            CompositeResolver.Create([.. ModelFormatters, .. GeneratedFormatters.All], []))
+        .WithSecurity(MessagePackSecurity.UntrustedData);
 
     private sealed class NumberFormatter<T>(Func<T, int> toNumber, Func<int, T> fromNumber) : IMessagePackFormatter<T>
     {
