@@ -40,6 +40,8 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         Options options, IStateMachine machine, LogFiles files, DiskReserve reserve, VoterStore voters)
         : base(options, machine)
     {
+        if (HostPlatform.UsesPortableIo)
+            LogHandles.ReopenShared(this, options.Location);
         _files = files;
         _reserve = reserve;
         _voters = voters;

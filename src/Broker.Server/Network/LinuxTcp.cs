@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Broker.Storage;
 
 namespace Broker.Server.Network;
 
@@ -32,7 +33,7 @@ internal static class LinuxTcp
 
     private static void Set(Socket socket, int option)
     {
-        if (!OperatingSystem.IsLinux())
+        if (HostPlatform.UsesPortableIo)
             return;
 
         try

@@ -19,7 +19,11 @@ internal static class Libc
     private const int FileSystemWords = 14; // struct statvfs on 64 bits, with what it reserves
     private const int FileSystemFlags = 9; // the place of f_flag in it
     private const ulong ReadOnly = 1;
-    private const int OpenDirectoryFlags = 0x10000 | 0x80000; // O_DIRECTORY | O_CLOEXEC, read only
+    private const int CloseOnExec = 0x80000;
+
+    /// <summary>O_DIRECTORY. The two architectures swap its value with that of O_DIRECT.</summary>
+    private static readonly int DirectoryOnly =
+        RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x4000 : 0x10000;
 
     private static readonly DescriptorFunction FdatasyncFunction = Find<DescriptorFunction>("fdatasync");
     private static readonly DescriptorFunction FsyncFunction = Find<DescriptorFunction>("fsync");
@@ -55,7 +59,7 @@ internal static class Libc
         int descriptor;
         do
         {
-            descriptor = OpenDirectoryFunction(name, OpenDirectoryFlags);
+            descriptor = OpenDirectoryFunction(name, DirectoryOnly | CloseOnExec);
             errno = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
         }
         while (descriptor < 0 && errno == Interrupted);
@@ -91,7 +95,8 @@ internal static class Libc
 
     private static string MessageOf(int errno) => $"{Marshal.GetPInvokeErrorMessage(errno)} (errno {errno})";
 
-    private static T Find<T>(string function) where T : Delegate =>
-        Marshal.GetDelegateForFunctionPointer<T>(
+    private static T Find<T>(string function) where T : Delegate => HostPlatform.UsesPortableIo
+        ? throw new PlatformNotSupportedException($"Portable I/O must not use the Linux function {function}.")
+        : Marshal.GetDelegateForFunctionPointer<T>(
             NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), function));
 }

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Broker.Storage;
 
-internal sealed class PosixFile(SafeFileHandle handle, string path) : IFile
+internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlusher? portable = null) : IFile
 {
     public long Length => RandomAccess.GetLength(handle);
 
@@ -32,6 +32,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string path) : IFile
         try
         {
             RandomAccess.Write(handle, bytes, position);
+            portable?.MarkWritten(this);
         }
         catch (Exception error) when (PosixErrors.IsIo(error))
         {
@@ -44,6 +45,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string path) : IFile
         try
         {
             RandomAccess.Write(handle, pieces, position);
+            portable?.MarkWritten(this);
         }
         catch (Exception error) when (PosixErrors.IsIo(error))
         {
@@ -56,6 +58,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string path) : IFile
         try
         {
             RandomAccess.SetLength(handle, length);
+            portable?.MarkWritten(this);
         }
         catch (Exception error) when (PosixErrors.IsIo(error))
         {
@@ -63,17 +66,41 @@ internal sealed class PosixFile(SafeFileHandle handle, string path) : IFile
         }
     }
 
-    public void Flush() => WithDescriptor(static (descriptor, path) => Libc.Fdatasync(descriptor, path));
+    public void Flush() => Flush(Libc.Fdatasync);
 
-    public void FlushWithMetadata() => WithDescriptor(static (descriptor, path) => Libc.Fsync(descriptor, path));
+    public void FlushWithMetadata() => Flush(Libc.Fsync);
+
+    public void FlushPortably()
+    {
+        try
+        {
+            RandomAccess.FlushToDisk(handle);
+        }
+        catch (Exception error) when (PosixErrors.IsIo(error))
+        {
+            throw new FlushFailedException($"flush of {path} failed: {error.Message}");
+        }
+    }
 
     public void DropCacheBehind(long from, long to)
     {
-        if (to > from)
+        if (to > from && portable is null)
             WithDescriptor((descriptor, _) => Libc.DropCache(descriptor, from, to - from));
     }
 
-    public void Dispose() => handle.Dispose();
+    public void Dispose()
+    {
+        portable?.BeforeClose(this);
+        handle.Dispose();
+    }
+
+    private void Flush(Action<int, string> onLinux)
+    {
+        if (portable is null)
+            WithDescriptor(onLinux);
+        else
+            portable.Flush(this);
+    }
 
     private void WithDescriptor(Action<int, string> action)
     {

@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Broker.Storage;
 
 /// <summary>
-/// The operating system's files, on Linux. The one place that opens, lists, renames and flushes. Owns a few flush
-/// threads and one descriptor per flushed file system until it is disposed.
+/// The operating system's files. The one place that opens, lists, renames and flushes. Owns a few flush
+/// threads and one descriptor per flushed file system until it is disposed. See also <see cref="HostPlatform"/>.
 /// </summary>
 public sealed class PosixFileSystem : IFileSystem, IDisposable
 {
@@ -15,6 +15,9 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     private readonly FlushThreads _threads = new(count: 3);
     private readonly Lock _gate = new();
+
+    private readonly PortableFlusher? _portable =
+        HostPlatform.UsesPortableIo ? new(file => ((PosixFile)file).FlushPortably()) : null;
 
     /// <summary>
     /// A descriptor reports only those write-back errors that happened after it was opened, so the one that syncfs is
@@ -27,7 +30,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
     {
         try
         {
-            return File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
+            return HostPlatform.UsesPortableIo ? "" : File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
         }
         catch (Exception error) when (PosixErrors.IsIo(error))
         {
@@ -38,6 +41,9 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
     /// <summary>This process's soft limit on open file descriptors, or null if it is unknown or unlimited.</summary>
     public static int? ReadDescriptorLimit()
     {
+        if (HostPlatform.UsesPortableIo)
+            return null;
+
         try
         {
             string? line = File.ReadLines("/proc/self/limits")
@@ -56,7 +62,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         try
         {
             SafeFileHandle handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, Sharing);
-            return new PosixFile(handle, path);
+            return new PosixFile(handle, path, _portable);
         }
         catch (Exception error) when (PosixErrors.IsIo(error))
         {
@@ -92,6 +98,14 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     public void FlushDirectory(string path)
     {
+        if (_portable is not null)
+        {
+            // .NET cannot open a directory.
+            if (!Directory.Exists(path))
+                throw new StorageException($"could not flush the directory {path}: it does not exist");
+            return;
+        }
+
         int descriptor = OpenDirectory(path);
         try
         {
@@ -113,6 +127,12 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     public void FlushFileSystem(string path)
     {
+        if (_portable is not null)
+        {
+            _portable.FlushAll();
+            return;
+        }
+
         int descriptor;
         lock (_gate)
         {
@@ -129,13 +149,13 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
     /// </summary>
     public long AvailableBytes(string path)
     {
-        var drive = new DriveInfo(path);
-        return Environment.IsPrivilegedProcess
+        var drive = new DriveInfo(Path.GetFullPath(path));
+        return Environment.IsPrivilegedProcess && _portable is null
             ? Math.Max(0, drive.TotalFreeSpace - Math.Min(drive.TotalSize / 50, MostKeptByFileSystem))
             : drive.AvailableFreeSpace;
     }
 
-    public long TotalBytes(string path) => new DriveInfo(path).TotalSize;
+    public long TotalBytes(string path) => new DriveInfo(Path.GetFullPath(path)).TotalSize;
 
     public IDisposable? TryLock(string path)
     {
@@ -143,7 +163,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         {
             return File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException error) when (error.HResult == Libc.WouldBlock)
+        catch (IOException error) when (PosixErrors.IsLocked(error))
         {
             return null;
         }

@@ -20,7 +20,7 @@ internal sealed partial class BrokerProcess(int id, string configuration, string
     public string Http => http;
 
     /// <summary>A command prefix that executes the broker in place, such as <c>nsenter</c>.</summary>
-    public IReadOnlyList<string> Launcher { get; init; } = [];
+    public IReadOnlyList<string> Launcher { get; set; } = [];
 
     public int ProcessId => _process!.Id;
 

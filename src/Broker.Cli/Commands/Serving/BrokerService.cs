@@ -1,13 +1,14 @@
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Http;
+using Broker.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Cli.Commands.Serving;
 
 /// <summary>A broker node and its HTTP server under the host's life cycle; the broker's end is the host's.</summary>
-internal sealed class BrokerService(
+internal sealed partial class BrokerService(
     BrokerOptions options, BrokerNode node, ILoggerFactory loggers, IHostApplicationLifetime lifetime)
     : BackgroundService
 {
@@ -21,6 +22,8 @@ internal sealed class BrokerService(
         // What the host does before it stops its services is time in which others could lead already.
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(
             stoppingToken, lifetime.ApplicationStopping);
+        if (HostPlatform.UsesPortableIo)
+            LogPortableIo(loggers.CreateLogger<BrokerService>());
         using var trimmer = new MemoryTrimmer();
         try
         {
@@ -43,4 +46,8 @@ internal sealed class BrokerService(
             lifetime.StopApplication();
         }
     }
+
+    [LoggerMessage(LogLevel.Warning, "Using portable I/O, which is for development: a power loss can lose acknowledged "
+        + "records. In production, run on Linux x64 or arm64 without BROKER_PORTABLE_IO.")]
+    private static partial void LogPortableIo(ILogger logger);
 }
