@@ -28,7 +28,7 @@ public sealed record BrokerOptions
     /// <summary>Null if no HTTP is served.</summary>
     public HostAndPort? HttpBind { get; init; }
 
-    /// <summary>Whether what leaders do is done once before this broker is ready.</summary>
+    /// <summary>Has no effect. Kept for compatibility.</summary>
     public required bool Rehearses { get; init; }
 
     public required IReadOnlyList<MetadataVoter> MetadataVoters { get; init; }

@@ -47,8 +47,7 @@ public static class Settings
 
     public static readonly Setting<bool> Rehearsal = SettingKind.Flag(
         "start.rehearsal.enable", true,
-        "Whether `broker serve` does once, in a small cluster within its own process, what leaders do, before it is "
-        + "ready: .NET has compiled it then, and the first clients do not wait for that.");
+        "Has no effect. Accepted so that configurations of earlier releases still load.");
 
     public static readonly Setting<int> FoundingLevel = SettingKind.Integer(
         "metadata.founding.level", FeatureLevel.Newest, FeatureLevel.Oldest, FeatureLevel.Newest,

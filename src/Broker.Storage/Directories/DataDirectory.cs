@@ -11,7 +11,7 @@ namespace Broker.Storage;
 // ROOT/metadata/                     the metadata group's
 // ROOT/topics/<topic id>/<index>/    one replica's log
 // ROOT/recovery/                     the state of a recovery from the loss of a majority (Broker.Server)
-// ROOT/rehearsal/                    what a start tries out (Broker.Cli); gone when the broker is ready
+// ROOT/rehearsal/                    may be left by an earlier release; ignored
 // ROOT/damaged/votes-<n>/            votes that were lost, as they were found; kept
 // ROOT/damaged/metadata-<n>/         the metadata group's, found damaged; kept
 // ROOT/stray/<n>-<topic id>-<index>/ replicas that the cluster does not know; kept

@@ -20,8 +20,6 @@ internal static class ChildProcess
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        if (program.StartsWith(Tree.Scripts, StringComparison.Ordinal))
-            start.Environment["BROKER__START_REHEARSAL_ENABLE"] = "false";
         string name = $"{Path.GetFileName(program)} {string.Join(' ', start.ArgumentList)}";
         using Process process = Process.Start(start) ?? throw new InvalidOperationException($"{name} did not start");
         Task<string> output = process.StandardOutput.ReadToEndAsync();

@@ -10,7 +10,7 @@ namespace Broker.Interop.Tests.Cluster;
 /// </summary>
 internal sealed class ProcessCluster : IAsyncDisposable
 {
-    /// <summary>A setting that is off here: it takes seconds, at each start, for clients that have time.</summary>
+    /// <summary>Off for the previous release, whose warm-up adds seconds to every start.</summary>
     public const string Rehearsal = "start.rehearsal.enable";
 
     private const int Samples = 3;

@@ -36,7 +36,18 @@ public sealed class SettingEffectTests
             .Where(type => !Loading.Contains(type.DeclaringType ?? type))
             .Where(type => type.Namespace != "Broker.Server.Configuration.Live"));
 
-    public static TheoryData<string> Keys => [.. Settings.All.Select(setting => setting.Key)];
+    public static TheoryData<string> Keys => [.. Settings.All.Except([Settings.Rehearsal]).Select(each => each.Key)];
+
+    [Fact]
+    public void The_rehearsal_setting_is_accepted_and_documented_as_having_no_effect()
+    {
+        Assert.True(Load("--start.rehearsal.enable=true").Rehearses);
+        Assert.False(Load("--start.rehearsal.enable=false").Rehearses);
+        Assert.False(IsRead("BrokerOptions.Rehearses"));
+        Assert.Contains(
+            RepositoryFiles.Read("docs", "configuration.md").Split('\n'),
+            row => row.Contains(Settings.Rehearsal.Key) && row.Contains("Has no effect"));
+    }
 
     [Theory]
     [MemberData(nameof(Keys))]
@@ -66,7 +77,7 @@ public sealed class SettingEffectTests
         Assert.Equal((12, jitterTicks), (raft.ElectionTicks, raft.ElectionJitterTicks));
     }
 
-    // The executable, which this suite does not reference, starts the HTTP server and the rehearsal.
+    // The executable, which this suite does not reference, starts the HTTP server.
     private static bool IsRead(string option) => Read.Contains(option)
         || RepositoryFiles.Read("src", "Broker.Cli", "Commands", "Serving", "BrokerService.cs").Contains(
             option.Replace("BrokerOptions.", "options.", StringComparison.Ordinal), StringComparison.Ordinal);
