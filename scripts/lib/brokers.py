@@ -15,7 +15,7 @@ import urllib.request
 import uuid
 
 ROOT = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", ".."))
-BROKER = os.path.join(ROOT, "src/Broker.Cli/bin/Release/net10.0/broker")
+BROKER = os.environ.get("BROKER_EXECUTABLE") or os.path.join(ROOT, "src/Broker.Cli/bin/Release/net10.0/broker")
 START_SECONDS = 60
 STOP_SECONDS = 60
 WHOLE_SECONDS = 600

@@ -23,18 +23,23 @@ changed_since() {
     find "$@" \( -name bin -o -name obj -o -name node_modules \) -prune -o -newer "$stamp" -print -quit
 }
 
-# dotnet_build TARGET [OPTION]...: the compiler server keeps running for the next build.
-dotnet_build() {
-    DOTNET_TieredPGO=0 dotnet build "$@" -c "$CONFIGURATION" -m:2 -v q -nologo --tl:off
+# dotnet_shared VERB TARGET [OPTION]...: the compiler server keeps running for the next build.
+dotnet_shared() {
+    DOTNET_TieredPGO=0 dotnet "$@" -c "$CONFIGURATION" -m:2 -v q -nologo --tl:off
 }
 
-# Like dotnet_build, but leaves no process behind: the projects share a private compiler server, stopped at the end.
-dotnet_build_isolated() {
+# Like dotnet_shared, but leaves no process behind: the projects share a private compiler server, stopped at the end.
+dotnet_isolated() {
     local pipe="broker-build-$BASHPID-$RANDOM" code=0 sdk
-    dotnet_build "$@" -nodeReuse:false -p:SharedCompilationId="$pipe" || code=$?
+    dotnet_shared "$@" -nodeReuse:false -p:SharedCompilationId="$pipe" || code=$?
     sdk=$(DOTNET_CLI_UI_LANGUAGE=en dotnet --info | sed -n 's/^ *Base Path: *//p')
     dotnet exec "$sdk/Roslyn/bincore/VBCSCompiler.dll" -pipename:"$pipe" -shutdown || true
     return $code
+}
+
+# Prints which of the two to use: tests and CI must leave no process behind.
+dotnet_runner() {
+    if [ -z "${CI:-}${BROKER_TEST_TIER:-}" ]; then echo dotnet_shared; else echo dotnet_isolated; fi
 }
 
 # build_once NAME TARGET FOLDER...: builds TARGET when something in the folders is newer than the last build.
@@ -46,17 +51,18 @@ build_once() {
     mkdir -p "$STATE"
     (
         cd "$ROOT"
-        flock 9
+        if command -v flock >/dev/null; then flock 9; fi # macOS has none
         if [ -f "$stamp" ] && [ -z "$(changed_since "$stamp" "${inputs[@]}")" ]; then
             exit 0
         fi
         require_dotnet
         # Created before the stamp, or the first build's output would look like a change to each project's folder.
-        find "$@" -name node_modules -prune -o -name '*.csproj' -printf '%h/bin\0%h/obj\0' | xargs -0r mkdir -p
+        find "$@" -name node_modules -prune -o -name '*.csproj' -print | while read -r project; do
+            mkdir -p "${project%/*}"/{bin,obj}
+        done
         touch "$stamp.new"
-        local build=dotnet_build
-        [ -z "${CI:-}${BROKER_TEST_TIER:-}" ] || build=dotnet_build_isolated
-        if ! "$build" "$target" >"$STATE/$name.log" 2>&1 9>&-; then
+        echo "Building ${target##*/}. The first build takes a minute or more..." >&2
+        if ! "$(dotnet_runner)" build "$target" >"$STATE/$name.log" 2>&1 9>&-; then
             grep -E ': (error|warning) ' "$STATE/$name.log" | sort -u >&2 || cat "$STATE/$name.log" >&2
             die "the build of $target failed"
         fi

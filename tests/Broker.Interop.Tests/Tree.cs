@@ -5,8 +5,8 @@ internal static class Tree
 {
     public static string Root { get; } = FindRoot();
 
-    public static string Executable { get; } = Path.Combine(
-        Root, "src", "Broker.Cli", "bin", Configuration(), "net10.0", "broker");
+    public static string Executable { get; } = Environment.GetEnvironmentVariable("BROKER_EXECUTABLE")
+        ?? Path.Combine(Root, "src", "Broker.Cli", "bin", Configuration(), "net10.0", "broker");
 
     public static string Suite { get; } = Path.Combine(Root, "tests", "Broker.Interop.Tests");
 

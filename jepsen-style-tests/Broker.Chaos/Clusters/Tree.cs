@@ -5,8 +5,8 @@ public static class Tree
 {
     public static string Root { get; } = FindRoot();
 
-    public static string Broker { get; } =
-        Path.Combine(Root, "src", "Broker.Cli", "bin", "Release", "net10.0", "broker");
+    public static string Broker { get; } = Environment.GetEnvironmentVariable("BROKER_EXECUTABLE")
+        ?? Path.Combine(Root, "src", "Broker.Cli", "bin", "Release", "net10.0", "broker");
 
     private static string FindRoot()
     {

@@ -59,10 +59,10 @@ public sealed class HttpServer : IAsyncDisposable
         WebApplication application = Build(socket, loggers);
         if (node is not null)
             application.MapGet("/health/quorum", context => QuorumProbe.RespondAsync(node, context));
-        application.MapGet("/health/live", () => Results.Text("live\n"));
-        application.MapGet("/health/ready", () => isReady()
+        application.MapGet("/health/live", Results.Text("live\n").ExecuteAsync);
+        application.MapGet("/health/ready", context => (isReady()
             ? Results.Text("ready\n")
-            : Results.Text("not ready\n", statusCode: StatusCodes.Status503ServiceUnavailable));
+            : Results.Text("not ready\n", statusCode: StatusCodes.Status503ServiceUnavailable)).ExecuteAsync(context));
         application.MapPrometheusScrapingEndpoint("/metrics");
         try
         {
