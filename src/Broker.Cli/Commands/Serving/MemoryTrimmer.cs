@@ -8,7 +8,7 @@ namespace Broker.Cli.Commands.Serving;
 /// </summary>
 internal sealed class MemoryTrimmer : IDisposable
 {
-    private const long IdleAllocationBytes = 4 << 20;
+    private const long IdleAllocationBytes = 8 << 20;
     private const long MinGrowthBytes = 32 << 20;
 
     /// <summary>With more small objects than this, a blocking collection could outlast an election timeout.</summary>
@@ -18,7 +18,7 @@ internal sealed class MemoryTrimmer : IDisposable
     private const int IdleIntervals = 2;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan IdleCpuTime = Interval / 20;
+    private static readonly TimeSpan IdleCpuTime = Interval / 5;
 
     private readonly Timer _timer;
     private long _allocated;
