@@ -117,7 +117,7 @@ internal static class Handshake
             ? null
             : $"broker {self.Broker} belongs to cluster {self.Cluster}, "
                 + $"broker {other.Broker} to cluster {other.Cluster}: one of them has the wrong metadata.voters, or "
-                + "needs another data.dir";
+                + "needs another data.dir, or was not given the same 'broker recover' command";
 
     private delegate T Reading<T>(MessagePackReader reader);
 

@@ -49,6 +49,8 @@ internal sealed class Ailment(
             BrokerId[] others = [.. takers.Where(broker => !partition.Replicas.Contains(broker))];
             long size = disks.SizeOf(name);
             return partition.Offline.Count == 0 ? null
+                : _leader is not null && partition.Offline.All(_leader.Learners.Contains)
+                    ? "a reassignment is waiting for the brokers that are down: start them, or cancel it"
                 : 2 * partition.Offline.Count >= partition.Replicas.Count ? "no majority lives: start one of them again"
                 : others.Length == 0 ? "no other broker could take a replica: start one"
                 : others.Any(broker => disks.HasRoom(broker, size)) ? null
