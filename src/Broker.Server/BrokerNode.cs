@@ -8,6 +8,7 @@ using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Node;
 using Broker.Server.Recovery;
+using Broker.Server.Services;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -25,22 +26,12 @@ namespace Broker.Server;
 /// <summary>One broker: everything that it is made of, from its start to its orderly end.</summary>
 public sealed class BrokerNode
 {
-    private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ResignLimit = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan ClientGrace = TimeSpan.FromSeconds(2);
-
-    /// <summary>How long clients hear nothing of what is being handed over.</summary>
-    private static readonly TimeSpan HandOverLimit = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>Those that write without a pause don't find elsewhere as long as they are served.</summary>
-    private static readonly TimeSpan ClientsLimit = TimeSpan.FromMilliseconds(500);
-
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
     private readonly ILogger _logger;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Departure _departure;
+    private readonly ControlledShutdown _shutdown;
     private volatile NodeControl? _control;
     private volatile NodeReplicas? _replicas;
     private volatile bool _isReady;
@@ -49,7 +40,7 @@ public sealed class BrokerNode
     {
         _options = DerivedDefaults.Apply(options, environment.Limits);
         _environment = environment;
-        _departure = new Departure(environment.Time);
+        _shutdown = new ControlledShutdown(new ShutdownOptions(), environment.Time);
         _logger = environment.Loggers.CreateLogger("Broker.Node");
         ResourceLog.Report(_logger, options, _options);
     }
@@ -213,7 +204,7 @@ public sealed class BrokerNode
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
-        parts.Listeners.Serve(HandlersOf(parts, control, replicas), work, ClientGrace);
+        parts.Listeners.Serve(HandlersOf(parts, control, replicas), work, _shutdown.Options.RequestTimeout);
         await rejoined;
         await replicas.UntilLedAreReadyAsync(stop);
         _isReady = true;
@@ -233,7 +224,7 @@ public sealed class BrokerNode
     private ApiDispatcher HandlersOf(NodeParts parts, NodeControl control, NodeReplicas replicas)
     {
         ILogger logger = _environment.Loggers.CreateLogger("Broker.Handlers");
-        ApiDispatcher handlers = HandlerTable.Create(new HandlerServices
+        var services = new NodeServices
         {
             LiveOptions = control.LiveOptions,
             Cluster = control.View,
@@ -245,13 +236,11 @@ public sealed class BrokerNode
             Groups = replicas.Groups,
             Transactions = replicas.Transactions,
             Deadlines = parts.Listeners.Deadlines,
-            Random = new Random(_environment.Random.Next()),
-            Logger = logger,
-            LoggerLevels = _environment.Loggers as LoggerLevels,
-            Meter = _environment.NewMeter("Broker.Server"),
-            Departure = _departure,
-            OtherBrokers = new MeshBrokers(parts.Peers.Mesh),
-        });
+            Ids = new RandomIds(new Random(_environment.Random.Next())),
+            Loggers = _environment.Loggers,
+        };
+        ApiDispatcher handlers = HandlerTable.Create(
+            services, _shutdown, new MeshBrokers(parts.Peers.Mesh), _environment.NewMeter("Broker.Server"));
         MeshBrokers.Serve(parts.Peers.Mesh, handlers, logger);
         return handlers;
     }
@@ -264,11 +253,11 @@ public sealed class BrokerNode
     private async Task LeaveAsync(NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work)
     {
         NodeLog.Stopping(_logger, _options.Id);
-        _departure.Begin();
-        await replicas.DrainAwakeAsync(HandOverLimit);
-        _departure.HandedOver();
-        await _departure.UntilClientsLeftAsync(ClientsLimit);
-        await replicas.DrainAsync(DrainLimit);
+        _shutdown.Begin();
+        await replicas.DrainAwakeAsync(_shutdown.Options.TransferTimeout);
+        _shutdown.CompleteTransfer();
+        await _shutdown.UntilProducersLeftAsync();
+        await replicas.DrainAsync(_shutdown.Options.DrainTimeout);
         await LeaveClusterAsync(parts, control);
         await work.StopAsync();
         NodeLog.Stopped(_logger, _options.Id);
@@ -291,7 +280,7 @@ public sealed class BrokerNode
             return;
         }
 
-        using var limit = new CancellationTokenSource(ResignLimit, _environment.Time);
+        using var limit = new CancellationTokenSource(_shutdown.Options.ResignTimeout, _environment.Time);
         var alone = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         void Look()
         {
@@ -326,6 +315,6 @@ public sealed class BrokerNode
         await control.Lifecycle.LeaveAsync(cancellation);
         await parts.Log.ResignAsync(cancellation);
         if (isFollowed)
-            await control.Watch.UntilLedByAnotherAsync(_options.Id, ResignLimit, cancellation);
+            await control.Watch.UntilLedByAnotherAsync(_options.Id, _shutdown.Options.ResignTimeout, cancellation);
     }
 }

@@ -8,6 +8,9 @@ public static class FeatureLevel
 {
     public const int Oldest = 1;
 
+    /// <summary>ACLs and client quotas are stored, and forwarded requests carry their principal.</summary>
+    public const int AccessControl = 7;
+
     /// <summary>The newest level that this build reads and writes.</summary>
     public const int Newest = 7;
 

@@ -4,10 +4,8 @@ using Broker.Model;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// Lets leaders become true before a client is told of them. A client that loses its leader asks another broker within
-/// a millisecond, earlier than that broker hears of the loss; told the old leader, librdkafka waits a second before it
-/// asks again. So the leaders are asked for a sign of life first, and a partition that has just lost its leader gets
-/// the time of an election. Any thread.
+/// Keeps clients from being sent to a dead leader. For a second after a peer session ends, leaders are pinged before
+/// they are named, and a partition without one gets the time of an election. Otherwise nothing waits. Thread-safe.
 /// </summary>
 /// <param name="hasSession">Whether this broker has a session with that one now.</param>
 /// <param name="signOfLife">Done when the broker has answered, its session has ended, or the time is over.</param>
@@ -43,11 +41,13 @@ internal sealed class LeaderSettling(
     public async ValueTask SettleAsync(
         IClusterView view, IReadOnlyCollection<TopicImage> topics, CancellationToken cancellation)
     {
+        if (!HasLostRecently)
+            return;
+
         try
         {
             await HearFromLeadersAsync(view, topics, cancellation);
-            if (HasLostRecently)
-                await UntilLedAsync(view, topics, cancellation);
+            await UntilLedAsync(view, topics, cancellation);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {

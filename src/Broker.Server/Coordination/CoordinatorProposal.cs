@@ -2,8 +2,8 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Replication;
-using Broker.Server.Network;
 using Broker.Server.Partitions;
+using Broker.Server.Timing;
 using Broker.Storage;
 
 namespace Broker.Server.Coordination;

@@ -1,6 +1,6 @@
 using Broker.Metadata;
 using Broker.Server.Configuration;
-using Broker.Server.Network;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Groups;

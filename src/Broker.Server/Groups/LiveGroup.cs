@@ -1,5 +1,5 @@
 using Broker.Server.Groups.Classic;
-using Broker.Server.Network;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Groups;
 

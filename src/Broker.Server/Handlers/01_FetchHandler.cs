@@ -1,14 +1,15 @@
 using System.Runtime.CompilerServices;
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Configuration;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Handlers.Fetching;
-using Broker.Server.Network;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Server.Services.Fetching;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.FetchRequest, Broker.Protocol.Messages.FetchResponse>;
 
@@ -21,36 +22,18 @@ namespace Broker.Server.Handlers;
 /// (KIP-227); both are a round of parts, and answered the same way. Who names a rack may be sent to a replica that
 /// stands there (KIP-392). A replica id is not looked at: brokers replicate by Raft.
 /// </summary>
-internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
+internal sealed class FetchHandler(
+    FetchService fetch,
+    FetchSessionCache sessions,
+    PartitionFinder finder,
+    ControlledShutdown shutdown,
+    RequestLimits limits) : MessageHandler<FetchRequest, FetchResponse>(ApiKey.Fetch)
 {
     private const int InitialEpoch = 0;
     private const int FinalEpoch = -1;
+    private const short FirstWithStorageError = 6;
     private const short FirstById = 13;
     private const short FirstWithLeaders = 16;
-
-    /// <summary>
-    /// A wait for more than one byte looks again at most so often, since each look reads all that there is.
-    /// </summary>
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(5);
-
-    private static readonly TimeSpan MemoryRetry = TimeSpan.FromMilliseconds(20);
-
-    private readonly FetchRoundPool _rounds;
-    private readonly FetchSessionCache _sessions;
-    private readonly ReplicaSelector _selector;
-
-    public FetchHandler(HandlerServices services)
-        : base(ApiKey.Fetch, services)
-    {
-        RequestLimits limits = services.Options.Requests;
-        _rounds = new FetchRoundPool(services.ResponseMemory);
-        _selector = new ReplicaSelector(services.Options, services.Cluster);
-        _sessions = new FetchSessionCache(
-            limits.FetchSessions, limits.FetchSessionPatience, services.Deadlines.Time, services.NewFetchSession)
-        {
-            MaxPartitions = services.Options.Resources.FetchSessionPartitions,
-        };
-    }
 
     public override bool Overlaps => true;
 
@@ -59,148 +42,86 @@ internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
     {
         FetchRequest request = exchange.Request;
         bool byId = context.Version >= FirstById;
-        FetchRound round = _rounds.Rent();
+        FetchRound round = fetch.Rent();
         exchange.Kept = round;
-        exchange.Response.ErrorCode = Begin(round, request, byId);
+        exchange.Response.ErrorCode = Begin(round, request, byId, out FetchSession? session);
         if (exchange.Response.ErrorCode != ErrorCode.None)
             return true;
 
-        Locate(round, byId);
-        KeepOrSendOn(round, context);
-        if (_selector.Heeds(request.RackId))
-            SendNear(round, request.RackId, context.Listener);
-        int maxBytes = Math.Clamp(request.MaxBytes, 0, Services.Options.Requests.MaxFetchBytes);
-        if (round.Count > 0 && !await round.ReadAsync(request.MinBytes, maxBytes) && request.MaxWaitMs > 0)
-            await WaitAsync(round, request, maxBytes, context);
-
-        if (Services.Departure.IsUnderWay && round.Has(ErrorCode.NotLeaderOrFollower)
-            && !await Services.Departure.SettleAsync(
-                context.Session,
-                context.Version >= FirstWithLeaders,
-                () => AreLedElsewhere(
-                    round.Parts.Where(part => part.Code == ErrorCode.NotLeaderOrFollower), context.Listener)))
-        {
+        fetch.Locate(context.Call, round, byId, request.RackId);
+        ServeAsFollower(round, context);
+        if (!await fetch.ReadAsync(round, request.MinBytes, request.MaxBytes) && request.MaxWaitMs > 0)
+            await WaitAsync(round, request, context);
+        if (shutdown.IsInProgress && round.Has(ErrorCode.NotLeaderOrFollower) && !await RedirectAsync(round, context))
             return false;
-        }
 
-        Answer(exchange, round, context);
+        fetch.Complete(round);
+        Answer(exchange, round, session, context);
         return true;
     }
 
-    // A client that does not understand who leads waits for a timer of its own when it hears that this broker does no
-    // more (librdkafka: half a second). It learns of that soon enough when it asks for metadata the next time. Where
-    // this broker stops, everybody is sent on when others lead all that they read here: once, and not for each
-    // partition. Until then they hear of some records only with the next ones, so those who understand don't stay long.
-    private void KeepOrSendOn(FetchRound round, in RequestContext context)
+    // A former leader keeps serving a consumer without leader hints until it refreshes its metadata. A stopping broker
+    // does so until all of the consumer's partitions have new leaders, so that the consumer moves only once.
+    private void ServeAsFollower(FetchRound round, in RequestContext context)
     {
-        Departure departure = Services.Departure;
-        bool understands = context.Version >= FirstWithLeaders;
-        if (understands && !departure.IsUnderWay)
-            return;
-
-        round.Stay(!departure.IsUnderWay
-            || (!departure.IsOver && !(understands && departure.TakesLong)
-                && !AreLedElsewhere(round.Parts, context.Listener)));
+        if (context.Version < FirstWithLeaders)
+        {
+            round.Stay(!shutdown.IsInProgress
+                || !(shutdown.IsTransferred || AreLedElsewhere(round.Parts, context.Listener)));
+        }
     }
 
-    private bool AreLedElsewhere(IEnumerable<FetchPart> parts, string listener) =>
-        parts.All(part => PartitionFinder.IsLedElsewhere(Services.Cluster, part.Topic, part.Index, listener));
+    private ValueTask<bool> RedirectAsync(FetchRound round, RequestContext context) => shutdown.RedirectAsync(
+        context.Session,
+        context.Version >= FirstWithLeaders,
+        () => AreLedElsewhere(round.Parts.Where(part => part.Code == ErrorCode.NotLeaderOrFollower), context.Listener));
 
-    private ErrorCode Begin(FetchRound round, FetchRequest request, bool byId)
+    private bool AreLedElsewhere(IEnumerable<FetchPart> parts, string listener) =>
+        parts.All(part => finder.IsLedElsewhere(part.Topic, part.Index, listener));
+
+    private ErrorCode Begin(FetchRound round, FetchRequest request, bool byId, out FetchSession? kept)
     {
-        int most = Services.Options.Requests.MaxPartitions;
+        kept = null;
+        int most = limits.MaxPartitions;
         if (request.SessionEpoch is InitialEpoch or FinalEpoch)
         {
-            _sessions.Close(request.SessionId);
-            return round.TryAsk(request, most) ? ErrorCode.None : ErrorCode.InvalidRequest;
+            sessions.Close(request.SessionId);
+            return FetchDecoding.TryAdd(round, request, most) ? ErrorCode.None : ErrorCode.InvalidRequest;
         }
 
-        if (_sessions.Use(request.SessionId) is not { } session)
+        if (sessions.Use(request.SessionId) is not { } session)
             return ErrorCode.FetchSessionIdNotFound;
 
         int before = session.Count;
         ErrorCode refusal = session.Begin(request, byId, most, round);
-        if (session.Count == 0 || session.Count > most || (session.Count > before && !_sessions.Fits(0)))
-            _sessions.Close(session.Id);
+        if (session.Count == 0 || session.Count > most || (session.Count > before && !sessions.Fits(0)))
+            sessions.Close(session.Id);
         else
-            round.Session = session;
+            kept = session;
         return refusal;
     }
 
-    private void Locate(FetchRound round, bool byId)
+    private async ValueTask WaitAsync(FetchRound round, FetchRequest request, RequestContext context)
     {
-        ClusterImage image = Services.Cluster.Image;
-        TopicImage? topic = null;
-        for (int i = 0; i < round.Count; i++)
-        {
-            FetchPart part = round[i];
-            if (i == 0 || !part.Key.IsOfSameTopic(round[i - 1].Key))
-                topic = byId ? image.FindTopic(part.Key.Topic) : image.FindTopic(part.Key.Name);
-            part.Topic = topic;
-            part.Error = PartitionFinder.Find(Services, topic, part.Index, out IPartition? partition);
-            part.Partition = partition;
-            if (topic is null && byId)
-                part.Error = ErrorCode.UnknownTopicId;
-        }
-    }
-
-    private void SendNear(FetchRound round, string rack, string listener)
-    {
-        bool isNear = _selector.IsNear(rack);
-        for (int i = 0; i < round.Count; i++)
-        {
-            FetchPart part = round[i];
-            if (part.Partition is null)
-                continue;
-            if (isNear)
-                part.ComeNear();
-            else if (part.Partition.Leader.Leader == Services.Cluster.Self)
-                part.Preferred = _selector.Choose(part.Topic!, part.Index, rack, listener);
-        }
-    }
-
-    private async ValueTask WaitAsync(
-        FetchRound round, FetchRequest request, int maxBytes, RequestContext context)
-    {
-        ClientSession session = context.Session;
         var wait = new FetchWait();
         Action end = wait.End;
-        session.BeginWait((short)ApiKey.Fetch, end);
-        Services.Deadlines.Add(wait.Deadline, Services.Deadlines.After(TimeSpan.FromMilliseconds(request.MaxWaitMs)));
-        using CancellationTokenRegistration registration = session.Closed.UnsafeRegister(
-            static wait => ((FetchWait)wait!).End(), wait);
+        CallContext call = context.Call with { Timeout = TimeSpan.FromMilliseconds(request.MaxWaitMs) };
+        context.Session.BeginWait((short)ApiKey.Fetch, end);
         try
         {
-            while (true)
-            {
-                round.Watch(wait);
-                if (await round.ReadAsync(request.MinBytes, maxBytes) || wait.IsOver)
-                    return;
-
-                // The records are read again after the wait, and other fetches need the memory meanwhile.
-                round.ReleaseRecords();
-                if (round.IsThrottled)
-                    await Task.Delay(MemoryRetry, Services.Deadlines.Time, CancellationToken.None);
-                else
-                    await wait.WaitAsync();
-                round.Unwatch(wait);
-                KeepOrSendOn(round, context);
-                if (request.MinBytes > 1 && !wait.IsOver)
-                    await Task.Delay(LookAgain, Services.Deadlines.Time, CancellationToken.None);
-            }
+            await fetch.WaitAsync(
+                call, round, request.MinBytes, request.MaxBytes, wait, () => ServeAsFollower(round, context));
         }
         finally
         {
-            round.Unwatch(wait);
-            Services.Deadlines.Remove(wait.Deadline);
-            session.EndWait((short)ApiKey.Fetch, end);
+            context.Session.EndWait((short)ApiKey.Fetch, end);
         }
     }
 
-    private void Answer(Answers exchange, FetchRound round, in RequestContext context)
+    private void Answer(Answers exchange, FetchRound round, FetchSession? session, in RequestContext context)
     {
         (FetchRequest request, FetchResponse response) = (exchange.Request, exchange.Response);
-        if (round.Session is { } session)
+        if (session is not null)
         {
             if (!session.Settle(request, round))
             {
@@ -211,7 +132,7 @@ internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
             response.SessionId = session.Id;
         }
         else if (request.SessionEpoch == InitialEpoch)
-            response.SessionId = _sessions.Open(round, context.Version >= FirstById);
+            response.SessionId = sessions.Open(round, context.Version >= FirstById);
 
         Fill(response, round, context);
     }
@@ -241,7 +162,9 @@ internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
         FetchResponse.PartitionData answer, FetchPart part, FetchResponse response, in RequestContext context)
     {
         answer.PartitionIndex = part.Index;
-        answer.ErrorCode = part.Code;
+        answer.ErrorCode = part.Code == ErrorCode.KafkaStorageError && context.Version < FirstWithStorageError
+            ? ErrorCode.NotLeaderOrFollower
+            : part.Code;
         answer.Records = RecordBytes.Empty;
         AddAborted(answer, part);
         (answer.HighWatermark, answer.LastStableOffset, answer.LogStartOffset) = (-1, -1, -1);
@@ -276,8 +199,8 @@ internal sealed class FetchHandler : MessageHandler<FetchRequest, FetchResponse>
     private void AddHint(
         FetchResponse.PartitionData answer, FetchPart part, FetchResponse response, in RequestContext context)
     {
-        if (!PartitionFinder.TryFindHint(
-            Services, answer.ErrorCode, part.Topic, part.Index, context.Listener,
+        if (!finder.TryFindHint(
+            answer.ErrorCode, part.Topic, part.Index, context.Listener,
             out LeaderView leader, out NodeAddress node))
         {
             return;

@@ -1,9 +1,9 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Partitions;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.ListOffsetsRequest, Broker.Protocol.Messages.ListOffsetsResponse>;
 
@@ -14,8 +14,8 @@ namespace Broker.Server.Handlers;
 /// OFFSET_NOT_AVAILABLE until then, LEADER_NOT_AVAILABLE before version 5 (KIP-207). There is no tier: its end is -1.
 /// Version 0 returns a list, here of one offset.
 /// </summary>
-internal sealed class ListOffsetsHandler(HandlerServices services)
-    : MessageHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets, services)
+internal sealed class ListOffsetsHandler(PartitionService partitions)
+    : MessageHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets)
 {
     private const long Latest = -1;
     private const long MaxTimestamp = -3;
@@ -27,7 +27,6 @@ internal sealed class ListOffsetsHandler(HandlerServices services)
     {
         foreach (ListOffsetsRequest.ListOffsetsTopic wish in exchange.Request.Topics)
         {
-            TopicImage? topic = Services.Cluster.Image.FindTopic(wish.Name);
             ListOffsetsResponse.ListOffsetsTopicResponse answers = exchange.Response.Topics.Add();
             answers.Name = wish.Name;
             foreach (ListOffsetsRequest.ListOffsetsPartition part in wish.Partitions)
@@ -35,7 +34,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services)
                 ListOffsetsResponse.ListOffsetsPartitionResponse answer = answers.Partitions.Add();
                 answer.PartitionIndex = part.PartitionIndex;
                 bool readCommitted = exchange.Request.IsolationLevel == 1;
-                await LookUpAsync(topic, part, readCommitted, context.Version, answer);
+                await LookUpAsync(wish.Name, part, readCommitted, context, answer);
             }
         }
 
@@ -43,16 +42,13 @@ internal sealed class ListOffsetsHandler(HandlerServices services)
     }
 
     private async ValueTask LookUpAsync(
-        TopicImage? topic,
+        string topic,
         ListOffsetsRequest.ListOffsetsPartition part,
         bool readCommitted,
-        short version,
+        RequestContext context,
         ListOffsetsResponse.ListOffsetsPartitionResponse answer)
     {
-        answer.ErrorCode = PartitionFinder.Find(Services, topic, part.PartitionIndex, out IPartition? partition);
-        if (partition is null)
-            return;
-
+        short version = context.Version;
         if (version < FirstVersionWith(part.Timestamp))
         {
             answer.ErrorCode = ErrorCode.UnsupportedVersion;
@@ -60,18 +56,15 @@ internal sealed class ListOffsetsHandler(HandlerServices services)
         }
 
         var epoch = new Term(part.CurrentLeaderEpoch);
-        OffsetOutcome outcome = await partition.LookUpAsync(
-            part.Timestamp == EarliestPendingUpload ? LatestTiered : part.Timestamp, epoch, readCommitted);
+        var partition = new TopicPartition(topic, part.PartitionIndex);
+        long time = part.Timestamp == EarliestPendingUpload ? LatestTiered : part.Timestamp;
+        (ErrorCode error, OffsetOutcome outcome) =
+            await partitions.ListOffsetAsync(context.Call, partition, time, epoch, readCommitted);
 
         // Version 0 has no "not found": a time after the last record gives the end of the log.
-        if (version == 0 && outcome is { Fault: PartitionFault.None, Offset.Value: < 0 })
-            outcome = await partition.LookUpAsync(Latest, epoch, readCommitted);
-        answer.ErrorCode = outcome.Fault switch
-        {
-            PartitionFault.LeaderNotReady when version < 5 => ErrorCode.LeaderNotAvailable,
-            PartitionFault.LeaderNotReady => ErrorCode.OffsetNotAvailable,
-            _ => FaultCode.OfRead(outcome.Fault),
-        };
+        if (version == 0 && error == ErrorCode.None && outcome.Offset.Value < 0)
+            (error, outcome) = await partitions.ListOffsetAsync(context.Call, partition, Latest, epoch, readCommitted);
+        answer.ErrorCode = error == ErrorCode.OffsetNotAvailable && version < 5 ? ErrorCode.LeaderNotAvailable : error;
         if (answer.ErrorCode == ErrorCode.None)
         {
             answer.Timestamp = outcome.Timestamp;

@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Handlers.Transactions;
 using Broker.Server.Network.Frames;
@@ -14,17 +15,17 @@ namespace Broker.Server.Handlers;
 /// </summary>
 internal sealed class ApiVersionsHandler : ApiHandler
 {
-    private readonly HandlerServices _services;
+    private readonly IClusterView _cluster;
     private readonly IReadOnlyList<ApiDescription> _apis;
 
-    public ApiVersionsHandler(HandlerServices services, IReadOnlyList<ApiHandler> others)
+    public ApiVersionsHandler(IClusterView cluster, IReadOnlyList<ApiHandler> others)
         : base(ApiKey.ApiVersions)
     {
-        _services = services;
+        _cluster = cluster;
         _apis = [.. others.Select(handler => handler.Api).Append(Api).OrderBy(api => api.Key)];
     }
 
-    public override async ValueTask<ResponseFrame?> HandleAsync(RequestContext context)
+    public override ValueTask<ResponseFrame?> HandleAsync(RequestContext context)
     {
         short version = context.Version;
         try
@@ -37,12 +38,11 @@ internal sealed class ApiVersionsHandler : ApiHandler
             context.Frame.Release();
         }
 
-        await _services.Departure.GreetAsync();
         var answer = new ApiVersionsResponse();
         if (Api.CanRead(version))
         {
             Fill(answer, _apis);
-            FillFeatures(answer, _services.Cluster.Image);
+            FillFeatures(answer, _cluster.Image);
         }
         else
         {
@@ -51,9 +51,9 @@ internal sealed class ApiVersionsHandler : ApiHandler
             version = 0;
         }
 
-        ResponseFrame response = _services.Responses.Rent();
+        ResponseFrame response = context.Buffers.Responses.Rent();
         Frame.WriteResponse(response.Writer, Api, version, context.Header.CorrelationId, answer);
-        return response;
+        return new(response);
     }
 
     private static void Fill(ApiVersionsResponse answer, IEnumerable<ApiDescription> apis)
@@ -95,9 +95,9 @@ internal sealed class ApiVersionsHandler : ApiHandler
     }
 
     /// <summary>Learns who asks. A body that cannot be read closes the connection, as everywhere.</summary>
-    private void Read(in RequestContext context)
+    private static void Read(in RequestContext context)
     {
-        var reader = new ProtocolReader(context.Frame.Memory, _services.Names);
+        var reader = new ProtocolReader(context.Frame.Memory, context.Buffers.Names);
         RequestHeader.Read(ref reader);
         var request = new ApiVersionsRequest();
         request.Read(ref reader, context.Version);

@@ -1,10 +1,10 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Replication;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Partitions;
+using Broker.Server.Security;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.DeleteRecordsRequest, Broker.Protocol.Messages.DeleteRecordsResponse>;
 
@@ -16,30 +16,25 @@ namespace Broker.Server.Handlers;
 /// replicas may hear of the log start a little later; none that leads shows an older one. A time that is over says
 /// nothing of whether the records are going.
 /// </summary>
-internal sealed class DeleteRecordsHandler(HandlerServices services)
-    : MessageHandler<DeleteRecordsRequest, DeleteRecordsResponse>(ApiKey.DeleteRecords, services)
+internal sealed class DeleteRecordsHandler(PartitionService partitions)
+    : MessageHandler<DeleteRecordsRequest, DeleteRecordsResponse>(ApiKey.DeleteRecords)
 {
     private const long ToHighWatermark = -1;
     private const long NoLowWatermark = -1;
 
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
-        TimeSpan patience = Patience.Of(exchange.Request.TimeoutMs);
+        CallContext call = context.CallWithin(exchange.Request.TimeoutMs);
         var deletions = new List<Task>();
         foreach (DeleteRecordsRequest.DeleteRecordsTopic wish in exchange.Request.Topics)
         {
-            TopicImage? topic = Services.Cluster.Image.FindTopic(wish.Name);
             DeleteRecordsResponse.DeleteRecordsTopicResult results = exchange.Response.Topics.Add();
             results.Name = wish.Name;
             foreach (DeleteRecordsRequest.DeleteRecordsPartition part in wish.Partitions)
             {
                 DeleteRecordsResponse.DeleteRecordsPartitionResult result = results.Partitions.Add();
                 (result.PartitionIndex, result.LowWatermark) = (part.PartitionIndex, NoLowWatermark);
-                result.ErrorCode = PartitionFinder.Find(Services, topic, part.PartitionIndex, out IPartition? found);
-                if (InternalTopics.IsInternal(wish.Name))
-                    result.ErrorCode = ErrorCode.InvalidTopicException;
-                else if (found is not null)
-                    deletions.Add(DeleteAsync(found, part.Offset, patience, result, context.Session.Closed));
+                deletions.Add(DeleteAsync(call, wish.Name, part.Offset, result));
             }
         }
 
@@ -47,17 +42,12 @@ internal sealed class DeleteRecordsHandler(HandlerServices services)
         return true;
     }
 
-    private static async Task DeleteAsync(
-        IPartition partition,
-        long offset,
-        TimeSpan patience,
-        DeleteRecordsResponse.DeleteRecordsPartitionResult result,
-        CancellationToken cancellation)
+    private async Task DeleteAsync(
+        CallContext call, string topic, long offset, DeleteRecordsResponse.DeleteRecordsPartitionResult result)
     {
-        Offset? before = offset == ToHighWatermark ? null : new Offset(offset);
-        DeleteOutcome outcome = await partition.DeleteRecordsAsync(before, patience, cancellation);
-        result.ErrorCode = FaultCode.OfDelete(outcome.Fault);
-        if (outcome.Fault == PartitionFault.None)
-            result.LowWatermark = outcome.LogStart.Value;
+        (result.ErrorCode, Offset start) = await partitions.DeleteRecordsAsync(
+            call, new(topic, result.PartitionIndex), offset == ToHighWatermark ? null : new Offset(offset));
+        if (result.ErrorCode == ErrorCode.None)
+            result.LowWatermark = start.Value;
     }
 }

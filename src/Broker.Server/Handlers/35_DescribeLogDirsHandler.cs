@@ -1,9 +1,8 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Partitions;
+using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 
@@ -11,62 +10,30 @@ namespace Broker.Server.Handlers;
 /// DescribeLogDirs, versions 1 to 5: the one data directory of the broker that is asked, with its replicas. A replica's
 /// size is that of its log's files; it never lags behind itself, and none is on its way to another directory.
 /// </summary>
-internal sealed class DescribeLogDirsHandler(HandlerServices services)
-    : MessageHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(ApiKey.DescribeLogDirs, services)
+internal sealed class DescribeLogDirsHandler(LogDirService logDirs)
+    : MessageHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(ApiKey.DescribeLogDirs)
 {
     protected override ValueTask<bool> AnswerAsync(
         Exchange<DescribeLogDirsRequest, DescribeLogDirsResponse> exchange, RequestContext context)
     {
+        (exchange.Response.ErrorCode, LogDirService.LogDir? directory) = logDirs.Describe(
+            context.Call,
+            exchange.Request.Topics?.SelectMany(
+                topic => topic.Partitions.Select(index => new TopicPartition(topic.Topic, index))));
+        if (directory is null)
+            return ValueTask.FromResult(true);
+
         DescribeLogDirsResponse.DescribeLogDirsResult result = exchange.Response.Results.Add();
-        result.LogDir = Services.Options.DataDirectory;
-        result.IsCordoned = Services.Cluster.Image.IsDraining(Services.Cluster.Self);
-        (result.TotalBytes, result.UsableBytes) = Services.DiskSpace();
-        if (exchange.Request.Topics is { } topics)
-            AddAsked(result, topics);
-        else
-            AddAll(result);
+        (result.LogDir, result.IsCordoned) = (directory.Path, directory.IsDraining);
+        (result.TotalBytes, result.UsableBytes) = directory.Space;
+        foreach (IGrouping<string, (int Index, long Bytes)> replicas in directory.Replicas)
+        {
+            DescribeLogDirsResponse.DescribeLogDirsTopic topic = result.Topics.Add();
+            topic.Name = replicas.Key;
+            foreach ((int index, long bytes) in replicas)
+                topic.Partitions.Add(new() { PartitionIndex = index, PartitionSize = bytes });
+        }
+
         return ValueTask.FromResult(true);
-    }
-
-    // What this broker has no replica of is left out, as in Kafka: another one has it.
-    private void AddAsked(
-        DescribeLogDirsResponse.DescribeLogDirsResult result,
-        IEnumerable<DescribeLogDirsRequest.DescribableLogDirTopic> topics)
-    {
-        foreach (DescribeLogDirsRequest.DescribableLogDirTopic asked in topics)
-        {
-            if (Services.Cluster.Image.FindTopic(asked.Topic) is not { } topic)
-                continue;
-
-            Add(result, topic, asked.Partitions.Distinct()
-                .Select(index => Services.Partitions.Find(new PartitionId(topic.Id, index)))
-                .OfType<IPartition>());
-        }
-    }
-
-    private void AddAll(DescribeLogDirsResponse.DescribeLogDirsResult result)
-    {
-        foreach (IGrouping<TopicId, IPartition> hosted in Services.Partitions.All().GroupBy(each => each.Id.Topic))
-        {
-            if (Services.Cluster.Image.FindTopic(hosted.Key) is { } topic)
-                Add(result, topic, hosted);
-        }
-    }
-
-    private static void Add(
-        DescribeLogDirsResponse.DescribeLogDirsResult result, TopicImage topic, IEnumerable<IPartition> hosted)
-    {
-        DescribeLogDirsResponse.DescribeLogDirsTopic? shown = null;
-        foreach (IPartition partition in hosted)
-        {
-            if (shown is null)
-            {
-                shown = result.Topics.Add();
-                shown.Name = topic.Name;
-            }
-
-            DescribeLogDirsResponse.DescribeLogDirsPartition size = shown.Partitions.Add();
-            (size.PartitionIndex, size.PartitionSize) = (partition.Id.Index, partition.SizeInBytes);
-        }
     }
 }

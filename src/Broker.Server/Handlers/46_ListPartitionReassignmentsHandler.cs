@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Listing = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.ListPartitionReassignmentsRequest,
     Broker.Protocol.Messages.ListPartitionReassignmentsResponse>;
@@ -12,46 +13,23 @@ namespace Broker.Server.Handlers;
 /// ListPartitionReassignments, version 0: what is under way, by an image that has all that was decided before the
 /// request. Topics and partitions that are not there, or do not move, are left out, as Kafka does.
 /// </summary>
-internal sealed class ListPartitionReassignmentsHandler(HandlerServices services)
+internal sealed class ListPartitionReassignmentsHandler(ReassignmentService reassignments)
     : MessageHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
-        ApiKey.ListPartitionReassignments, services)
+        ApiKey.ListPartitionReassignments)
 {
     protected override async ValueTask<bool> AnswerAsync(Listing exchange, RequestContext context)
     {
-        ListPartitionReassignmentsRequest request = exchange.Request;
-        TimeSpan timeout = Patience.AtLeastDefault(request.TimeoutMs);
-        if (!await Services.Cluster.BarrierAsync(timeout, context.Session.Closed))
-        {
-            exchange.Response.ErrorCode = ErrorCode.RequestTimedOut;
-            exchange.Response.ErrorMessage = "The metadata group has no leader that could be asked.";
-            return true;
-        }
-
-        ClusterImage image = Services.Cluster.Image;
-        if (request.Topics is null)
-        {
-            foreach (TopicImage topic in image.Topics.Values)
-                Fill(exchange.Response, topic, Enumerable.Range(0, topic.Partitions.Count));
-            return true;
-        }
-
-        foreach (ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics asked in request.Topics)
-        {
-            if (image.FindTopic(asked.Name) is { } topic)
-                Fill(exchange.Response, topic, asked.PartitionIndexes.Where(index => IsOf(topic, index)));
-        }
-
+        ListPartitionReassignmentsResponse response = exchange.Response;
+        ((response.ErrorCode, response.ErrorMessage), List<(TopicImage, int[])> moving) = await reassignments.ListAsync(
+            context.Call with { Timeout = Patience.AtLeastDefault(exchange.Request.TimeoutMs) },
+            exchange.Request.Topics?.Select(topic => (topic.Name, topic.PartitionIndexes.AsEnumerable())));
+        foreach ((TopicImage topic, int[] partitions) in moving)
+            Fill(response, topic, partitions);
         return true;
     }
 
-    private static bool IsOf(TopicImage topic, int index) => (uint)index < (uint)topic.Partitions.Count;
-
-    private static void Fill(ListPartitionReassignmentsResponse response, TopicImage topic, IEnumerable<int> partitions)
+    private static void Fill(ListPartitionReassignmentsResponse response, TopicImage topic, int[] moving)
     {
-        int[] moving = [.. partitions.Where(index => topic.Partitions[index].Reassignment is not null)];
-        if (moving.Length == 0)
-            return;
-
         ListPartitionReassignmentsResponse.OngoingTopicReassignment entry = response.Topics.Add();
         entry.Name = topic.Name;
         foreach (int index in moving)

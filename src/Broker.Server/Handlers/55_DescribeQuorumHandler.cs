@@ -3,8 +3,11 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Replication;
+using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Partitions;
+using Broker.Server.Security;
+using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 
@@ -14,11 +17,9 @@ namespace Broker.Server.Handlers;
 /// partitions, which Kafka refuses, the leader answers. Who does not lead says who does, and what it knows of its own
 /// replica; what Kafka has no field for is in a tagged one.
 /// </summary>
-internal sealed class DescribeQuorumHandler(HandlerServices services)
-    : MessageHandler<DescribeQuorumRequest, DescribeQuorumResponse>(ApiKey.DescribeQuorum, services)
+internal sealed class DescribeQuorumHandler(ClusterService admin, PartitionService partitions, IClusterView cluster)
+    : MessageHandler<DescribeQuorumRequest, DescribeQuorumResponse>(ApiKey.DescribeQuorum)
 {
-    internal const string MetadataTopic = "__cluster_metadata";
-
     protected override async ValueTask<bool> AnswerAsync(
         Exchange<DescribeQuorumRequest, DescribeQuorumResponse> exchange, RequestContext context)
     {
@@ -31,10 +32,12 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
             {
                 DescribeQuorumResponse.PartitionData shown = topic.Partitions.Add();
                 shown.PartitionIndex = partition.PartitionIndex;
-                if (asked.TopicName == MetadataTopic)
-                    await DescribeMetadataAsync(shown, context.Session.Closed);
+                if (asked.TopicName == ClusterService.MetadataTopic)
+                    await DescribeMetadataAsync(shown, context.Call);
                 else
-                    await DescribeAsync(asked.TopicName, shown, context.Session.Closed);
+                    await DescribeAsync(asked.TopicName, shown, context.Call);
+                if (shown.ErrorCode == ErrorCode.ClusterAuthorizationFailed)
+                    (response.ErrorCode, response.ErrorMessage) = (shown.ErrorCode, shown.ErrorMessage);
             }
         }
 
@@ -45,7 +48,7 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
     private void AddNodes(DescribeQuorumResponse response, string listenerName)
     {
         foreach ((BrokerRegistration broker, HostAndPort address) in
-            BrokerAddresses.Alive(Services.Cluster, listenerName))
+            BrokerAddresses.Alive(cluster, listenerName))
         {
             DescribeQuorumResponse.Node node = response.Nodes.Add();
             node.NodeId = broker.Id;
@@ -58,22 +61,19 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
     }
 
     private async ValueTask DescribeAsync(
-        string name, DescribeQuorumResponse.PartitionData shown, CancellationToken cancellation)
+        string name, DescribeQuorumResponse.PartitionData shown, CallContext call)
     {
-        BrokerId self = Services.Options.Id;
-        TopicImage? topic = Services.Cluster.Image.FindTopic(name);
-        shown.ErrorCode = PartitionFinder.Find(Services, topic, shown.PartitionIndex, out IPartition? partition);
-        if (topic is null || shown.ErrorCode == ErrorCode.UnknownTopicOrPartition)
+        BrokerId self = cluster.Self;
+        (shown.ErrorCode, LeaderView leader, GroupView? view) =
+            await partitions.DescribeQuorumAsync(call, new(name, shown.PartitionIndex));
+        if (shown.ErrorCode != ErrorCode.None)
         {
-            shown.ErrorMessage = "There is no such partition.";
+            shown.ErrorMessage = ErrorText.MessageFor(shown.ErrorCode);
             return;
         }
 
-        LeaderView leader = Services.Cluster.LeaderOf(topic, shown.PartitionIndex);
-        GroupView? view = partition is null ? null : await partition.ViewAsync(cancellation);
         if (view is not null)
         {
-            leader = new LeaderView(view.Status.Leader, view.Status.Term);
             var quorum = new QuorumShown(view, self);
             quorum.FillOwn(shown.Raft = new DescribeQuorumResponse.RaftState());
             if (view.Status.IsLeader)
@@ -90,17 +90,13 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
         : $"Broker {self} does not lead it; ask broker {leader}.";
 
     private async ValueTask DescribeMetadataAsync(
-        DescribeQuorumResponse.PartitionData partition, CancellationToken cancellation)
+        DescribeQuorumResponse.PartitionData partition, CallContext call)
     {
-        if (partition.PartitionIndex != 0 || Services.Voters is not { } voters)
-        {
-            partition.ErrorCode = ErrorCode.UnknownTopicOrPartition;
-            partition.ErrorMessage =
-                $"Only partition 0 of {MetadataTopic} can be described, by a broker that runs the metadata group.";
+        ((partition.ErrorCode, partition.ErrorMessage), QuorumDescription? quorum) =
+            await admin.DescribeQuorumAsync(call, partition.PartitionIndex);
+        if (quorum is null)
             return;
-        }
 
-        QuorumDescription quorum = await voters.DescribeAsync(cancellation);
         partition.LeaderId = quorum.Leadership.Leader;
         partition.LeaderEpoch = (int)quorum.Leadership.Term;
         partition.HighWatermark = quorum.Applied;

@@ -1,8 +1,7 @@
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.UpdateFeaturesRequest, Broker.Protocol.Messages.UpdateFeaturesResponse>;
 
@@ -12,8 +11,8 @@ namespace Broker.Server.Handlers;
 /// UpdateFeatures, versions 0 to 2. Any broker takes it. One feature can be raised, <see cref="BrokerFeature"/>, whose
 /// level only goes up, whatever downgrade the request allows; raising it to where it is, is granted.
 /// </summary>
-internal sealed class UpdateFeaturesHandler(HandlerServices services)
-    : MessageHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(ApiKey.UpdateFeatures, services)
+internal sealed class UpdateFeaturesHandler(ClusterService admin)
+    : MessageHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(ApiKey.UpdateFeatures)
 {
     private const short FirstWithoutResults = 2;
 
@@ -37,16 +36,9 @@ internal sealed class UpdateFeaturesHandler(HandlerServices services)
         return true;
     }
 
-    private async ValueTask<(ErrorCode Code, string? Message)> RaiseAsync(
-        UpdateFeaturesRequest.FeatureUpdateKey update, UpdateFeaturesRequest request, RequestContext context)
-    {
-        (ControllerFault fault, Refusal? refusal) = await Services.Controller.RaiseFeatureLevelAsync(
-            update.MaxVersionLevel,
-            request.ValidateOnly,
-            Patience.Of(request.TimeoutMs),
-            context.Session.Closed);
-        return RefusalCode.Of(fault, refusal);
-    }
+    private Task<(ErrorCode Code, string? Message)> RaiseAsync(
+        UpdateFeaturesRequest.FeatureUpdateKey update, UpdateFeaturesRequest request, in RequestContext context) =>
+        admin.RaiseLevelAsync(context.CallWithin(request.TimeoutMs), update.MaxVersionLevel, request.ValidateOnly);
 
     private static (ErrorCode Code, string? Message)? Objection(
         UpdateFeaturesRequest.FeatureUpdateKey update, HashSet<string> twice) =>

@@ -3,6 +3,8 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Security;
+using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 
@@ -11,8 +13,8 @@ namespace Broker.Server.Handlers;
 /// leader through
 /// any broker.
 /// </summary>
-internal sealed class DescribeClusterHandler(HandlerServices services)
-    : MessageHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, services)
+internal sealed class DescribeClusterHandler(IClusterView cluster, Authorizer authorizer)
+    : MessageHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster)
 {
     private const sbyte Brokers = 1;
     private const sbyte Controllers = 2;
@@ -21,7 +23,6 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
         Exchange<DescribeClusterRequest, DescribeClusterResponse> exchange, RequestContext context)
     {
         (DescribeClusterRequest request, DescribeClusterResponse response) = (exchange.Request, exchange.Response);
-        IClusterView cluster = Services.Cluster;
         response.EndpointType = request.EndpointType;
         response.ClusterId = cluster.Image.ClusterId.ToString();
         if (request.EndpointType != Brokers)
@@ -35,7 +36,7 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
 
         response.ControllerId = cluster.Controller;
         if (request.IncludeClusterAuthorizedOperations)
-            response.ClusterAuthorizedOperations = AuthorizedOperations.OfCluster;
+            response.ClusterAuthorizedOperations = authorizer.OperationsOn(context.Call, Resource.Cluster);
 
         foreach (BrokerRegistration broker in cluster.Image.Brokers.Values)
         {

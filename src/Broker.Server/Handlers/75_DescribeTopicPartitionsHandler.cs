@@ -1,7 +1,10 @@
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Security;
+using Broker.Server.Services;
 using Page = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.DescribeTopicPartitionsRequest, Broker.Protocol.Messages.DescribeTopicPartitionsResponse>;
 
@@ -12,9 +15,10 @@ namespace Broker.Server.Handlers;
 /// partitions; then
 /// a cursor for the next page. Eligible leader replicas are Kafka's own and always empty: Raft needs none.
 /// </summary>
-internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
+internal sealed class DescribeTopicPartitionsHandler(
+    MetadataService metadata, IClusterView cluster, Authorizer authorizer)
     : MessageHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
-        ApiKey.DescribeTopicPartitions, services)
+        ApiKey.DescribeTopicPartitions)
 {
     private const int LargestPage = 2000;
 
@@ -22,9 +26,9 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
     {
         DescribeTopicPartitionsRequest request = exchange.Request;
         DescribeTopicPartitionsRequest.PageCursor? cursor = request.Cursor;
-        ClusterImage image = Services.Cluster.Image;
+        CallContext call = context.Call;
         IEnumerable<string> names = request.Topics.Count == 0
-            ? image.Topics.Keys
+            ? metadata.List(call).Select(topic => topic.Name)
             : request.Topics.Select(topic => topic.Name).Distinct().Order(StringComparer.Ordinal);
 
         if (cursor is not null
@@ -43,7 +47,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
                 continue;
 
             int first = order == 0 ? cursor!.PartitionIndex : 0;
-            if (!Fill(exchange.Response, name, image.FindTopic(name), first, ref room))
+            if (!Fill(exchange.Response, name, call, first, ref room))
                 break;
         }
 
@@ -52,7 +56,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
 
     /// <summary>False: the page is full, and the cursor says where the next one begins.</summary>
     private bool Fill(
-        DescribeTopicPartitionsResponse response, string name, TopicImage? topic, int first, ref int room)
+        DescribeTopicPartitionsResponse response, string name, in CallContext call, int first, ref int room)
     {
         if (room == 0)
         {
@@ -62,18 +66,16 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
 
         DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic entry = response.Topics.Add();
         entry.Name = name;
+        (_, _, entry.ErrorCode, TopicImage? topic) = metadata.Describe(call, name);
         if (topic is null)
         {
-            entry.ErrorCode = TopicNames.Check(name) is null
-                ? ErrorCode.UnknownTopicOrPartition
-                : ErrorCode.InvalidTopicException;
             room--;
             return true;
         }
 
         entry.TopicId = topic.Id;
         entry.IsInternal = InternalTopics.IsInternal(name);
-        entry.TopicAuthorizedOperations = AuthorizedOperations.OfTopic;
+        entry.TopicAuthorizedOperations = authorizer.OperationsOn(call, Resource.Topic(name));
         for (int i = first; i < topic.Partitions.Count; i++)
         {
             if (room == 0)
@@ -92,7 +94,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
     private void FillPartition(
         DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition entry, TopicImage topic, int index)
     {
-        var shown = PartitionShown.Of(Services.Cluster, topic, index);
+        var shown = PartitionShown.Of(cluster, topic, index);
         entry.PartitionIndex = index;
         entry.ErrorCode = shown.Error;
         entry.LeaderId = shown.Leader.Leader;

@@ -1,7 +1,7 @@
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 
@@ -9,17 +9,15 @@ namespace Broker.Server.Handlers;
 /// AddRaftVoter, versions 0 and 1. The broker has to run and follow the metadata; where it listens is known from its
 /// registration, so the request's listeners are not looked at. The response always waits for the commit.
 /// </summary>
-internal sealed class AddRaftVoterHandler(HandlerServices services, IMetadataVoters voters)
-    : MessageHandler<AddRaftVoterRequest, AddRaftVoterResponse>(ApiKey.AddRaftVoter, services)
+internal sealed class AddRaftVoterHandler(ClusterService admin)
+    : MessageHandler<AddRaftVoterRequest, AddRaftVoterResponse>(ApiKey.AddRaftVoter)
 {
     protected override async ValueTask<bool> AnswerAsync(
         Exchange<AddRaftVoterRequest, AddRaftVoterResponse> exchange, RequestContext context)
     {
         (AddRaftVoterRequest request, AddRaftVoterResponse response) = (exchange.Request, exchange.Response);
-        (response.ErrorCode, response.ErrorMessage) =
-            VoterFault.Of(Services.Cluster.Image, request.ClusterId, request.VoterId, request.VoterDirectoryId)
-            ?? VoterFault.Of(await voters.AddAsync(
-                request.VoterId, Patience.Of(request.TimeoutMs), context.Session.Closed));
+        (response.ErrorCode, response.ErrorMessage) = await admin.AddVoterAsync(
+            context.CallWithin(request.TimeoutMs), request.ClusterId, request.VoterId, request.VoterDirectoryId);
         return true;
     }
 }

@@ -1,13 +1,13 @@
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 
 /// <summary>RemoveRaftVoter, version 0. The broker need not run. The request names no time to wait.</summary>
-internal sealed class RemoveRaftVoterHandler(HandlerServices services, IMetadataVoters voters)
-    : MessageHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(ApiKey.RemoveRaftVoter, services)
+internal sealed class RemoveRaftVoterHandler(ClusterService admin)
+    : MessageHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(ApiKey.RemoveRaftVoter)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
@@ -15,9 +15,8 @@ internal sealed class RemoveRaftVoterHandler(HandlerServices services, IMetadata
         Exchange<RemoveRaftVoterRequest, RemoveRaftVoterResponse> exchange, RequestContext context)
     {
         (RemoveRaftVoterRequest request, RemoveRaftVoterResponse response) = (exchange.Request, exchange.Response);
-        (response.ErrorCode, response.ErrorMessage) =
-            VoterFault.Of(Services.Cluster.Image, request.ClusterId, request.VoterId, request.VoterDirectoryId)
-            ?? VoterFault.Of(await voters.RemoveAsync(request.VoterId, Limit, context.Session.Closed));
+        (response.ErrorCode, response.ErrorMessage) = await admin.RemoveVoterAsync(
+            context.Call with { Timeout = Limit }, request.ClusterId, request.VoterId, request.VoterDirectoryId);
         return true;
     }
 }

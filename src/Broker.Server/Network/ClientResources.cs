@@ -1,5 +1,6 @@
 using Broker.Server.Configuration;
 using Broker.Server.Network.Frames;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Network;

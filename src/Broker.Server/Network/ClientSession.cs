@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Broker.Server.Network.Frames;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Network;
@@ -14,15 +15,6 @@ namespace Broker.Server.Network;
 /// </summary>
 public sealed class ClientSession : IDisposable
 {
-    /// <summary>Answers that wait for the last ones; a client that sends so much meanwhile sends for ever.</summary>
-    private const int MostKeptBack = 16;
-
-    /// <summary>
-    /// A client that numbers its batches has so many under way and no more. Then it has the next ready, and would lose
-    /// it.
-    /// </summary>
-    private const int IdempotentWindow = 5;
-
     private readonly IRequestDispatcher _dispatcher;
     private readonly SessionLimits _limits;
     private readonly ILogger _logger;
@@ -34,10 +26,7 @@ public sealed class ClientSession : IDisposable
     private readonly Wake _nextIsFinished = new();
     private long _finishedBytes;
     private int _inFlight;
-    private int _letGo;
-    private bool _isLeaving;
     private bool _isEnded;
-    private Action? _becameIdle;
 
     public ClientSession(IRequestDispatcher dispatcher, ClientIdentity client, SessionLimits limits, ILogger logger)
     {
@@ -56,34 +45,13 @@ public sealed class ClientSession : IDisposable
     /// <summary>Ends waits that nobody is interested in any more: a fetch's for records.</summary>
     public CancellationToken Closed => _closed.Token;
 
-    /// <summary>The client said that it is our SDK: it goes to a new leader in any moment.</summary>
+    /// <summary>Whether the client identified itself as the .NET SDK.</summary>
     public bool IsOfSdk { get; set; }
 
     public bool IsIdle => InFlight == 0;
 
     /// <summary>Requests that have come and are not answered yet.</summary>
     public int InFlight => Volatile.Read(ref _inFlight);
-
-    /// <summary>From now on told each time that everything has been answered; only the first who asks for it
-    /// is.</summary>
-    public void WhenIdle(Action becameIdle) => Interlocked.CompareExchange(ref _becameIdle, becameIdle, null);
-
-    /// <summary>
-    /// The client is to go elsewhere and to lose nothing by it: answers wait for those to requests of the same kind
-    /// that are under way, and the connection ends with them. Who hears them and the end at once has nothing under way.
-    /// </summary>
-    public void Leave()
-    {
-        (short Api, Action End)[] waits;
-        lock (_gate)
-        {
-            _isLeaving = true;
-            waits = [.. _waits];
-        }
-
-        foreach ((_, Action end) in waits)
-            end();
-    }
 
     /// <summary>Waits until the outcome is known of all that was asked before this request.</summary>
     public Task UntilNextAsync(RequestFrame request) => WaitAsync(request, forOutcomes: true);
@@ -112,11 +80,8 @@ public sealed class ClientSession : IDisposable
         lock (_gate)
         {
             _waits.Add((api, end));
-            if (!_isLeaving
-                && _begun.SkipWhile(begun => begun.Api != api || begun.IsFinished).All(begun => begun.Api == api))
-            {
+            if (_begun.SkipWhile(begun => begun.Api != api || begun.IsFinished).All(begun => begun.Api == api))
                 return;
-            }
         }
 
         end();
@@ -232,15 +197,13 @@ public sealed class ClientSession : IDisposable
             lock (_gate)
             {
                 isOver = _isEnded && _begun.Count == 0;
-                if (!_begun.TryPeek(out next) || !next.IsFinished || (next.Failure is not null && !tellsFailure)
-                    || IsKeptBack())
+                if (!_begun.TryPeek(out next) || !next.IsFinished || (next.Failure is not null && !tellsFailure))
                 {
                     response = null;
                     return false;
                 }
 
                 _begun.Dequeue();
-                _letGo = Math.Max(0, _letGo - 1);
             }
 
             response = next.Response;
@@ -251,25 +214,6 @@ public sealed class ClientSession : IDisposable
             if (next.Failure is not null)
                 throw next.Failure;
         }
-    }
-
-    // Under the lock, with at least one finished.
-    private bool IsKeptBack()
-    {
-        if (!_isLeaving)
-            return false;
-
-        if (_letGo == 0 && _begun.Count == IdempotentWindow)
-            _letGo = _begun.TakeWhile(begun => begun.IsFinished).Count();
-        if (_letGo > 0)
-            return false;
-
-        BegunRequest[] unfinished = [.. _begun.Where(begun => !begun.IsFinished)];
-        _isEnded |= unfinished.Length == 0 || _begun.Count > MostKeptBack;
-
-        // Another kind of request may take long: to join a group, for example.
-        short api = _begun.Peek().Api;
-        return unfinished.Length > 0 && unfinished.All(begun => begun.Api == api);
     }
 
     // Under the lock.
@@ -325,7 +269,7 @@ public sealed class ClientSession : IDisposable
         lock (_gate)
         {
             begun.IsFinished = true;
-            isNext = _begun.Peek() == begun || _isLeaving;
+            isNext = _begun.Peek() == begun;
             WakeWaiting();
         }
 
@@ -335,10 +279,8 @@ public sealed class ClientSession : IDisposable
 
     private void Done()
     {
-        int left = Interlocked.Decrement(ref _inFlight);
+        Interlocked.Decrement(ref _inFlight);
         _roomForRequest.Set();
-        if (left == 0)
-            Volatile.Read(ref _becameIdle)?.Invoke();
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Broker.Server.Configuration;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Network;
 

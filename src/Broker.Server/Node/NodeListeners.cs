@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;

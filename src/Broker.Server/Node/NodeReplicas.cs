@@ -5,7 +5,6 @@ using Broker.Replication;
 using Broker.Server.Compaction;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
-using Broker.Server.Coordination;
 using Broker.Server.Elections;
 using Broker.Server.Groups;
 using Broker.Server.Partitions;

@@ -2,9 +2,9 @@ using System.Threading.Tasks.Sources;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
-using Broker.Server.Network;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Timing;
 using Broker.Storage;
 
 namespace Broker.Server.Partitions;

@@ -1,4 +1,4 @@
-using Broker.Server.Network;
+using Broker.Server.Timing;
 using Broker.Storage;
 
 namespace Broker.Server.Partitions;

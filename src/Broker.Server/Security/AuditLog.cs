@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Broker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Security;
@@ -28,6 +29,15 @@ internal sealed partial class AuditLog(ILogger logger)
     /// <param name="resource">Such as <c>Topic:orders</c>.</param>
     public void Changed(in CallContext call, string action, string resource, string detail = "") => LogChanged(
         logger, new(call.Principal.ToString()), new(call.Address), new(action), new(resource), new(detail));
+
+    /// <summary>Logs a change that succeeded, or that timed out and may still take effect.</summary>
+    public void Changed(in CallContext call, string action, Resource resource, ErrorCode result, string detail = "")
+    {
+        if (result == ErrorCode.None)
+            Changed(call, action, resource.ToString(), detail);
+        else if (result == ErrorCode.RequestTimedOut)
+            Changed(call, action, resource.ToString(), $"(timed out, outcome unknown) {detail}");
+    }
 
     /// <summary>Quotes untrusted text for a log line, escaping all but printable ASCII and letters.</summary>
     public static string Quote(string? text)

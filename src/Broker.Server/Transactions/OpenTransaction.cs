@@ -1,4 +1,4 @@
-using Broker.Server.Network;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Transactions;
 

@@ -1,5 +1,5 @@
 using Broker.Model;
-using Broker.Server.Network;
+using Broker.Server.Timing;
 using Broker.Server.Transactions.Ending;
 using Microsoft.Extensions.Logging;
 

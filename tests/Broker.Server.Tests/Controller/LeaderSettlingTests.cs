@@ -27,8 +27,16 @@ public sealed class LeaderSettlingTests
     }
 
     [Fact]
-    public async Task Leaders_that_answer_are_asked_once_and_nothing_is_waited_for()
+    public void No_broker_is_pinged_in_steady_state()
     {
+        Assert.True(SettleAsync().IsCompletedSuccessfully);
+        Assert.Empty(_asked);
+    }
+
+    [Fact]
+    public async Task After_a_lost_session_each_leader_is_pinged_once()
+    {
+        _settling.Lost();
         _cluster.Overlay(_topic, 1, leader: 3, epoch: 6);
         await SettleAsync();
         Assert.Equal([new BrokerId(2), new BrokerId(3)], _asked);
@@ -37,6 +45,7 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task An_own_leadership_needs_nobody_else()
     {
+        _settling.Lost();
         _cluster.Overlay(_topic, 0, leader: 1, epoch: 7);
         _cluster.Overlay(_topic, 1, leader: 1, epoch: 7);
         await SettleAsync();
@@ -46,6 +55,7 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task A_leader_that_is_found_gone_by_the_question_is_replaced_before_the_answer()
     {
+        _settling.Lost();
         _answer = Lose;
         Task settled = SettleAsync();
         Assert.False(settled.IsCompleted);
@@ -66,6 +76,7 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task Without_an_election_the_wait_ends_by_itself()
     {
+        _settling.Lost();
         _answer = Lose;
         Task settled = SettleAsync();
         _time.Advance(LeaderSettling.Election - TimeSpan.FromMilliseconds(1));
@@ -87,6 +98,7 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task A_client_that_went_away_waits_no_longer()
     {
+        _settling.Lost();
         _answer = Lose;
         using var closed = new CancellationTokenSource();
         Task settled = _settling.SettleAsync(_cluster, [_topic], closed.Token).AsTask();

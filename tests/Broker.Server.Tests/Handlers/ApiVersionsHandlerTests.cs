@@ -51,16 +51,15 @@ public sealed class ApiVersionsHandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_comes_to_a_broker_that_stops_is_answered_when_it_may_have_heard_who_leads()
+    public async Task A_stopping_broker_responds_without_delay()
     {
         var time = new FakeTimeProvider();
         using var bench = new HandlerBench(FeatureLevel.Newest, time);
         Assert.True(bench.AskAsync(new ApiVersionsRequest(), 2).IsCompleted);
 
-        bench.Services.Departure.Begin();
+        bench.Shutdown.Begin();
         Task<ApiVersionsResponse> asked = bench.AskAsync(new ApiVersionsRequest(), 2);
-        Assert.False(asked.IsCompleted);
-        time.Advance(TimeSpan.FromMilliseconds(20));
+        Assert.True(asked.IsCompleted);
         Assert.Equal(ErrorCode.None, (await asked).ErrorCode);
     }
 

@@ -253,7 +253,7 @@ public sealed class FetchHandlerTests : IDisposable
     public async Task Under_memory_pressure_large_requests_are_shed_and_small_ones_served()
     {
         _partition.Append(10);
-        MemoryBudget budget = _bench.Services.MessageMemory.Budget;
+        MemoryBudget budget = _bench.Dispatcher.Buffers.Memory.Budget;
         budget.Reserve(budget.Capacity);
         FetchRequest wide = Fetching(12, [.. Enumerable.Repeat((0, 0L), 100)]);
 

@@ -1,14 +1,19 @@
 using System.Buffers.Binary;
+using System.Diagnostics.Metrics;
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Groups;
+using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
+using Broker.Server.Node;
+using Broker.Server.Services;
 using Broker.Server.Tests.Handlers.Departing;
 using Broker.Server.Tests.Network;
 using Broker.Server.Tests.Transactions;
+using Broker.Server.Timing;
 using Broker.Server.Transactions;
 using Broker.Server.Transactions.Ending;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -38,7 +43,7 @@ internal sealed class HandlerBench : IDisposable
     {
         Cluster = new FakeCluster(level);
         Deadlines = new Deadlines(time);
-        Services = new HandlerServices
+        Services = new NodeServices
         {
             LiveOptions = new LiveOptions(TestOptions.With(arguments)),
             Cluster = Cluster,
@@ -65,11 +70,11 @@ internal sealed class HandlerBench : IDisposable
             Voters = Voters,
             DiskSpace = () => new DiskSpace(1000, 400),
             Deadlines = Deadlines,
-            Random = new Random(7),
-            Logger = NullLogger.Instance,
-            OtherBrokers = Others,
+            Ids = new RandomIds(new Random(7)),
+            Loggers = NullLoggerFactory.Instance,
         };
-        Dispatcher = HandlerTable.Create(Services);
+        Shutdown = new ControlledShutdown(new ShutdownOptions(), time);
+        Dispatcher = HandlerTable.Create(Services, Shutdown, Others, Meter);
         _session = new ClientSession(
             Dispatcher, new ClientIdentity("client", "test"), new SessionLimits(10, 1 << 20), NullLogger.Instance);
     }
@@ -88,7 +93,11 @@ internal sealed class HandlerBench : IDisposable
 
     public FakeOtherBrokers Others { get; } = new();
 
-    public HandlerServices Services { get; }
+    public NodeServices Services { get; }
+
+    public ControlledShutdown Shutdown { get; }
+
+    public Meter Meter { get; } = new("Broker.Server");
 
     public Deadlines Deadlines { get; }
 
@@ -140,5 +149,6 @@ internal sealed class HandlerBench : IDisposable
     {
         _session.Dispose();
         Deadlines.Dispose();
+        Meter.Dispose();
     }
 }

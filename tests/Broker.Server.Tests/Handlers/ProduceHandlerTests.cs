@@ -146,7 +146,7 @@ public sealed class ProduceHandlerTests : IDisposable
         Assert.Equal(ErrorCode.InvalidRequiredAcks, One(await _bench.AskAsync(Producing(2, (0, "b")), 9)).ErrorCode);
         ProduceRequest many = Producing(-1, (0, "a"), (1, "b"), (2, "c"), (0, "d"));
         ProduceResponse tooMany = await _bench.AskAsync(many, 9);
-        Assert.Equal(ErrorCode.InvalidRequest, tooMany.Responses[3].PartitionResponses[0].ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRequest, tooMany.Responses[0].PartitionResponses[3].ErrorCode);
         Assert.Empty(_partition.Produced);
     }
 

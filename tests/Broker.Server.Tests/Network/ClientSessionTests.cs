@@ -107,44 +107,21 @@ public sealed class ClientSessionTests : IDisposable
         Assert.Null(await _session.NextAsync());
     }
 
-    [Fact]
-    public async Task Who_is_to_leave_hears_the_last_answers_together_and_then_the_end()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(5)]
+    public async Task An_ended_session_responds_to_requests_in_flight_and_starts_no_others(int inFlight)
     {
-        await BeginAsync(ScriptedDispatcher.Overlapping, 1);
-        await BeginAsync(ScriptedDispatcher.Overlapping, 2);
-        _session.Leave();
-        _dispatcher.Finish(1);
-        await Eventually.HoldsAsync(() => _dispatcher.Answered.Contains(1));
-        Assert.False(_session.TryNext(out _));
-
-        // What comes before the last answer is still served, and what comes after it is not.
-        await BeginAsync(ScriptedDispatcher.Sized, 3);
-        Assert.False(_session.TryNext(out _));
-        _dispatcher.Finish(2);
-        Assert.Equal(new List<int> { 1 }, await NextAsync(1));
-        await BeginAsync(ScriptedDispatcher.Sized, 4);
-        Assert.Equal(new List<int> { 2, 3 }, await NextAsync(2));
-        Assert.True(_session.IsOver);
-        Assert.DoesNotContain(4, _dispatcher.Begun);
-    }
-
-    [Fact]
-    public async Task Who_has_a_window_full_of_batches_under_way_does_not_leave_with_the_next_in_its_hands()
-    {
-        for (int i = 1; i <= 5; i++)
+        for (int i = 1; i <= inFlight; i++)
             await BeginAsync(ScriptedDispatcher.Overlapping, i);
-        _session.Leave();
-        _dispatcher.Finish(1);
-        _dispatcher.Finish(2);
-        await Eventually.HoldsAsync(() => _dispatcher.Answered.Contains(2));
-        Assert.Equal(new List<int> { 1, 2 }, await NextAsync(2));
-
+        _session.End();
         await BeginAsync(ScriptedDispatcher.Sized, 6);
-        Assert.False(_session.TryNext(out _));
-        for (int i = 3; i <= 5; i++)
+        for (int i = inFlight; i >= 1; i--)
             _dispatcher.Finish(i);
-        Assert.Equal(new List<int> { 3, 4, 5, 6 }, await NextAsync(4));
+
+        Assert.Equal(Enumerable.Range(1, inFlight), await NextAsync(inFlight));
         Assert.True(_session.IsOver);
+        Assert.DoesNotContain(6, _dispatcher.Begun);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using Broker.Metadata;
-using Broker.Server.Network;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Tests.Partitions;
 

@@ -3,10 +3,10 @@ using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Configuration;
-using Broker.Server.Network;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Broker.Server.Network;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Groups.Consumer;
 

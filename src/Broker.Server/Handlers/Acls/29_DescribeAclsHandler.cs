@@ -5,8 +5,8 @@ using Broker.Server.Handlers.Dispatch;
 namespace Broker.Server.Handlers.Acls;
 
 /// <summary>DescribeAcls, versions 1 to 3: SECURITY_DISABLED, as from Kafka without an authorizer.</summary>
-internal sealed class DescribeAclsHandler(HandlerServices services)
-    : MessageHandler<DescribeAclsRequest, DescribeAclsResponse>(ApiKey.DescribeAcls, services)
+internal sealed class DescribeAclsHandler()
+    : MessageHandler<DescribeAclsRequest, DescribeAclsResponse>(ApiKey.DescribeAcls)
 {
     protected override ValueTask<bool> AnswerAsync(
         Exchange<DescribeAclsRequest, DescribeAclsResponse> exchange, RequestContext context)

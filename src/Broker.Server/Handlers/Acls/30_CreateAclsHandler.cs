@@ -5,8 +5,8 @@ using Broker.Server.Handlers.Dispatch;
 namespace Broker.Server.Handlers.Acls;
 
 /// <summary>CreateAcls, versions 1 to 3: SECURITY_DISABLED, as from Kafka without an authorizer.</summary>
-internal sealed class CreateAclsHandler(HandlerServices services)
-    : MessageHandler<CreateAclsRequest, CreateAclsResponse>(ApiKey.CreateAcls, services)
+internal sealed class CreateAclsHandler()
+    : MessageHandler<CreateAclsRequest, CreateAclsResponse>(ApiKey.CreateAcls)
 {
     protected override ValueTask<bool> AnswerAsync(
         Exchange<CreateAclsRequest, CreateAclsResponse> exchange, RequestContext context)

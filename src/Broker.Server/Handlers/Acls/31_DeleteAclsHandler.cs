@@ -5,8 +5,8 @@ using Broker.Server.Handlers.Dispatch;
 namespace Broker.Server.Handlers.Acls;
 
 /// <summary>DeleteAcls, versions 1 to 3: SECURITY_DISABLED, as from Kafka without an authorizer.</summary>
-internal sealed class DeleteAclsHandler(HandlerServices services)
-    : MessageHandler<DeleteAclsRequest, DeleteAclsResponse>(ApiKey.DeleteAcls, services)
+internal sealed class DeleteAclsHandler()
+    : MessageHandler<DeleteAclsRequest, DeleteAclsResponse>(ApiKey.DeleteAcls)
 {
     protected override ValueTask<bool> AnswerAsync(
         Exchange<DeleteAclsRequest, DeleteAclsResponse> exchange, RequestContext context)

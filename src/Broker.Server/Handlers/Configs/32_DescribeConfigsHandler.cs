@@ -1,8 +1,7 @@
-using Broker.Metadata;
-using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services.Configs;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.DescribeConfigsRequest, Broker.Protocol.Messages.DescribeConfigsResponse>;
 
@@ -13,96 +12,24 @@ namespace Broker.Server.Handlers.Configs;
 /// of all brokers. Of other brokers only <see cref="DrainingConfig"/> is known here. Linearizable: every acknowledged
 /// change is shown.
 /// </summary>
-internal sealed class DescribeConfigsHandler(HandlerServices services)
-    : MessageHandler<DescribeConfigsRequest, DescribeConfigsResponse>(ApiKey.DescribeConfigs, services)
+internal sealed class DescribeConfigsHandler(ConfigService configs)
+    : MessageHandler<DescribeConfigsRequest, DescribeConfigsResponse>(ApiKey.DescribeConfigs)
 {
-    private static readonly TimeSpan BarrierPatience = TimeSpan.FromSeconds(5);
-
-    private readonly LoggerConfigs _loggers = new(services.LoggerLevels, services.LiveOptions.Own.Id);
-
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         DescribeConfigsRequest request = exchange.Request;
-        bool isCurrent = !request.Resources.Any(IsOfImage)
-            || await Services.Cluster.BarrierAsync(BarrierPatience, context.Session.Closed);
-        ClusterImage image = Services.Cluster.Image;
-        foreach (DescribeConfigsRequest.DescribeConfigsResource resource in request.Resources)
+        ConfigQuery[] queries = [.. request.Resources.Select(
+            each => new ConfigQuery(each.ResourceType, each.ResourceName, each.ConfigurationKeys))];
+        foreach (DescribedConfigs described in await configs.DescribeAsync(context.Call, queries))
         {
             DescribeConfigsResponse.DescribeConfigsResult result = exchange.Response.Results.Add();
-            result.ResourceType = resource.ResourceType;
-            result.ResourceName = resource.ResourceName;
-            (result.ErrorCode, result.ErrorMessage) = IsOfImage(resource) && !isCurrent
-                ? (ErrorCode.RequestTimedOut, "The metadata group has no leader that could be asked.")
-                : Check(resource, image);
-            if (result.ErrorCode != ErrorCode.None)
-                continue;
-
-            foreach (ConfigEntry entry in EntriesOf(resource, image))
-            {
-                if (resource.ConfigurationKeys is null or [] || resource.ConfigurationKeys.Contains(entry.Name))
-                    Add(result, request, entry);
-            }
+            (result.ResourceType, result.ResourceName, _) = described.Query;
+            (result.ErrorCode, result.ErrorMessage) = (described.Error, described.Message);
+            foreach (ConfigEntry entry in described.Entries)
+                Add(result, request, entry);
         }
 
         return true;
-    }
-
-    private static bool IsOfImage(DescribeConfigsRequest.DescribeConfigsResource resource) =>
-        resource.ResourceType == ConfigResource.Group
-        || resource.ResourceType is ConfigResource.Topic or ConfigResource.Broker;
-
-    private (ErrorCode, string?) Check(DescribeConfigsRequest.DescribeConfigsResource resource, ClusterImage image)
-    {
-        string name = resource.ResourceName;
-        if (resource.ResourceType == ConfigResource.Topic && image.FindTopic(name) is null)
-        {
-            return TopicNames.Check(name) is { } illegal
-                ? (ErrorCode.InvalidTopicException, illegal.Message)
-                : (ErrorCode.UnknownTopicOrPartition, $"There is no topic '{name}'.");
-        }
-
-        string? error = resource.ResourceType switch
-        {
-            ConfigResource.Topic => null,
-            ConfigResource.Broker => CheckBroker(resource, image),
-            ConfigResource.BrokerLogger => _loggers.CheckResource(name),
-            ConfigResource.Group => name.Length == 0 ? ConfigResource.UnnamedGroup : null,
-            _ => ConfigResource.UnknownType,
-        };
-        return error is null ? (ErrorCode.None, "") : (ErrorCode.InvalidRequest, error);
-    }
-
-    private string? CheckBroker(DescribeConfigsRequest.DescribeConfigsResource resource, ClusterImage image)
-    {
-        BrokerId self = Services.LiveOptions.Own.Id;
-        if (BrokerConfigRequest.ReadBroker(resource.ResourceName, out BrokerId broker) is { } noBroker)
-            return noBroker;
-        if (broker == BrokerId.None || broker == self)
-            return null;
-        if (resource.ConfigurationKeys is not [DrainingConfig.Name])
-            return $"This is broker {self}; of others it knows {DrainingConfig.Name} only.";
-        return image.Brokers.ContainsKey(broker) ? null : $"Broker {broker} is not registered.";
-    }
-
-    private IEnumerable<ConfigEntry> EntriesOf(
-        DescribeConfigsRequest.DescribeConfigsResource resource, ClusterImage image) => resource.ResourceType switch
-        {
-            ConfigResource.Topic => TopicConfigEntry
-                .All(image.Topics[resource.ResourceName].Configs, Services.LiveOptions.Own, image)
-                .Select(entry => ConfigEntry.Of(entry.Definition, entry.Synonyms, entry.IsReadOnly)),
-            ConfigResource.Group => GroupConfigEntries.Of(resource.ResourceName, Services.LiveOptions.Own, image),
-            ConfigResource.BrokerLogger => _loggers.Entries,
-            _ => EntriesOfBroker(resource.ResourceName, image),
-        };
-
-    private IEnumerable<ConfigEntry> EntriesOfBroker(string name, ClusterImage image)
-    {
-        _ = BrokerConfigRequest.ReadBroker(name, out BrokerId broker);
-        if (broker == BrokerId.None)
-            return BrokerConfigEntries.OfCluster(image);
-        return broker == Services.LiveOptions.Own.Id
-            ? BrokerConfigEntries.OfBroker(Services.LiveOptions.Own, image, Services.DefaultInternalReplicas)
-            : [BrokerConfigEntries.Draining(broker, image)];
     }
 
     private static void Add(

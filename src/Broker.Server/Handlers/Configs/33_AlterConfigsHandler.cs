@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services.Configs;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.AlterConfigsRequest, Broker.Protocol.Messages.AlterConfigsResponse>;
 
@@ -11,11 +12,9 @@ namespace Broker.Server.Handlers.Configs;
 /// AlterConfigs, versions 0 to 2: what is set on a topic or a broker afterwards is what the request names, and nothing
 /// else.
 /// </summary>
-internal sealed class AlterConfigsHandler(HandlerServices services)
-    : MessageHandler<AlterConfigsRequest, AlterConfigsResponse>(ApiKey.AlterConfigs, services)
+internal sealed class AlterConfigsHandler(ConfigAlteration alteration)
+    : MessageHandler<AlterConfigsRequest, AlterConfigsResponse>(ApiKey.AlterConfigs)
 {
-    private readonly ConfigAlteration _alteration = new(services);
-
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         AlterConfigsRequest request = exchange.Request;
@@ -28,8 +27,8 @@ internal sealed class AlterConfigsHandler(HandlerServices services)
                 [.. resource.Configs.Select(
                     config => new ConfigChange(config.Name, ConfigOperation.Set, config.Value))])),
         ];
-        IReadOnlyList<(ErrorCode Code, string? Message)> answers = await _alteration.AlterAsync(
-            resources, request.ValidateOnly, context.Session.Closed);
+        IReadOnlyList<(ErrorCode Code, string? Message)> answers = await alteration.AlterAsync(
+            context.Call, resources, request.ValidateOnly);
         for (int i = 0; i < resources.Length; i++)
         {
             AlterConfigsResponse.AlterConfigsResourceResponse result = exchange.Response.Responses.Add();

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services.Configs;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.IncrementalAlterConfigsRequest, Broker.Protocol.Messages.IncrementalAlterConfigsResponse>;
 
@@ -10,12 +11,10 @@ namespace Broker.Server.Handlers.Configs;
 /// <summary>
 /// IncrementalAlterConfigs, versions 0 to 1: single configs of topics and brokers; of all brokers by the empty name.
 /// </summary>
-internal sealed class IncrementalAlterConfigsHandler(HandlerServices services)
+internal sealed class IncrementalAlterConfigsHandler(ConfigAlteration alteration)
     : MessageHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-        ApiKey.IncrementalAlterConfigs, services)
+        ApiKey.IncrementalAlterConfigs)
 {
-    private readonly ConfigAlteration _alteration = new(services);
-
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         IncrementalAlterConfigsRequest request = exchange.Request;
@@ -28,8 +27,8 @@ internal sealed class IncrementalAlterConfigsHandler(HandlerServices services)
                 [.. resource.Configs.Select(config => new ConfigChange(
                     config.Name, (ConfigOperation)config.ConfigOperation, config.Value))])),
         ];
-        IReadOnlyList<(ErrorCode Code, string? Message)> answers = await _alteration.AlterAsync(
-            resources, request.ValidateOnly, context.Session.Closed);
+        IReadOnlyList<(ErrorCode Code, string? Message)> answers = await alteration.AlterAsync(
+            context.Call, resources, request.ValidateOnly);
         for (int i = 0; i < resources.Length; i++)
         {
             IncrementalAlterConfigsResponse.AlterConfigsResourceResponse result = exchange.Response.Responses.Add();

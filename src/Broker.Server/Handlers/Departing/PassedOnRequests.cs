@@ -14,6 +14,9 @@ internal sealed class PassedOnRequests(IRequestDispatcher dispatcher, ILogger lo
     /// <returns>The response without its length prefix; empty where the request is not served.</returns>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(BrokerId caller, ReadOnlyMemory<byte> body)
     {
+        if (ForwardingEnvelope.Unwrap(caller, ref body) is not { } client)
+            return default;
+
         RequestFrame request = RequestFrame.Of(body.Span);
         if (dispatcher.Objection(request.ApiKey, request.Version) is not null)
         {
@@ -21,7 +24,7 @@ internal sealed class PassedOnRequests(IRequestDispatcher dispatcher, ILogger lo
             return default;
         }
 
-        using var session = new ClientSession(dispatcher, ClientIdentity.Of(caller), OneRequest, logger);
+        using var session = new ClientSession(dispatcher, client, OneRequest, logger);
         if (await dispatcher.HandleAsync(session, request) is not { } response)
             return default;
 

@@ -2,6 +2,8 @@ using System.Runtime.CompilerServices;
 using Broker.Protocol;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
+using Broker.Server.Services.Fetching;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Handlers.Dispatch;
 
@@ -10,29 +12,34 @@ public sealed class ApiDispatcher : IRequestDispatcher
 {
     private readonly ApiHandler?[] _handlers;
     private readonly ApiMetrics?[] _metrics;
-    private readonly NameCache _names;
     private readonly Deadlines _deadlines;
     private readonly ResponseMemory _records;
-    private readonly MessageMemory _messages;
+    private readonly MessageBuffers _buffers;
 
-    internal ApiDispatcher(IReadOnlyList<ApiHandler> handlers, HandlerServices services)
+    internal ApiDispatcher(
+        IReadOnlyList<ApiHandler> handlers,
+        MessageBuffers buffers,
+        ResponseMemory records,
+        Deadlines deadlines,
+        Func<ApiKey, ApiMetrics> metrics)
     {
-        _names = services.Names;
-        _deadlines = services.Deadlines;
-        (_records, _messages) = (services.ResponseMemory, services.MessageMemory);
+        _deadlines = deadlines;
+        (_records, _buffers) = (records, buffers);
         int keys = handlers.Max(handler => (int)handler.Api.Key) + 1;
         _handlers = new ApiHandler?[keys];
         _metrics = new ApiMetrics?[keys];
         foreach (ApiHandler handler in handlers)
         {
             _handlers[(int)handler.Api.Key] = handler;
-            _metrics[(int)handler.Api.Key] = new ApiMetrics(services.Meter, services.Options.Id, handler.Api.Key);
+            _metrics[(int)handler.Api.Key] = metrics(handler.Api.Key);
         }
     }
 
-    public bool IsLowOnMemory => _records.IsLow || _messages.IsLow;
+    internal MessageBuffers Buffers => _buffers;
 
-    public bool AllowsPipelining => !_messages.IsLow;
+    public bool IsLowOnMemory => _records.IsLow || _buffers.Memory.IsLow;
+
+    public bool AllowsPipelining => !_buffers.Memory.IsLow;
 
     /// <summary>
     /// As Kafka does: what cannot be answered in a form that its sender can read closes the connection.
@@ -61,7 +68,8 @@ public sealed class ApiDispatcher : IRequestDispatcher
         int size = frame.Length;
         try
         {
-            ResponseFrame? response = await handler.HandleAsync(new RequestContext(session, frame, ReadHeader(frame)));
+            var context = new RequestContext(session, frame, ReadHeader(frame), _buffers);
+            ResponseFrame? response = await handler.HandleAsync(context);
             _metrics[key]!.Answered(_deadlines.Since(begun), size, response?.Length ?? 0);
             return response;
         }
@@ -81,7 +89,7 @@ public sealed class ApiDispatcher : IRequestDispatcher
 
         try
         {
-            var reader = new ProtocolReader(frame.Memory, _names);
+            var reader = new ProtocolReader(frame.Memory, _buffers.Names);
             return RequestHeader.Read(ref reader);
         }
         catch (ProtocolException)

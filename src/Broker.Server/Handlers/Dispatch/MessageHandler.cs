@@ -6,7 +6,7 @@ using Broker.Server.Network.Frames;
 namespace Broker.Server.Handlers.Dispatch;
 
 /// <summary>A handler that sees messages instead of bytes.</summary>
-internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key, HandlerServices services) : ApiHandler(key)
+internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHandler(key)
     where TRequest : class, IRequestFor<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
@@ -17,14 +17,12 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key, HandlerS
     /// </summary>
     protected virtual bool KeepsFrame => false;
 
-    protected HandlerServices Services { get; } = services;
-
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public sealed override async ValueTask<ResponseFrame?> HandleAsync(RequestContext context)
     {
         Exchange<TRequest, TResponse> exchange = _exchanges.Rent();
         bool holdsFrame = true;
-        MessageMemory memory = Services.MessageMemory;
+        MessageMemory memory = context.Buffers.Memory;
         long reserved = 0;
         bool isReusable = false;
         try
@@ -71,22 +69,23 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key, HandlerS
     /// <summary>Decodes the request and returns its number of array elements.</summary>
     private int Read(in RequestContext context, TRequest request)
     {
-        var reader = new ProtocolReader(context.Frame.Memory, Services.Names, Services.MessageMemory.MaxElements);
+        var reader = new ProtocolReader(
+            context.Frame.Memory, context.Buffers.Names, context.Buffers.Memory.MaxElements);
         RequestHeader.Read(ref reader);
         request.Read(ref reader, context.Version);
-        return Services.MessageMemory.MaxElements - reader.ElementsLeft;
+        return context.Buffers.Memory.MaxElements - reader.ElementsLeft;
     }
 
     private ResponseFrame Write(Exchange<TRequest, TResponse> exchange, in RequestContext context, long elements)
     {
-        ResponseFrame frame = Services.Responses.Rent();
+        ResponseFrame frame = context.Buffers.Responses.Rent();
         try
         {
             Frame.WriteResponse(frame.Writer, Api, context.Version, context.Header.CorrelationId, exchange.Response);
 
             // Fetched records have their own budget, but the state of each partition lives until they are sent.
             long bytes = exchange.Kept is null ? frame.Length : elements * MessageMemory.ElementBytes;
-            MessageMemory memory = Services.MessageMemory;
+            MessageMemory memory = context.Buffers.Memory;
             frame.Hold(memory.Budget, memory.Reserve(MessageMemory.BaseBytes + bytes, Api.Key));
         }
         catch (ProtocolException unsayable)

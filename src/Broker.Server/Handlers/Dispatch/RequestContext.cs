@@ -7,7 +7,8 @@ namespace Broker.Server.Handlers.Dispatch;
 
 /// <summary>What a handler knows of a request beside its body.</summary>
 /// <param name="Frame">The body's bytes; only a handler that keeps its frame may look at it.</param>
-internal readonly record struct RequestContext(ClientSession Session, RequestFrame Frame, RequestHeader Header)
+internal readonly record struct RequestContext(
+    ClientSession Session, RequestFrame Frame, RequestHeader Header, MessageBuffers Buffers)
 {
     public short Version => Header.ApiVersion;
 
@@ -16,4 +17,6 @@ internal readonly record struct RequestContext(ClientSession Session, RequestFra
 
     public CallContext Call =>
         new(Session.Client.Principal, Session.Client.Address, Header.ClientId ?? "", Listener, Session.Closed);
+
+    public CallContext CallWithin(int timeoutMs) => Call with { Timeout = Patience.Of(timeoutMs) };
 }

@@ -1,6 +1,7 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Partitions;
+using Broker.Server.Services.Fetching;
 
 namespace Broker.Server.Handlers.Fetching;
 
@@ -106,8 +107,8 @@ internal sealed class FetchSession
         {
             foreach (FetchRequest.FetchPartition wanted in topic.Partitions)
             {
-                FindOrAdd(FetchKey.Of(topic, wanted)).Ask(
-                    FetchPart.PositionOf(wanted, request), Math.Max(0, wanted.PartitionMaxBytes));
+                FindOrAdd(FetchDecoding.KeyOf(topic, wanted)).Ask(
+                    FetchDecoding.PositionOf(wanted, request), Math.Max(0, wanted.PartitionMaxBytes));
             }
         }
 

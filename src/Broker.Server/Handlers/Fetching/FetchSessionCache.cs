@@ -1,3 +1,5 @@
+using Broker.Server.Services.Fetching;
+
 namespace Broker.Server.Handlers.Fetching;
 
 /// <summary>

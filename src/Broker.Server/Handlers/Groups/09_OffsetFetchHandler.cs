@@ -2,10 +2,10 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Groups;
+using Broker.Server.Controller;
 using Broker.Server.Groups.Classic;
-using Broker.Server.Groups.Log;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.OffsetFetchRequest, Broker.Protocol.Messages.OffsetFetchResponse>;
 
@@ -17,8 +17,8 @@ namespace Broker.Server.Handlers.Groups;
 /// (KIP-447). Who asks as a member of a group of the newer protocol (9) has to be one, in the epoch that it says.
 /// Version 10 identifies topics by id.
 /// </summary>
-internal sealed class OffsetFetchHandler(HandlerServices services)
-    : MessageHandler<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch, services)
+internal sealed class OffsetFetchHandler(OffsetService service, IClusterView cluster)
+    : MessageHandler<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch)
 {
     private const short FirstById = 10;
 
@@ -36,7 +36,7 @@ internal sealed class OffsetFetchHandler(HandlerServices services)
         }
 
         foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in request.Groups)
-            await FillAsync(response.Groups.Add(), group, request.RequireStable, context.Version >= FirstById);
+            await FillAsync(response.Groups.Add(), group, request.RequireStable, context);
 
         return true;
     }
@@ -53,21 +53,20 @@ internal sealed class OffsetFetchHandler(HandlerServices services)
     private async ValueTask FillAsync(
         OffsetFetchResponse response, OffsetFetchRequest request, TopicPartition[]? wanted, RequestContext context)
     {
-        (ErrorCode error, IReadOnlyList<FetchedOffset> offsets) = await FetchAsync(request.GroupId, wanted);
+        (ErrorCode error, IReadOnlyList<GroupOffset> offsets) =
+            await service.FetchAsync(context.Call, request.GroupId, wanted, request.RequireStable);
         response.ErrorCode = error;
         if (context.Version < 2 && error != ErrorCode.None)
-            offsets = [.. (wanted ?? []).Select(one => new FetchedOffset(one, null, false))];
-        foreach (IGrouping<string, FetchedOffset> topic in offsets.GroupBy(found => found.Partition.Topic))
+            offsets = [.. (wanted ?? []).Select(one => new GroupOffset(one, error))];
+        foreach (IGrouping<string, GroupOffset> topic in offsets.GroupBy(found => found.Partition.Topic))
         {
             OffsetFetchResponse.OffsetFetchResponseTopic told = response.Topics.Add();
             told.Name = topic.Key;
-            foreach (FetchedOffset found in topic)
+            foreach (GroupOffset found in topic)
             {
                 OffsetFetchResponse.OffsetFetchResponsePartition entry = told.Partitions.Add();
                 entry.PartitionIndex = found.Partition.Partition;
-                (entry.CommittedOffset, entry.CommittedLeaderEpoch, entry.Metadata, ErrorCode unstable) =
-                    Told(found, request.RequireStable);
-                entry.ErrorCode = unstable != ErrorCode.None ? unstable : error;
+                (_, entry.ErrorCode, entry.CommittedOffset, entry.CommittedLeaderEpoch, entry.Metadata) = found;
             }
         }
     }
@@ -76,20 +75,21 @@ internal sealed class OffsetFetchHandler(HandlerServices services)
         OffsetFetchResponse.OffsetFetchResponseGroup entry,
         OffsetFetchRequest.OffsetFetchRequestGroup group,
         bool requireStable,
-        bool byId)
+        RequestContext context)
     {
-        ClusterImage image = Services.Cluster.Image;
+        bool byId = context.Version >= FirstById;
+        ClusterImage image = cluster.Image;
         TopicPartition[]? wanted = group.Topics is null ? null : Named(
             from topic in @group.Topics
             let name = byId ? image.FindTopic(topic.TopicId)?.Name : topic.Name
             where name is not null
             select (name, topic.PartitionIndexes));
-        (entry.ErrorCode, IReadOnlyList<FetchedOffset> offsets) =
-            await FetchAsync(group.GroupId, wanted, ClaimOf(group));
+        (entry.ErrorCode, IReadOnlyList<GroupOffset> offsets) =
+            await service.FetchAsync(context.Call, group.GroupId, wanted, requireStable, ClaimOf(group));
         entry.GroupId = group.GroupId;
         if (byId && entry.ErrorCode == ErrorCode.None)
             AddUnknownIds(entry, group, image);
-        foreach (IGrouping<string, FetchedOffset> topic in offsets.GroupBy(found => found.Partition.Topic))
+        foreach (IGrouping<string, GroupOffset> topic in offsets.GroupBy(found => found.Partition.Topic))
         {
             TopicId id = image.FindTopic(topic.Key)?.Id ?? TopicId.Empty;
             if (byId && id.IsEmpty)
@@ -97,12 +97,11 @@ internal sealed class OffsetFetchHandler(HandlerServices services)
 
             OffsetFetchResponse.OffsetFetchResponseTopics told = entry.Topics.Add();
             (told.Name, told.TopicId) = (topic.Key, id);
-            foreach (FetchedOffset found in topic)
+            foreach (GroupOffset found in topic)
             {
                 OffsetFetchResponse.OffsetFetchResponsePartitions part = told.Partitions.Add();
                 part.PartitionIndex = found.Partition.Partition;
-                (part.CommittedOffset, part.CommittedLeaderEpoch, part.Metadata, part.ErrorCode) =
-                    Told(found, requireStable);
+                (_, part.ErrorCode, part.CommittedOffset, part.CommittedLeaderEpoch, part.Metadata) = found;
             }
         }
     }
@@ -126,23 +125,5 @@ internal sealed class OffsetFetchHandler(HandlerServices services)
                 part.ErrorCode = ErrorCode.UnknownTopicId;
             }
         }
-    }
-
-    // An offset that a transaction may change is none that a reader may begin at, if it asks for stable ones.
-    private static (long Offset, int Epoch, string Metadata, ErrorCode Error) Told(
-        FetchedOffset found, bool requireStable)
-    {
-        if (found.IsPending && requireStable)
-            return (-1, -1, "", ErrorCode.UnstableOffsetCommit);
-        return found.Offset is { } offset
-            ? (offset.Offset, offset.LeaderEpoch, offset.Metadata, ErrorCode.None)
-            : (-1, -1, "", ErrorCode.None);
-    }
-
-    private async ValueTask<(ErrorCode Error, IReadOnlyList<FetchedOffset> Offsets)> FetchAsync(
-        string group, IReadOnlyList<TopicPartition>? wanted, MemberClaim? claim = null)
-    {
-        ErrorCode error = Services.Groups.Find(group, out GroupCoordinator? coordinator);
-        return coordinator is null ? (error, []) : await coordinator.FetchAsync(group, wanted, claim);
     }
 }

@@ -1,9 +1,8 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Replication;
-using Broker.Server.Groups;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.JoinGroupRequest, Broker.Protocol.Messages.JoinGroupResponse>;
 
@@ -13,8 +12,8 @@ namespace Broker.Server.Handlers.Groups;
 /// JoinGroup, versions 0 to 9. Answered when the next generation begins. From 4 on a new member is given an id first
 /// and asks again (KIP-394); from 9 on a leader can be told that there is nothing to share out (KIP-814).
 /// </summary>
-internal sealed class JoinGroupHandler(HandlerServices services)
-    : MessageHandler<JoinGroupRequest, JoinGroupResponse>(ApiKey.JoinGroup, services)
+internal sealed class JoinGroupHandler(MembershipService members)
+    : MessageHandler<JoinGroupRequest, JoinGroupResponse>(ApiKey.JoinGroup)
 {
     protected override void TakeBytes(JoinGroupRequest request)
     {
@@ -25,27 +24,9 @@ internal sealed class JoinGroupHandler(HandlerServices services)
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         JoinGroupRequest request = exchange.Request;
-        ErrorCode error = GroupFinder.Find(Services, request.GroupId, out GroupCoordinator? coordinator);
-        JoinAnswer answer = coordinator is null
-            ? JoinAnswer.Refuse(error, request.MemberId)
-            : await JoinAsync(coordinator, request, context);
+        JoinAnswer answer = await members.JoinAsync(context.Call, request.GroupId, AskOf(request, context));
         Fill(exchange.Response, answer, context.Version);
         return true;
-    }
-
-    private static async Task<JoinAnswer> JoinAsync(
-        GroupCoordinator coordinator, JoinGroupRequest request, RequestContext context)
-    {
-        Task<JoinAnswer> answer = coordinator.JoinAsync(request.GroupId, AskOf(request, context));
-        try
-        {
-            return await answer.OrCancelledAsync(context.Session.Closed);
-        }
-        catch (OperationCanceledException)
-        {
-            // Nobody hears it.
-            return JoinAnswer.Refuse(ErrorCode.CoordinatorNotAvailable, request.MemberId);
-        }
     }
 
     private static JoinAsk AskOf(JoinGroupRequest request, in RequestContext context)
@@ -56,7 +37,7 @@ internal sealed class JoinGroupHandler(HandlerServices services)
             MemberId = request.MemberId,
             InstanceId = request.GroupInstanceId,
             ClientId = context.Header.ClientId ?? "",
-            ClientHost = GroupFinder.HostOf(context.Session.Client),
+            ClientHost = MembershipService.HostOf(context.Call),
             SessionTimeout = session,
             RebalanceTimeout =
                 context.Version == 0 ? session : TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs),

@@ -1,16 +1,16 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Groups;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.LeaveGroupRequest, Broker.Protocol.Messages.LeaveGroupResponse>;
 
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>LeaveGroup, versions 0 to 5: several members at once from 3 on, each with an outcome of its own.</summary>
-internal sealed class LeaveGroupHandler(HandlerServices services)
-    : MessageHandler<LeaveGroupRequest, LeaveGroupResponse>(ApiKey.LeaveGroup, services)
+internal sealed class LeaveGroupHandler(MembershipService members)
+    : MessageHandler<LeaveGroupRequest, LeaveGroupResponse>(ApiKey.LeaveGroup)
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
@@ -18,12 +18,8 @@ internal sealed class LeaveGroupHandler(HandlerServices services)
         IReadOnlyList<LeavingMember> leaving = context.Version < 3
             ? [new LeavingMember(request.MemberId, null)]
             : [.. request.Members.Select(member => new LeavingMember(member.MemberId, member.GroupInstanceId))];
-        response.ErrorCode = GroupFinder.Find(Services, request.GroupId, out GroupCoordinator? coordinator);
-        if (coordinator is null)
-            return true;
-
         (response.ErrorCode, IReadOnlyList<ErrorCode> outcomes) =
-            await coordinator.LeaveAsync(request.GroupId, leaving);
+            await members.LeaveAsync(context.Call, request.GroupId, leaving);
         if (context.Version < 3)
         {
             if (response.ErrorCode == ErrorCode.None)

@@ -2,31 +2,24 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.ListGroupsRequest, Broker.Protocol.Messages.ListGroupsResponse>;
 
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>ListGroups, versions 0 to 5: the groups that this broker coordinates.</summary>
-internal sealed class ListGroupsHandler(HandlerServices services)
-    : MessageHandler<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups, services)
+internal sealed class ListGroupsHandler(GroupService groups)
+    : MessageHandler<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups)
 {
     protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (ListGroupsRequest request, ListGroupsResponse response) = (exchange.Request, exchange.Response);
-        foreach (GroupCoordinator coordinator in Services.Groups.All())
+        (response.ErrorCode, List<ListedGroup> visible) = groups.List(context.Call);
+        foreach (ListedGroup group in visible.Where(group => IsWanted(request, group)))
         {
-            (ErrorCode error, IReadOnlyList<ListedGroup>? groups) = coordinator.Look(known => known.List());
-
-            // One that does not lead has none to tell of; another broker does.
-            if (error is not (ErrorCode.None or ErrorCode.NotCoordinator))
-                response.ErrorCode = error;
-            foreach (ListedGroup group in (groups ?? []).Where(group => IsWanted(request, group)))
-            {
-                ListGroupsResponse.ListedGroup entry = response.Groups.Add();
-                (entry.GroupId, entry.ProtocolType) = (group.Id, group.ProtocolType);
-                (entry.GroupState, entry.GroupType) = (group.State, group.Type);
-            }
+            ListGroupsResponse.ListedGroup entry = response.Groups.Add();
+            (entry.GroupId, entry.ProtocolType, entry.GroupState, entry.GroupType) = group;
         }
 
         return ValueTask.FromResult(true);

@@ -1,15 +1,15 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Groups;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.DeleteGroupsRequest, Broker.Protocol.Messages.DeleteGroupsResponse>;
 
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>DeleteGroups, versions 0 to 2: groups without members, each answered when its records are gone.</summary>
-internal sealed class DeleteGroupsHandler(HandlerServices services)
-    : MessageHandler<DeleteGroupsRequest, DeleteGroupsResponse>(ApiKey.DeleteGroups, services)
+internal sealed class DeleteGroupsHandler(GroupService groups)
+    : MessageHandler<DeleteGroupsRequest, DeleteGroupsResponse>(ApiKey.DeleteGroups)
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
@@ -17,9 +17,7 @@ internal sealed class DeleteGroupsHandler(HandlerServices services)
         {
             DeleteGroupsResponse.DeletableGroupResult result = exchange.Response.Results.Add();
             result.GroupId = group;
-            result.ErrorCode = Services.Groups.Find(group, out GroupCoordinator? coordinator);
-            if (coordinator is not null)
-                result.ErrorCode = await coordinator.DeleteAsync(group);
+            result.ErrorCode = await groups.DeleteAsync(context.Call, group);
         }
 
         return true;

@@ -1,9 +1,8 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Groups;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.OffsetDeleteRequest, Broker.Protocol.Messages.OffsetDeleteResponse>;
 using PartitionAnswer = Broker.Protocol.Messages.OffsetDeleteResponse.OffsetDeleteResponsePartition;
@@ -11,46 +10,23 @@ using PartitionAnswer = Broker.Protocol.Messages.OffsetDeleteResponse.OffsetDele
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>OffsetDelete, version 0: offsets of topics that no member of the group is subscribed to.</summary>
-internal sealed class OffsetDeleteHandler(HandlerServices services)
-    : MessageHandler<OffsetDeleteRequest, OffsetDeleteResponse>(ApiKey.OffsetDelete, services)
+internal sealed class OffsetDeleteHandler(OffsetService offsets)
+    : MessageHandler<OffsetDeleteRequest, OffsetDeleteResponse>(ApiKey.OffsetDelete)
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (OffsetDeleteRequest request, OffsetDeleteResponse response) = (exchange.Request, exchange.Response);
-        ErrorCode error = GroupFinder.Find(Services, request.GroupId, out GroupCoordinator? coordinator);
-        if (coordinator is null)
+        TopicPartition[] partitions = [.. request.Topics.SelectMany(
+            topic => topic.Partitions.Select(part => new TopicPartition(topic.Name, part.PartitionIndex)))];
+        (response.ErrorCode, ErrorCode[] errors) = await offsets.DeleteAsync(context.Call, request.GroupId, partitions);
+        for (int i = 0; i < errors.Length; i++)
         {
-            response.ErrorCode = error;
-            return true;
+            if (i == 0 || partitions[i].Topic != partitions[i - 1].Topic)
+                response.Topics.Add().Name = partitions[i].Topic;
+            PartitionAnswer result = response.Topics[^1].Partitions.Add();
+            (result.PartitionIndex, result.ErrorCode) = (partitions[i].Partition, errors[i]);
         }
 
-        var known = new List<(TopicPartition Partition, PartitionAnswer Answer)>();
-        foreach (OffsetDeleteRequest.OffsetDeleteRequestTopic topic in request.Topics)
-            Resolve(topic, response.Topics.Add(), known);
-        (response.ErrorCode, IReadOnlyList<ErrorCode> outcomes) = await coordinator.DeleteOffsetsAsync(
-            request.GroupId, [.. known.Select(one => one.Partition)]);
-        if (response.ErrorCode != ErrorCode.None)
-            response.Topics.Clear();
-        for (int i = 0; i < outcomes.Count; i++)
-            known[i].Answer.ErrorCode = outcomes[i];
         return true;
-    }
-
-    private void Resolve(
-        OffsetDeleteRequest.OffsetDeleteRequestTopic topic,
-        OffsetDeleteResponse.OffsetDeleteResponseTopic answers,
-        List<(TopicPartition Partition, PartitionAnswer Answer)> known)
-    {
-        TopicImage? image = Services.Cluster.Image.FindTopic(topic.Name);
-        answers.Name = topic.Name;
-        foreach (OffsetDeleteRequest.OffsetDeleteRequestPartition part in topic.Partitions)
-        {
-            PartitionAnswer answer = answers.Partitions.Add();
-            answer.PartitionIndex = part.PartitionIndex;
-            if (image is null || (uint)part.PartitionIndex >= (uint)image.Partitions.Count)
-                answer.ErrorCode = ErrorCode.UnknownTopicOrPartition;
-            else
-                known.Add((new TopicPartition(topic.Name, part.PartitionIndex), answer));
-        }
     }
 }

@@ -1,9 +1,8 @@
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Groups;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.ConsumerGroupHeartbeatRequest, Broker.Protocol.Messages.ConsumerGroupHeartbeatResponse>;
 
@@ -13,41 +12,30 @@ namespace Broker.Server.Handlers.Groups;
 /// ConsumerGroupHeartbeat, versions 0 and 1 (KIP-848). Answered when what it changes is committed. Needs the feature
 /// level at which every broker can read what is written then.
 /// </summary>
-internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
+internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
     : MessageHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
-        ApiKey.ConsumerGroupHeartbeat, services)
+        ApiKey.ConsumerGroupHeartbeat)
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         ConsumerGroupHeartbeatRequest request = exchange.Request;
-        (ErrorCode error, string? why) = HeartbeatCheck.Of(
-            request, context.Version, Services.Options.Groups.Consumers.Assignors);
-        if (Services.Cluster.Image.Level < FeatureLevel.ConsumerGroups)
-        {
-            (error, why) = (ErrorCode.UnsupportedVersion,
-                $"The newer group protocol needs feature level {FeatureLevel.ConsumerGroups}; this cluster is at "
-                + $"{Services.Cluster.Image.Level}. Raise it when all brokers are of this version, or use "
-                + "group.protocol=classic.");
-        }
-
-        GroupCoordinator? coordinator = null;
-        if (error == ErrorCode.None)
-            error = Services.Groups.Find(request.GroupId, out coordinator);
-        HeartbeatAnswer answer = coordinator is null
-            ? HeartbeatAnswer.Refuse(error, request.MemberId, why)
-            : await coordinator.HeartbeatAsync(request.GroupId, AskOf(request, context));
+        HeartbeatAnswer answer = await members.HeartbeatAsync(
+            context.Call,
+            request.GroupId,
+            AskOf(request, context),
+            assignors => HeartbeatCheck.Of(request, context.Version, assignors));
         Fill(exchange.Response, request.GroupId, answer);
         return true;
     }
 
-    private HeartbeatAsk AskOf(ConsumerGroupHeartbeatRequest request, in RequestContext context) => new()
+    private static HeartbeatAsk AskOf(ConsumerGroupHeartbeatRequest request, in RequestContext context) => new()
     {
-        MemberId = request.MemberId.Length > 0 ? request.MemberId : Services.Groups.NewMemberId(),
+        MemberId = request.MemberId,
         Epoch = request.MemberEpoch,
         InstanceId = request.InstanceId,
         RackId = request.RackId,
         ClientId = context.Header.ClientId ?? "",
-        ClientHost = GroupFinder.HostOf(context.Session.Client),
+        ClientHost = MembershipService.HostOf(context.Call),
         RebalanceTimeout =
             request.RebalanceTimeoutMs < 0 ? null : TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs),
         Topics = request.SubscribedTopicNames is { } topics ? [.. topics] : null,
@@ -65,8 +53,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
         if (answer.Error != ErrorCode.None)
             return;
 
-        ConsumerGroupOptions options = Services.Options.Groups.Consumers.For(group, Services.Cluster.Image);
-        response.HeartbeatIntervalMs = (int)options.HeartbeatInterval.TotalMilliseconds;
+        response.HeartbeatIntervalMs = (int)members.HeartbeatIntervalOf(group).TotalMilliseconds;
         if (answer.Assigned is not { } assigned)
             return;
 

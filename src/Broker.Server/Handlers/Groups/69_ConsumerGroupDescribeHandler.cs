@@ -1,9 +1,11 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Groups;
+using Broker.Server.Controller;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Security;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.ConsumerGroupDescribeRequest, Broker.Protocol.Messages.ConsumerGroupDescribeResponse>;
 
@@ -13,9 +15,9 @@ namespace Broker.Server.Handlers.Groups;
 /// ConsumerGroupDescribe, versions 0 and 1 (KIP-848). A classic group is GROUP_ID_NOT_FOUND, on which tools ask again
 /// with DescribeGroups.
 /// </summary>
-internal sealed class ConsumerGroupDescribeHandler(HandlerServices services)
+internal sealed class ConsumerGroupDescribeHandler(GroupService groups, IClusterView cluster, Authorizer authorizer)
     : MessageHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
-        ApiKey.ConsumerGroupDescribe, services)
+        ApiKey.ConsumerGroupDescribe)
 {
     private const sbyte SpeaksClassic = 0;
     private const sbyte SpeaksThisProtocol = 1;
@@ -26,11 +28,7 @@ internal sealed class ConsumerGroupDescribeHandler(HandlerServices services)
         {
             ConsumerGroupDescribeResponse.DescribedGroup entry = exchange.Response.Groups.Add();
             entry.GroupId = id;
-            entry.ErrorCode = GroupFinder.Find(Services, id, out GroupCoordinator? coordinator);
-            if (coordinator is null)
-                continue;
-
-            (entry.ErrorCode, ConsumerGroup? group) = coordinator.Look(groups => groups.DescribeConsumer(id));
+            (entry.ErrorCode, ConsumerGroup? group, _, _) = groups.Describe(context.Call, id, allowEmptyId: false);
             if (entry.ErrorCode != ErrorCode.None)
                 continue;
             if (group is null)
@@ -42,7 +40,7 @@ internal sealed class ConsumerGroupDescribeHandler(HandlerServices services)
 
             Fill(entry, group);
             if (exchange.Request.IncludeAuthorizedOperations)
-                entry.AuthorizedOperations = AuthorizedOperations.OfGroup;
+                entry.AuthorizedOperations = authorizer.OperationsOn(context.Call, Resource.Group(id));
         }
 
         return ValueTask.FromResult(true);
@@ -52,7 +50,7 @@ internal sealed class ConsumerGroupDescribeHandler(HandlerServices services)
     {
         (entry.GroupState, entry.GroupEpoch, entry.AssignmentEpoch) =
             (group.State.ToString(), group.Epoch, group.TargetEpoch);
-        entry.AssignorName = Sharing.AssignorOf(group, Services.Options.Groups.Consumers.Assignors);
+        entry.AssignorName = groups.AssignorOf(group);
         foreach (ConsumerMember member in group.Members.Values)
         {
             ConsumerGroupDescribeResponse.Member told = entry.Members.Add();
@@ -82,7 +80,7 @@ internal sealed class ConsumerGroupDescribeHandler(HandlerServices services)
     // Of topics that are gone nothing is told.
     private IEnumerable<(TopicId Topic, string Name, IEnumerable<int> Partitions)> Named(PartitionSet partitions) =>
         from topic in partitions.ByTopic()
-        let known = Services.Cluster.Image.FindTopic(topic.Key)
+        let known = cluster.Image.FindTopic(topic.Key)
         where known is not null
         select (topic.Key, known.Name, (IEnumerable<int>)topic);
 }

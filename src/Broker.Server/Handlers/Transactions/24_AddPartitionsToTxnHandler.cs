@@ -1,10 +1,10 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Partitions.Transactions;
-using Broker.Server.Transactions;
+using Broker.Server.Security;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.AddPartitionsToTxnRequest, Broker.Protocol.Messages.AddPartitionsToTxnResponse>;
 
@@ -14,31 +14,33 @@ namespace Broker.Server.Handlers.Transactions;
 /// AddPartitionsToTxn, versions 0 to 5. From 4 on a request holds several transactions, and may only verify them.
 /// All partitions or none: where one is not known, the others are OPERATION_NOT_ATTEMPTED.
 /// </summary>
-internal sealed class AddPartitionsToTxnHandler(HandlerServices services)
-    : MessageHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(ApiKey.AddPartitionsToTxn, services)
+internal sealed class AddPartitionsToTxnHandler(TransactionService transactions)
+    : MessageHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(ApiKey.AddPartitionsToTxn)
 {
     private const short FirstBatched = 4;
 
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         AddPartitionsToTxnRequest request = exchange.Request;
+        CallContext call = context.Call;
         if (context.Version >= FirstBatched)
         {
             foreach (AddPartitionsToTxnRequest.BatchedTransaction transaction in request.Transactions)
-                await FillAsync(exchange.Response.ResultsByTransaction.Add(), transaction);
+                await FillAsync(exchange.Response.ResultsByTransaction.Add(), transaction, call);
             return true;
         }
 
-        Dictionary<TopicPartition, ErrorCode> errors = await AddAsync(
+        Dictionary<TopicPartition, ErrorCode> errors = await transactions.AddPartitionsAsync(
+            call,
             new TransactionClaim(request.TransactionalId, request.ProducerId, request.ProducerEpoch, Joins: true),
-            request.Topics.Select(topic => (topic.Name, topic.Partitions)));
+            request.Topics.SelectMany(topic => topic.Partitions.Select(i => new TopicPartition(topic.Name, i))));
         foreach (AddPartitionsToTxnRequest.AddPartitionsToTxnTopic topic in request.Topics)
         {
             AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult result = exchange.Response.Results.Add();
             result.Name = topic.Name;
             foreach (int index in topic.Partitions)
             {
-                ErrorCode error = TransactionFinder.Known(errors[new(topic.Name, index)], context.Version);
+                ErrorCode error = FencingCode.Known(errors[new(topic.Name, index)], context.Version);
                 result.Results.Add(new() { PartitionIndex = index, PartitionErrorCode = error });
             }
         }
@@ -47,13 +49,16 @@ internal sealed class AddPartitionsToTxnHandler(HandlerServices services)
     }
 
     private async ValueTask FillAsync(
-        AddPartitionsToTxnResponse.BatchedResult entry, AddPartitionsToTxnRequest.BatchedTransaction request)
+        AddPartitionsToTxnResponse.BatchedResult entry,
+        AddPartitionsToTxnRequest.BatchedTransaction request,
+        CallContext call)
     {
         entry.TransactionalId = request.TransactionalId;
-        Dictionary<TopicPartition, ErrorCode> errors = await AddAsync(
+        Dictionary<TopicPartition, ErrorCode> errors = await transactions.AddPartitionsAsync(
+            call,
             new TransactionClaim(
                 request.TransactionalId, request.ProducerId, request.ProducerEpoch, Joins: !request.VerifyOnly),
-            request.Topics.Select(topic => (topic.Name, topic.Partitions)));
+            request.Topics.SelectMany(topic => topic.Partitions.Select(i => new TopicPartition(topic.Name, i))));
         foreach (AddPartitionsToTxnRequest.BatchedTopic topic in request.Topics)
         {
             AddPartitionsToTxnResponse.BatchedTopicResult result = entry.TopicResults.Add();
@@ -64,38 +69,5 @@ internal sealed class AddPartitionsToTxnHandler(HandlerServices services)
                 result.Results.Add(new() { PartitionIndex = index, PartitionErrorCode = error });
             }
         }
-    }
-
-    private static ErrorCode Check(TopicImage? topic, int index)
-    {
-        if (topic is null || (uint)index >= (uint)topic.Partitions.Count)
-            return ErrorCode.UnknownTopicOrPartition;
-        return InternalTopics.IsInternal(topic.Name) ? ErrorCode.TopicAuthorizationFailed : ErrorCode.None;
-    }
-
-    private async ValueTask<Dictionary<TopicPartition, ErrorCode>> AddAsync(
-        TransactionClaim claim, IEnumerable<(string Name, List<int> Partitions)> topics)
-    {
-        Dictionary<TopicPartition, ErrorCode> errors = topics
-            .SelectMany(topic => topic.Partitions.Select(index => new TopicPartition(topic.Name, index)))
-            .Distinct()
-            .ToDictionary(each => each, each => Check(Services.Cluster.Image.FindTopic(each.Topic), each.Partition));
-        TopicPartition[] valid = [.. errors.Keys.Where(each => errors[each] == ErrorCode.None)];
-        TransactionCoordinator? coordinator = null;
-        ErrorCode error = valid.Length < errors.Count
-            ? ErrorCode.OperationNotAttempted
-            : TransactionFinder.Find(Services, claim.Id, out coordinator);
-        if (coordinator is not null && claim.Joins)
-            error = await coordinator.AddAsync(claim.Id, claim.Producer, claim.Epoch, valid);
-        foreach (TopicPartition partition in valid)
-            errors[partition] = coordinator is null || claim.Joins ? error : Verify(coordinator, claim, partition);
-        return errors;
-    }
-
-    private static ErrorCode Verify(
-        TransactionCoordinator coordinator, TransactionClaim claim, TopicPartition partition)
-    {
-        var error = (ErrorCode)coordinator.Verify(claim.Id, claim.Producer, claim.Epoch, partition).Error;
-        return error == ErrorCode.InvalidTxnState ? ErrorCode.TransactionAbortable : error;
     }
 }

@@ -1,8 +1,8 @@
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Transactions;
+using Broker.Server.Partitions.Transactions;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.EndTxnRequest, Broker.Protocol.Messages.EndTxnResponse>;
 
@@ -14,50 +14,18 @@ namespace Broker.Server.Handlers.Transactions;
 /// which clients ask again. From version 5 on the producer goes on with the epoch that it is told (KIP-890, part 2); in
 /// a cluster whose feature level does not allow that yet, that is its old one.
 /// </summary>
-internal sealed class EndTxnHandler(HandlerServices services)
-    : MessageHandler<EndTxnRequest, EndTxnResponse>(ApiKey.EndTxn, services)
+internal sealed class EndTxnHandler(TransactionService transactions)
+    : MessageHandler<EndTxnRequest, EndTxnResponse>(ApiKey.EndTxn)
 {
     private const short FirstThatRenews = 5;
 
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (EndTxnRequest request, EndTxnResponse response) = (exchange.Request, exchange.Response);
-        ErrorCode error = TransactionFinder.Find(
-            Services, request.TransactionalId, out TransactionCoordinator? coordinator);
-        if (coordinator is not null)
-        {
-            bool renews = context.Version >= FirstThatRenews
-                && Services.Cluster.Image.Level >= FeatureLevel.EpochPerTransaction;
-            error = renews
-                ? await RenewAsync(coordinator, exchange, context.Session.Closed)
-                : await EndAsync(coordinator, exchange);
-        }
-
-        response.ErrorCode = TransactionFinder.Known(error, context.Version);
+        var claim = new TransactionClaim(request.TransactionalId, request.ProducerId, request.ProducerEpoch, false);
+        (ErrorCode error, response.ProducerId, response.ProducerEpoch) =
+            await transactions.EndAsync(context.Call, claim, request.Committed, context.Version >= FirstThatRenews);
+        response.ErrorCode = FencingCode.Known(error, context.Version);
         return true;
-    }
-
-    private static async ValueTask<ErrorCode> EndAsync(TransactionCoordinator coordinator, Answers exchange)
-    {
-        EndTxnRequest request = exchange.Request;
-        ErrorCode error = await coordinator.EndAsync(
-            request.TransactionalId, request.ProducerId, request.ProducerEpoch, request.Committed);
-        if (error == ErrorCode.None)
-        {
-            (exchange.Response.ProducerId, exchange.Response.ProducerEpoch) =
-                (request.ProducerId, request.ProducerEpoch);
-        }
-
-        return error;
-    }
-
-    private static async ValueTask<ErrorCode> RenewAsync(
-        TransactionCoordinator coordinator, Answers exchange, CancellationToken cancellation)
-    {
-        EndTxnRequest request = exchange.Request;
-        (ErrorCode error, exchange.Response.ProducerId, exchange.Response.ProducerEpoch) =
-            await coordinator.EndAndRenewAsync(
-                request.TransactionalId, request.ProducerId, request.ProducerEpoch, request.Committed, cancellation);
-        return error;
     }
 }

@@ -1,10 +1,7 @@
-using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Replication;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Partitions;
-using Broker.Server.Partitions.Transactions;
+using Broker.Server.Services;
 
 namespace Broker.Server.Handlers.Transactions;
 
@@ -12,11 +9,9 @@ namespace Broker.Server.Handlers.Transactions;
 /// WriteTxnMarkers, versions 1 and 2, for an operator who aborts a hanging transaction (KIP-664). Coordinators send
 /// their markers by peer calls, so a commit marker is never legitimate here: INVALID_REQUEST.
 /// </summary>
-internal sealed class WriteTxnMarkersHandler(HandlerServices services)
-    : MessageHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(ApiKey.WriteTxnMarkers, services)
+internal sealed class WriteTxnMarkersHandler(PartitionService partitions)
+    : MessageHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(ApiKey.WriteTxnMarkers)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-
     protected override async ValueTask<bool> AnswerAsync(
         Exchange<WriteTxnMarkersRequest, WriteTxnMarkersResponse> exchange, RequestContext context)
     {
@@ -30,33 +25,17 @@ internal sealed class WriteTxnMarkersHandler(HandlerServices services)
                 entry.Name = topic.Name;
                 foreach (int index in topic.PartitionIndexes)
                 {
-                    ErrorCode error = await AbortAsync(marker, topic.Name, index, context.Session.Closed);
+                    ErrorCode error = marker.TransactionResult ? ErrorCode.InvalidRequest : await partitions.AbortAsync(
+                        context.Call,
+                        new(topic.Name, index),
+                        marker.ProducerId,
+                        marker.ProducerEpoch,
+                        marker.CoordinatorEpoch);
                     entry.Partitions.Add(new() { PartitionIndex = index, ErrorCode = error });
                 }
             }
         }
 
         return true;
-    }
-
-    private async Task<ErrorCode> AbortAsync(
-        WriteTxnMarkersRequest.WritableTxnMarker marker, string name, int index, CancellationToken cancellation)
-    {
-        if (marker.TransactionResult)
-            return ErrorCode.InvalidRequest;
-
-        TopicImage? topic = Services.Cluster.Image.FindTopic(name);
-        ErrorCode error = PartitionFinder.Find(Services, topic, index, out IPartition? found);
-        if (error != ErrorCode.None)
-            return error;
-        if (found is not Partition { IsAttached: true } partition)
-            return ErrorCode.NotLeaderOrFollower;
-
-        Task<ErrorCode> abort =
-            new ForcedAbort(partition, marker.ProducerId, marker.ProducerEpoch, marker.CoordinatorEpoch)
-                .ProposeAsync(Services.Deadlines.Time.GetUtcNow());
-        return await abort.WithinAsync(Timeout, Services.Deadlines.Time, cancellation)
-            ? await abort
-            : ErrorCode.RequestTimedOut;
     }
 }

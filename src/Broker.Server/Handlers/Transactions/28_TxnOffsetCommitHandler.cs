@@ -1,13 +1,9 @@
-using Broker.Metadata;
-using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Groups;
 using Broker.Server.Groups.Classic;
-using Broker.Server.Groups.Log;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Handlers.Groups;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.TxnOffsetCommitRequest, Broker.Protocol.Messages.TxnOffsetCommitResponse>;
 using PartitionAnswer = Broker.Protocol.Messages.TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition;
@@ -19,8 +15,8 @@ namespace Broker.Server.Handlers.Transactions;
 /// That it is open is verified with its coordinator, as for records; from version 5 on the group's partition is added
 /// to it in the same step.
 /// </summary>
-internal sealed class TxnOffsetCommitHandler(HandlerServices services)
-    : MessageHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(ApiKey.TxnOffsetCommit, services)
+internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
+    : MessageHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(ApiKey.TxnOffsetCommit)
 {
     private const short FirstThatWaitsForLoading = 2;
     private const short FirstWithAbortable = 4;
@@ -29,38 +25,30 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services)
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         TxnOffsetCommitRequest request = exchange.Request;
-        var records = new List<OffsetRecord>();
-        var accepted = new List<PartitionAnswer>();
-        long now = Services.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        List<OffsetToCommit> commits = [];
+        List<PartitionAnswer> results = [];
         foreach (TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic topic in request.Topics)
         {
-            TopicImage? image = Services.Cluster.Image.FindTopic(topic.Name);
-            TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic answers = exchange.Response.Topics.Add();
-            answers.Name = topic.Name;
+            TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic entry = exchange.Response.Topics.Add();
+            entry.Name = topic.Name;
             foreach (TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition part in topic.Partitions)
             {
-                PartitionAnswer answer = answers.Partitions.Add();
-                answer.PartitionIndex = part.PartitionIndex;
-                answer.ErrorCode = OffsetCheck.Of(
-                    image, part.PartitionIndex, part.CommittedMetadata, Services.Options.Offsets);
-                if (answer.ErrorCode != ErrorCode.None)
-                    continue;
-
-                accepted.Add(answer);
-                records.Add(new OffsetRecord(
-                    request.GroupId,
-                    new TopicPartition(topic.Name, part.PartitionIndex),
-                    new CommittedOffset(
-                        part.CommittedOffset, part.CommittedLeaderEpoch, part.CommittedMetadata ?? "", now)));
+                results.Add(entry.Partitions.Add());
+                commits.Add(new OffsetToCommit(
+                    topic.Name,
+                    part.PartitionIndex,
+                    part.CommittedOffset,
+                    part.CommittedLeaderEpoch,
+                    part.CommittedMetadata ?? ""));
             }
         }
 
-        if (accepted.Count == 0)
-            return true;
-
-        ErrorCode error = Known(await CommitAsync(request, records, context.Version), context.Version);
-        foreach (PartitionAnswer answer in accepted)
-            answer.ErrorCode = error;
+        var member = new MemberClaim(request.MemberId, request.GroupInstanceId, request.GenerationId);
+        var transaction = new TransactionClaim(
+            request.TransactionalId, request.ProducerId, request.ProducerEpoch, context.Version >= FirstThatJoins);
+        ErrorCode[] errors = await offsets.CommitAsync(context.Call, request.GroupId, member, commits, transaction);
+        for (int i = 0; i < errors.Length; i++)
+            (results[i].PartitionIndex, results[i].ErrorCode) = (commits[i].Index, Known(errors[i], context.Version));
         return true;
     }
 
@@ -71,18 +59,4 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services)
             ErrorCode.CoordinatorNotAvailable,
         _ => error,
     };
-
-    private async ValueTask<ErrorCode> CommitAsync(
-        TxnOffsetCommitRequest request, IReadOnlyList<OffsetRecord> records, short version)
-    {
-        ErrorCode error = GroupFinder.Find(Services, request.GroupId, out GroupCoordinator? coordinator);
-        return coordinator is null
-            ? error
-            : await coordinator.CommitAsync(
-                request.GroupId,
-                new MemberClaim(request.MemberId, request.GroupInstanceId, request.GenerationId),
-                new TransactionClaim(
-                    request.TransactionalId, request.ProducerId, request.ProducerEpoch, version >= FirstThatJoins),
-                records);
-    }
 }

@@ -1,10 +1,9 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Partitions;
 using Broker.Server.Partitions.Producers;
+using Broker.Server.Services;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.DescribeProducersRequest, Broker.Protocol.Messages.DescribeProducersResponse>;
 using PartitionAnswer = Broker.Protocol.Messages.DescribeProducersResponse.PartitionResponse;
@@ -15,26 +14,24 @@ namespace Broker.Server.Handlers.Transactions;
 /// DescribeProducers, version 0, at any replica (KIP-664): what its committed log says, so that
 /// a transaction that hangs can be found.
 /// </summary>
-internal sealed class DescribeProducersHandler(HandlerServices services)
-    : MessageHandler<DescribeProducersRequest, DescribeProducersResponse>(ApiKey.DescribeProducers, services)
+internal sealed class DescribeProducersHandler(PartitionService partitions)
+    : MessageHandler<DescribeProducersRequest, DescribeProducersResponse>(ApiKey.DescribeProducers)
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         foreach (DescribeProducersRequest.TopicRequest wanted in exchange.Request.Topics)
         {
-            TopicImage? topic = Services.Cluster.Image.FindTopic(wanted.Name);
             DescribeProducersResponse.TopicResponse answers = exchange.Response.Topics.Add();
             answers.Name = wanted.Name;
             foreach (int index in wanted.PartitionIndexes)
             {
                 PartitionAnswer answer = answers.Partitions.Add();
                 answer.PartitionIndex = index;
-                answer.ErrorCode = PartitionFinder.Find(Services, topic, index, out IPartition? partition);
-                if (topic is null && TopicNames.Check(wanted.Name) is not null)
-                    answer.ErrorCode = ErrorCode.InvalidTopicException;
-                if (partition is not null)
-                    Fill(answer, await partition.ProducersAsync());
-                if (answer.ErrorCode != ErrorCode.None)
+                (answer.ErrorCode, ProducersOutcome outcome) =
+                    await partitions.DescribeProducersAsync(context.Call, new(wanted.Name, index));
+                if (answer.ErrorCode == ErrorCode.None)
+                    Fill(answer, outcome);
+                else
                     answer.ErrorMessage = ErrorText.MessageFor(answer.ErrorCode);
             }
         }
@@ -44,7 +41,6 @@ internal sealed class DescribeProducersHandler(HandlerServices services)
 
     private static void Fill(PartitionAnswer answer, in ProducersOutcome outcome)
     {
-        answer.ErrorCode = FaultCode.OfRead(outcome.Fault);
         foreach ((ProducerId id, ProducerWindow window) in outcome.Producers)
         {
             DescribeProducersResponse.ProducerState producer = answer.ActiveProducers.Add();

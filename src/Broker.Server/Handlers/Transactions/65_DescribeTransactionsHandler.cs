@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Broker.Server.Transactions;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.DescribeTransactionsRequest, Broker.Protocol.Messages.DescribeTransactionsResponse>;
@@ -9,8 +10,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>DescribeTransactions, version 0, of ids that this broker coordinates (KIP-664).</summary>
-internal sealed class DescribeTransactionsHandler(HandlerServices services)
-    : MessageHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(ApiKey.DescribeTransactions, services)
+internal sealed class DescribeTransactionsHandler(TransactionService transactions)
+    : MessageHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(ApiKey.DescribeTransactions)
 {
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
@@ -18,13 +19,7 @@ internal sealed class DescribeTransactionsHandler(HandlerServices services)
         {
             DescribeTransactionsResponse.TransactionEntry entry = exchange.Response.TransactionStates.Add();
             (entry.TransactionalId, entry.TransactionState) = (id, "");
-            ErrorCode error = TransactionFinder.Find(Services, id, out TransactionCoordinator? coordinator);
-            TransactionState? state = null;
-            if (coordinator is not null)
-                (error, state) = await coordinator.DescribeAsync(id);
-            if (error == ErrorCode.None && state is null)
-                error = ErrorCode.TransactionalIdNotFound;
-            entry.ErrorCode = error;
+            (entry.ErrorCode, TransactionState? state) = await transactions.DescribeAsync(context.Call, id);
             if (state is not null)
                 Fill(entry, state);
         }

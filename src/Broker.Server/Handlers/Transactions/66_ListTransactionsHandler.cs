@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
 using Broker.Server.Transactions;
 using Answers = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.ListTransactionsRequest, Broker.Protocol.Messages.ListTransactionsResponse>;
@@ -13,8 +14,8 @@ namespace Broker.Server.Handlers.Transactions;
 /// ListTransactions, versions 0 to 2: the ids that this broker coordinates, filtered by state and producer id
 /// (KIP-664), by age (from 1 on) and by a pattern (from 2 on).
 /// </summary>
-internal sealed class ListTransactionsHandler(HandlerServices services)
-    : MessageHandler<ListTransactionsRequest, ListTransactionsResponse>(ApiKey.ListTransactions, services)
+internal sealed class ListTransactionsHandler(TransactionService transactions, TimeProvider time)
+    : MessageHandler<ListTransactionsRequest, ListTransactionsResponse>(ApiKey.ListTransactions)
 {
     protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
@@ -26,7 +27,7 @@ internal sealed class ListTransactionsHandler(HandlerServices services)
             return ValueTask.FromResult(true);
         }
 
-        long now = Services.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
         var wanted = new HashSet<TransactionStatus>();
         foreach (string filter in request.StateFilters)
         {
@@ -36,20 +37,15 @@ internal sealed class ListTransactionsHandler(HandlerServices services)
                 response.UnknownStateFilters.Add(filter);
         }
 
-        foreach (TransactionCoordinator coordinator in Services.Transactions.All())
+        (response.ErrorCode, List<TransactionState> states) = transactions.List(context.Call);
+        foreach (TransactionState state in states)
         {
-            (ErrorCode error, IReadOnlyList<TransactionState> states) = coordinator.List();
-            if (error != ErrorCode.None)
-                response.ErrorCode = error;
-            foreach (TransactionState state in states)
-            {
-                bool isWanted = (request.StateFilters.Count == 0 || wanted.Contains(state.Status))
-                    && (request.ProducerIdFilters.Count == 0 || request.ProducerIdFilters.Contains(state.Producer))
-                    && (request.DurationFilter < 0 || now - state.StartTime > request.DurationFilter)
-                    && (pattern is null || pattern.IsMatch(state.Id));
-                if (isWanted)
-                    Add(response, state);
-            }
+            bool isWanted = (request.StateFilters.Count == 0 || wanted.Contains(state.Status))
+                && (request.ProducerIdFilters.Count == 0 || request.ProducerIdFilters.Contains(state.Producer))
+                && (request.DurationFilter < 0 || now - state.StartTime > request.DurationFilter)
+                && (pattern is null || pattern.IsMatch(state.Id));
+            if (isWanted)
+                Add(response, state);
         }
 
         return ValueTask.FromResult(true);

@@ -1,3 +1,5 @@
+using Broker.Server.Timing;
+
 namespace Broker.Server.Network.Frames;
 
 /// <summary>

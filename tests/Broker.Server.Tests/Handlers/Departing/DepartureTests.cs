@@ -24,7 +24,7 @@ public sealed class DepartureTests : IDisposable
         _bench.Partitions.Host(_topic, 1);
         _moved.Outcome = new ProduceOutcome(PartitionFault.NotLeader);
         _moved.ReadFault = PartitionFault.NotLeader;
-        _bench.Services.Departure.Begin();
+        _bench.Shutdown.Begin();
     }
 
     public void Dispose() => _bench.Dispose();
@@ -54,7 +54,7 @@ public sealed class DepartureTests : IDisposable
         if (isKnown)
             _bench.Cluster.Overlay(_topic, 0, leader: 3, epoch: 8);
         else
-            _bench.Services.Departure.HandedOver();
+            _bench.Shutdown.CompleteTransfer();
 
         Assert.Null(await written);
         Assert.Null(await read);
@@ -64,7 +64,7 @@ public sealed class DepartureTests : IDisposable
     [Fact]
     public async Task What_was_written_is_said_to_everybody()
     {
-        _bench.Services.Departure.HandedOver();
+        _bench.Shutdown.CompleteTransfer();
 
         ProduceResponse response = await _bench.AskAsync(Producing(-1, (0, "a"), (1, "b")), WithoutLeaders);
 

@@ -36,7 +36,7 @@ public sealed class LateBatchesTests : IDisposable
         TopicImage there = _leading.Cluster.AddTopic("orders", 2);
         _taken = _leading.Partitions.Host(there, 0);
         _leading.Partitions.Host(there, 1);
-        _leaving.Services.Departure.Begin();
+        _leaving.Shutdown.Begin();
     }
 
     public void Dispose()
@@ -88,7 +88,7 @@ public sealed class LateBatchesTests : IDisposable
     [Fact]
     public async Task A_leader_that_is_not_known_yet_when_all_is_handed_over_is_waited_for()
     {
-        _leaving.Services.Departure.HandedOver();
+        _leaving.Shutdown.CompleteTransfer();
         Task<ProduceResponse> asked = _leaving.AskAsync(Producing(-1, (0, "a")), WithoutLeaders);
         Assert.False(asked.IsCompleted);
 
@@ -208,7 +208,7 @@ public sealed class LateBatchesTests : IDisposable
     {
         // Each of the two believes that the other leads.
         _leading.Cluster.Overlay(_leading.Cluster.Image.FindTopic("orders")!, 0, leader: 1, epoch: 8);
-        _leading.Services.Departure.Begin();
+        _leading.Shutdown.Begin();
         _leading.Others.Benches[1] = _leaving;
         _taken.Outcome = new ProduceOutcome(PartitionFault.NotLeader);
         Lead(0);

@@ -2,7 +2,6 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
-using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 using Broker.Server.Partitions;
 using Xunit;
@@ -54,8 +53,8 @@ public sealed class MovedPartitionsTests : IDisposable
     [Fact]
     public async Task A_broker_that_has_handed_over_all_keeps_no_reader()
     {
-        _bench.Services.Departure.Begin();
-        _bench.Services.Departure.HandedOver();
+        _bench.Shutdown.Begin();
+        _bench.Shutdown.CompleteTransfer();
 
         await ReadAsync(FetchWithoutLeaders);
 
@@ -69,10 +68,10 @@ public sealed class MovedPartitionsTests : IDisposable
     {
         TopicImage second = _bench.Cluster.AddTopic("payments", 1);
         _bench.Partitions.Host(second, 0);
-        _bench.Services.Departure.Begin();
+        _bench.Shutdown.Begin();
 
         await ReadAsync(version, second);
-        Assert.True(_moved.Read.Stays || (version == FetchWithLeaders && _bench.Services.Departure.TakesLong));
+        Assert.Equal(version == FetchWithoutLeaders, _moved.Read.Stays);
 
         _bench.Cluster.Overlay(second, 0, leader: 3, epoch: 6);
         await ReadAsync(version, second);
@@ -82,12 +81,11 @@ public sealed class MovedPartitionsTests : IDisposable
     [Theory]
     [InlineData(FetchWithoutLeaders, true)]
     [InlineData(FetchWithLeaders, false)]
-    public async Task A_stop_that_takes_long_keeps_only_readers_who_do_not_understand(short version, bool stays)
+    public async Task A_stopping_broker_keeps_only_readers_who_do_not_understand(short version, bool stays)
     {
         TopicImage second = _bench.Cluster.AddTopic("payments", 1);
         _bench.Partitions.Host(second, 0);
-        _bench.Services.Departure.Begin();
-        await Eventually.HoldsAsync(() => _bench.Services.Departure.TakesLong);
+        _bench.Shutdown.Begin();
 
         await ReadAsync(version, second);
 
@@ -108,10 +106,9 @@ public sealed class MovedPartitionsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("librdkafka", false)]
-    [InlineData(ClientSoftware.Sdk, true)]
-    public async Task Who_has_more_under_way_is_told_who_leads_with_the_last_answer_but_our_sdk_at_once(
-        string software, bool atOnce)
+    [InlineData("librdkafka")]
+    [InlineData(ClientSoftware.Sdk)]
+    public async Task Every_client_gets_the_hint_with_its_last_response_in_flight(string software)
     {
         await _bench.AskAsync(
             new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = "1" }, 3);
@@ -130,7 +127,20 @@ public sealed class MovedPartitionsTests : IDisposable
             _bench.Session.Sent(response);
         }
 
-        Assert.Equal([atOnce ? 2 : null, 2], told);
+        Assert.Equal([null, 2], told);
+    }
+
+    [Fact]
+    public async Task A_client_that_always_has_requests_in_flight_gets_the_hint_eventually()
+    {
+        _moved.Outcome = null;
+        for (int i = 0; i < 2; i++)
+            await _bench.Session.BeginAsync(HandlerBench.FrameOf(Producing(-1, (0, "a")), ProduceWithLeaders, i));
+        _moved.Outcome = new ProduceOutcome(PartitionFault.NotLeader);
+
+        for (int i = 1; i < _bench.Shutdown.Options.MaxForwardedWithoutHint; i++)
+            Assert.Null((await WriteAsync(ProduceWithLeaders)).CurrentLeader);
+        Assert.Equal(2, (await WriteAsync(ProduceWithLeaders)).CurrentLeader?.LeaderId.Value);
     }
 
     [Fact]

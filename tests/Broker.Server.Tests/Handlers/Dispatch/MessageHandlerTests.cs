@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
@@ -18,7 +19,12 @@ public sealed class MessageHandlerTests : IDisposable
     [Fact]
     public async Task A_response_that_can_not_be_written_is_not_blamed_on_the_request()
     {
-        var dispatcher = new ApiDispatcher([new Talkative(_bench.Services)], _bench.Services);
+        var dispatcher = new ApiDispatcher(
+            [new Talkative()],
+            _bench.Dispatcher.Buffers,
+            _bench.Services.ResponseMemory,
+            _bench.Deadlines,
+            key => new ApiMetrics(_bench.Meter, default, key));
         RequestFrame frame = HandlerBench.FrameOf(new ListGroupsRequest(), version: 0, correlation: 1);
         ClientLostException lost = await Assert.ThrowsAsync<ClientLostException>(
             async () => await dispatcher.HandleAsync(_bench.Session, frame));
@@ -27,8 +33,8 @@ public sealed class MessageHandlerTests : IDisposable
     }
 
     /// <summary>Names a group at greater length than version 0 has room for.</summary>
-    private sealed class Talkative(HandlerServices services)
-        : MessageHandler<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups, services)
+    private sealed class Talkative()
+        : MessageHandler<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups)
     {
         protected override ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
         {

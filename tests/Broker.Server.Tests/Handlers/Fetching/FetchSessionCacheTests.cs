@@ -1,6 +1,6 @@
 using Broker.Model;
 using Broker.Server.Handlers.Fetching;
-using Broker.Server.Network.Frames;
+using Broker.Server.Services.Fetching;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 

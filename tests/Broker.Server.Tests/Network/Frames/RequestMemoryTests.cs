@@ -1,5 +1,5 @@
-using Broker.Server.Network;
 using Broker.Server.Network.Frames;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 

@@ -3,9 +3,9 @@ using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Raft;
 using Broker.Replication;
-using Broker.Server.Network;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Timing;
 using Broker.Storage;
 using Xunit;
 

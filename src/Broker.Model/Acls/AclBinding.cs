@@ -1,0 +1,34 @@
+namespace Broker.Model.Acls;
+
+/// <summary>One access control entry. By default it allows the operation on the exact name from every host.</summary>
+/// <param name="Principal"><c>User:NAME</c>, <c>Role:NAME</c>, or <c>User:*</c> for all users.</param>
+/// <param name="Operation">The operation to allow or deny.</param>
+/// <param name="ResourceType">The kind of resource.</param>
+/// <param name="ResourceName">A name, a prefix, or <c>*</c> for all resources of the type.</param>
+public sealed record AclBinding(
+    string Principal, AclOperation Operation, AclResourceType ResourceType, string ResourceName)
+{
+    /// <summary>Matches every resource name or host.</summary>
+    public const string Wildcard = "*";
+
+    /// <summary>The name of the only resource of type <see cref="AclResourceType.Cluster"/>.</summary>
+    public const string ClusterName = "kafka-cluster";
+
+    /// <summary>Whether <see cref="ResourceName"/> is a name or a prefix.</summary>
+    public AclPatternType PatternType { get; init; } = AclPatternType.Literal;
+
+    /// <summary>The client's IP address, or <c>*</c>.</summary>
+    public string Host { get; init; } = Wildcard;
+
+    /// <summary>Whether the operation is allowed or denied.</summary>
+    public AclPermission Permission { get; init; } = AclPermission.Allow;
+
+    /// <summary>Whether the pattern matches a resource name.</summary>
+    public bool AppliesTo(string name) => PatternType == AclPatternType.Prefixed
+        ? name.StartsWith(ResourceName, StringComparison.Ordinal)
+        : ResourceName == name || ResourceName == Wildcard;
+
+    /// <inheritdoc/>
+    public override string ToString() =>
+        $"{Permission} {Principal} from {Host}: {Operation} on {ResourceType}:{PatternType}:{ResourceName}";
+}

@@ -1,0 +1,129 @@
+using System.Diagnostics.Metrics;
+using Broker.Server.Configuration;
+using Broker.Server.Handlers;
+using Broker.Server.Handlers.Acls;
+using Broker.Server.Handlers.Configs;
+using Broker.Server.Handlers.Departing;
+using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Handlers.Fetching;
+using Broker.Server.Handlers.Groups;
+using Broker.Server.Handlers.Transactions;
+using Broker.Storage;
+
+namespace Broker.Server.Node;
+
+/// <summary>All handlers that there are: what is not listed here is neither served nor advertised.</summary>
+internal static class HandlerTable
+{
+    public static ApiDispatcher Create(
+        NodeServices services, ControlledShutdown shutdown, IOtherBrokers others, Meter meter)
+    {
+        List<ApiHandler> handlers =
+        [
+            Produce(services, shutdown, others),
+            Fetch(services, shutdown),
+            .. OfTopics(services),
+            .. OfGroups(services),
+            .. OfTransactions(services),
+            .. OfCluster(services),
+            .. OfSecurity(services),
+        ];
+        if (services.ClusterService.HasDynamicVoters)
+        {
+            handlers.Add(new AddRaftVoterHandler(services.ClusterService));
+            handlers.Add(new RemoveRaftVoterHandler(services.ClusterService));
+        }
+
+        handlers.Add(new ApiVersionsHandler(services.Cluster, handlers));
+        return new ApiDispatcher(
+            handlers,
+            new MessageBuffers(services.Options.Resources.MessageBytes),
+            services.ResponseMemory,
+            services.Deadlines,
+            key => new ApiMetrics(meter, services.Options.Id, key));
+    }
+
+    private static ProduceHandler Produce(NodeServices services, ControlledShutdown shutdown, IOtherBrokers others)
+    {
+        var memory = new MemoryBudget(services.Options.Resources.ForwardingBytes);
+        var late = new LateBatches(services.Cluster, services.Finder, others, shutdown, memory, services.Time);
+        var redirects = new ProduceRedirects(services.Cluster, services.Finder, shutdown, late);
+        return new ProduceHandler(services.ProduceService, redirects, services.Options.Requests);
+    }
+
+    private static FetchHandler Fetch(NodeServices services, ControlledShutdown shutdown)
+    {
+        RequestLimits limits = services.Options.Requests;
+        var sessions = new FetchSessionCache(
+            limits.FetchSessions, limits.FetchSessionPatience, services.Time, services.Ids.NewSessionId)
+        {
+            MaxPartitions = services.Options.Resources.FetchSessionPartitions,
+        };
+        return new FetchHandler(services.FetchService, sessions, services.Finder, shutdown, limits);
+    }
+
+    private static ApiHandler[] OfTopics(NodeServices services) =>
+    [
+        new ListOffsetsHandler(services.PartitionService),
+        new MetadataHandler(services.MetadataService, services.Cluster, services.Authorizer),
+        new CreateTopicsHandler(services.TopicService, services.ConfigService),
+        new DeleteTopicsHandler(services.TopicService),
+        new DeleteRecordsHandler(services.PartitionService),
+        new OffsetForLeaderEpochHandler(services.PartitionService),
+        new CreatePartitionsHandler(services.TopicService),
+        new DescribeTopicPartitionsHandler(services.MetadataService, services.Cluster, services.Authorizer),
+    ];
+
+    private static ApiHandler[] OfGroups(NodeServices services) =>
+    [
+        new OffsetCommitHandler(services.OffsetService),
+        new OffsetFetchHandler(services.OffsetService, services.Cluster),
+        new FindCoordinatorHandler(services.CoordinatorService),
+        new JoinGroupHandler(services.MembershipService),
+        new HeartbeatHandler(services.MembershipService),
+        new LeaveGroupHandler(services.MembershipService),
+        new SyncGroupHandler(services.MembershipService),
+        new DescribeGroupsHandler(services.GroupService, services.Authorizer),
+        new ListGroupsHandler(services.GroupService),
+        new DeleteGroupsHandler(services.GroupService),
+        new OffsetDeleteHandler(services.OffsetService),
+        new ConsumerGroupHeartbeatHandler(services.MembershipService),
+        new ConsumerGroupDescribeHandler(services.GroupService, services.Cluster, services.Authorizer),
+    ];
+
+    private static ApiHandler[] OfTransactions(NodeServices services) =>
+    [
+        new InitProducerIdHandler(services.TransactionService),
+        new AddPartitionsToTxnHandler(services.TransactionService),
+        new AddOffsetsToTxnHandler(services.TransactionService),
+        new EndTxnHandler(services.TransactionService),
+        new WriteTxnMarkersHandler(services.PartitionService),
+        new TxnOffsetCommitHandler(services.OffsetService),
+        new DescribeProducersHandler(services.PartitionService),
+        new DescribeTransactionsHandler(services.TransactionService),
+        new ListTransactionsHandler(services.TransactionService, services.Time),
+    ];
+
+    private static ApiHandler[] OfCluster(NodeServices services) =>
+    [
+        new DescribeConfigsHandler(services.ConfigService),
+        new AlterConfigsHandler(services.ConfigAlteration),
+        new DescribeLogDirsHandler(services.LogDirService),
+        new ElectLeadersHandler(services.ElectionService),
+        new IncrementalAlterConfigsHandler(services.ConfigAlteration),
+        new AlterPartitionReassignmentsHandler(services.ReassignmentService),
+        new ListPartitionReassignmentsHandler(services.ReassignmentService),
+        new DescribeQuorumHandler(services.ClusterService, services.PartitionService, services.Cluster),
+        new UpdateFeaturesHandler(services.ClusterService),
+        new DescribeClusterHandler(services.Cluster, services.Authorizer),
+        new UnregisterBrokerHandler(services.ClusterService),
+        new ListConfigResourcesHandler(services.ConfigService),
+    ];
+
+    private static ApiHandler[] OfSecurity(NodeServices services) =>
+    [
+        new DescribeAclsHandler(),
+        new CreateAclsHandler(),
+        new DeleteAclsHandler(),
+    ];
+}

@@ -1,0 +1,101 @@
+using Broker.Metadata;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Elections;
+using Broker.Server.Groups;
+using Broker.Server.Partitions;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Server.Services.Configs;
+using Broker.Server.Services.Fetching;
+using Broker.Server.Timing;
+using Broker.Server.Transactions;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Node;
+
+/// <summary>
+/// Builds each service once from the broker's domain objects. Only composition code sees this class, on one thread
+/// during startup; an adapter receives just the services that it calls.
+/// </summary>
+internal sealed class NodeServices
+{
+    public required LiveOptions LiveOptions { get; init; }
+
+    public required IClusterView Cluster { get; init; }
+
+    public required IController Controller { get; init; }
+
+    public required IElections Elections { get; init; }
+
+    public required IMetadataVoters? Voters { get; init; }
+
+    public required IPartitions Partitions { get; init; }
+
+    public required GroupCoordinators Groups { get; init; }
+
+    public required TransactionCoordinators Transactions { get; init; }
+
+    public required Func<DiskSpace> DiskSpace { get; init; }
+
+    public required Deadlines Deadlines { get; init; }
+
+    public required RandomIds Ids { get; init; }
+
+    public required ILoggerFactory Loggers { get; init; }
+
+    public BrokerOptions Options => LiveOptions.At(Cluster.Image);
+
+    public TimeProvider Time => Deadlines.Time;
+
+    public AuditLog Audit => field ??= new(Loggers.CreateLogger(AuditLog.Category));
+
+    public Authorizer Authorizer => field ??= new(new(), () => [], Audit, Time);
+
+    public PartitionFinder Finder => field ??= new(Cluster, Partitions, Authorizer);
+
+    public ResponseMemory ResponseMemory => field ??= new(Options.Requests.QueuedResponseBytes);
+
+    public ProduceService ProduceService => field ??= new(Finder, Authorizer, Deadlines);
+
+    public FetchService FetchService => field ??= new(Cluster, Finder, Options, ResponseMemory, Deadlines);
+
+    public PartitionService PartitionService => field ??= new(Cluster, Finder, Authorizer, Audit, Time);
+
+    public LogDirService LogDirService =>
+        field ??= new(Cluster, Partitions, Options.DataDirectory, DiskSpace, Authorizer);
+
+    public MetadataService MetadataService => field ??= new(Cluster, Finder, TopicService, LiveOptions, Authorizer);
+
+    public TopicService TopicService => field ??= new(Cluster, Controller, LiveOptions, Ids, Authorizer, Audit);
+
+    public ElectionService ElectionService => field ??= new(Cluster, Elections, Authorizer, Audit);
+
+    public ReassignmentService ReassignmentService => field ??= new(Cluster, Controller, Authorizer, Audit);
+
+    public ClusterService ClusterService => field ??= new(Cluster, Controller, Voters, Authorizer, Audit);
+
+    public ConfigService ConfigService =>
+        field ??= new(Cluster, LiveOptions, LoggerConfigs, CoordinatorTopics, Authorizer);
+
+    public ConfigAlteration ConfigAlteration =>
+        field ??= new(Cluster, Controller, LiveOptions, LoggerConfigs, Authorizer, Audit);
+
+    public CoordinatorService CoordinatorService => field ??= new(Cluster, Finder, CoordinatorTopics, Authorizer);
+
+    public MembershipService MembershipService => field ??= new(Cluster, Groups, LiveOptions, Authorizer);
+
+    public GroupService GroupService => field ??= new(Cluster, Groups, LiveOptions, Authorizer, Audit);
+
+    public OffsetService OffsetService =>
+        field ??= new(new GroupFinder(Groups, Authorizer), Finder, Options.Offsets, Authorizer, Audit, Time);
+
+    public TransactionService TransactionService =>
+        field ??= new(Cluster, Controller, Transactions, CoordinatorTopics, LiveOptions, Authorizer);
+
+    private LoggerConfigs LoggerConfigs => field ??= new(Loggers as LoggerLevels, Options.Id);
+
+    private CoordinatorTopics CoordinatorTopics =>
+        field ??= new(Cluster, Controller, Voters, LiveOptions, Ids, Loggers.CreateLogger("Broker.Handlers"));
+}

@@ -1,0 +1,139 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Recovery;
+using Broker.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Node;
+
+// The steps, each durable before the next. After a crash, the next start repeats them from the stored inventories.
+//   1. store this survivor's inventory; it is served to the others from then on, across restarts
+//   2. fetch and store the other survivors' inventories
+//   3. adopt the new cluster id; until here, deleting recovery/ cancels the recovery
+//   4. apply the plan to the partitions and the metadata log
+//   5. delete the request
+
+/// <summary>Carries out a pending <see cref="RecoveryRequest"/> before the broker opens its metadata log.</summary>
+internal sealed partial class StartupRecovery
+{
+    private static readonly PeerMethod GetInventory = new(120);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
+    private readonly BrokerId _self;
+    private readonly DataDirectory _directory;
+    private readonly LogResources _resources;
+    private readonly BrokerEnvironment _environment;
+    private readonly RecoveryFiles _files;
+    private readonly SurvivingReplicas _replicas;
+    private readonly RecoveryRequest? _request;
+    private readonly ILogger _logger;
+
+    public StartupRecovery(BrokerId self, DataDirectory directory, LogResources logs, BrokerEnvironment environment)
+    {
+        (_self, _directory, _resources, _environment) = (self, directory, logs, environment);
+        _files = new RecoveryFiles(environment.Files, directory.Root);
+        _replicas = new SurvivingReplicas(directory, logs);
+        _logger = environment.Loggers.CreateLogger("Broker.Recovery");
+        if (_files.Exists(RecoveryFiles.Pending))
+            _request = RecoveryCodec.DecodeRequest(_files.Read(RecoveryFiles.Pending));
+    }
+
+    /// <summary>The cluster id to present to peers.</summary>
+    public ClusterId Cluster => _request?.Cluster ?? _directory.Cluster;
+
+    public async Task RunAsync(NodePeers peers, CancellationToken stop)
+    {
+        string own = RecoveryFiles.InventoryOf(_self);
+        peers.Mesh.Handle(GetInventory, (_, _, _) => new ValueTask<ReadOnlyMemory<byte>>(_files.TryRead(own)));
+        if (_request is not { } request)
+            return;
+
+        IMetadataStore store = _environment.RequireMetadataStore();
+        if (_directory.Cluster != request.Cluster)
+        {
+            if (!_files.Exists(own))
+            {
+                var held = new SurvivorInventory(_self, store.Read(_directory.MetadataPath), _replicas.Positions());
+                _files.Write(own, RecoveryCodec.Encode(held));
+            }
+
+            await FetchInventoriesAsync(request, peers, stop);
+        }
+
+        RecoveryPlan plan = RecoveryPlan.Make(request.Cluster, request.Survivors.Select(InventoryOf))
+            ?? throw new DataDirectoryException(ClusterRecovery.NoMetadata);
+        _directory.ReplaceCluster(request.Cluster);
+        ApplyToReplicas(plan, stop);
+        store.Replace(_directory.MetadataPath, _self, _directory.First, plan.Metadata);
+        _files.Write(RecoveryFiles.LostVoters, RecoveryCodec.Encode(plan.LostVoters));
+        _files.Delete(RecoveryFiles.Pending);
+        LogRecovered(_logger, request.Cluster, request.Survivors, plan.Partitions.Count);
+    }
+
+    private async Task FetchInventoriesAsync(RecoveryRequest request, NodePeers peers, CancellationToken stop)
+    {
+        int reported = 0;
+        while (request.Survivors.RemoveAll(HasInventory) is { IsEmpty: false } missing)
+        {
+            if (missing.Length != reported)
+            {
+                reported = missing.Length;
+                LogWaiting(_logger, missing, string.Join(',', request.Survivors));
+
+                // Only the image has the addresses of survivors that are not configured as voters.
+                peers.Follow(request.Survivors.Except(missing).Select(survivor => InventoryOf(survivor).Metadata)
+                    .MaxBy(metadata => metadata.Position)!.Image);
+            }
+
+            await Task.Delay(RetryDelay, _environment.Time, stop);
+            foreach (BrokerId survivor in missing)
+            {
+                PeerReply reply = await peers.Mesh.CallAsync(survivor, GetInventory, default, CallTimeout, stop);
+                if (reply is { IsOk: true, Body.IsEmpty: false })
+                    _files.Write(RecoveryFiles.InventoryOf(survivor), reply.Body.ToArray());
+            }
+        }
+    }
+
+    private void ApplyToReplicas(RecoveryPlan plan, CancellationToken stop)
+    {
+        SurvivorInventory own = InventoryOf(_self);
+        foreach ((PartitionId id, RecoveredPartition partition) in plan.Partitions)
+        {
+            stop.ThrowIfCancellationRequested();
+            TopicImage topic = plan.Metadata.Image.FindTopic(id.Topic)!;
+            if (!topic.Partitions[id.Index].Replicas.Contains(_self))
+                continue;
+            if (_replicas.Apply(id, partition, own) is not { } end)
+                continue;
+
+            if (partition.IsLost)
+                LogPartitionLost(_logger, topic.Name, id.Index);
+            else
+                LogPartitionRecovered(_logger, topic.Name, id.Index, end);
+        }
+
+        _resources.Journal.Flush();
+    }
+
+    private bool HasInventory(BrokerId survivor) => _files.Exists(RecoveryFiles.InventoryOf(survivor));
+
+    private SurvivorInventory InventoryOf(BrokerId survivor) =>
+        RecoveryCodec.DecodeInventory(_files.Read(RecoveryFiles.InventoryOf(survivor)));
+
+    [LoggerMessage(2700, LogLevel.Warning,
+        "Recovery is waiting for brokers {Missing}. Run 'broker recover --survivors {Survivors}' on each and start it")]
+    private static partial void LogWaiting(ILogger log, IEnumerable<BrokerId> missing, string survivors);
+
+    [LoggerMessage(2701, LogLevel.Warning,
+        "{Topic}-{Partition}: recovered from this replica. Records from offset {End} on, if there were any, are lost")]
+    private static partial void LogPartitionRecovered(ILogger log, string topic, int partition, Offset end);
+
+    [LoggerMessage(2702, LogLevel.Error, "{Topic}-{Partition}: no replica survived. It restarts empty at offset 0")]
+    private static partial void LogPartitionLost(ILogger log, string topic, int partition);
+
+    [LoggerMessage(2703, LogLevel.Warning, "Recovered as cluster {Cluster} from brokers {Brokers}: {Count} partitions")]
+    private static partial void LogRecovered(ILogger log, ClusterId cluster, IEnumerable<BrokerId> brokers, int count);
+}

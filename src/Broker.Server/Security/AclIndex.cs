@@ -1,0 +1,130 @@
+using Broker.Model.Acls;
+
+namespace Broker.Server.Security;
+
+/// <summary>
+/// A set of ACLs arranged for evaluation. A lookup costs one hash probe per distinct prefix length and does not
+/// allocate, however many ACLs exist. Immutable.
+/// </summary>
+internal sealed class AclIndex
+{
+    private const string AllUsers = "User:*";
+
+    private readonly Dictionary<AclResourceType, Patterns> _byType = [];
+
+    public AclIndex(IReadOnlyCollection<AclBinding> acls)
+    {
+        Source = acls;
+        foreach (IGrouping<AclResourceType, AclBinding> ofType in acls.GroupBy(acl => acl.ResourceType))
+            _byType.Add(ofType.Key, new Patterns(ofType));
+    }
+
+    public IReadOnlyCollection<AclBinding> Source { get; }
+
+    public static int Bit(AclOperation operation) => 1 << (int)operation;
+
+    /// <summary>The allowed operations as bits. Null if no ACL of any principal matches the resource.</summary>
+    /// <param name="principals">The caller's user and roles.</param>
+    /// <param name="asPrefix">Evaluates the names that start with the resource's name, not the name itself.</param>
+    public int? Evaluate(ReadOnlySpan<string> principals, string host, Resource resource, bool asPrefix = false)
+    {
+        if (!_byType.TryGetValue(resource.Type, out Patterns? patterns))
+            return null;
+
+        Access access = default;
+        patterns.Literal.GetValueOrDefault(AclBinding.Wildcard)?.AddTo(ref access, principals, host);
+        if (!asPrefix)
+            patterns.Literal.GetValueOrDefault(resource.Name)?.AddTo(ref access, principals, host);
+        foreach (int length in patterns.PrefixLengths)
+        {
+            if (length > resource.Name.Length)
+                break;
+            if (patterns.Prefixed.TryGetValue(resource.Name.AsSpan(0, length), out Entries? entries))
+                entries.AddTo(ref access, principals, host);
+        }
+
+        return access.IsMatched ? access.Allowed & ~access.Denied : null;
+    }
+
+    /// <summary>Whether an ACL allows the operation on some resource of the type, and none overrides it.</summary>
+    public bool AllowsAny(string[] principals, string host, AclResourceType type, AclOperation operation) =>
+        _byType.TryGetValue(type, out Patterns? patterns)
+        && principals.Append(AllUsers).SelectMany(principal => patterns.ByPrincipal[principal]).Any(acl =>
+            (Evaluate(principals, host, new(type, acl.ResourceName), acl.PatternType == AclPatternType.Prefixed)
+                & Bit(operation)) > 0);
+
+    private record struct Access(bool IsMatched, int Allowed, int Denied);
+
+    /// <summary>The ACLs of one resource type.</summary>
+    private sealed class Patterns
+    {
+        public Patterns(IEnumerable<AclBinding> acls)
+        {
+            Literal = ByName(AclPatternType.Literal);
+            Prefixed = ByName(AclPatternType.Prefixed).GetAlternateLookup<ReadOnlySpan<char>>();
+            PrefixLengths = [.. Prefixed.Dictionary.Keys.Select(prefix => prefix.Length).Distinct().Order()];
+            ByPrincipal = acls.ToLookup(acl => acl.Principal);
+
+            Dictionary<string, Entries> ByName(AclPatternType type) => acls
+                .Where(acl => acl.PatternType == type)
+                .GroupBy(acl => acl.ResourceName)
+                .ToDictionary(group => group.Key, group => new Entries(group), StringComparer.Ordinal);
+        }
+
+        public Dictionary<string, Entries> Literal { get; }
+
+        public Dictionary<string, Entries>.AlternateLookup<ReadOnlySpan<char>> Prefixed { get; }
+
+        public int[] PrefixLengths { get; }
+
+        public ILookup<string, AclBinding> ByPrincipal { get; }
+    }
+
+    /// <summary>The ACLs of one resource pattern.</summary>
+    private sealed class Entries
+    {
+        private readonly Dictionary<(string Principal, string Host), (int Allowed, int Denied)> _bits = [];
+        private readonly bool _hasHosts;
+
+        public Entries(IEnumerable<AclBinding> acls)
+        {
+            foreach (AclBinding acl in acls)
+            {
+                _hasHosts |= acl.Host != AclBinding.Wildcard;
+                (string, string) key = (acl.Principal, ClientAddress.Normalize(acl.Host) ?? acl.Host);
+                (int allowed, int denied) = _bits.GetValueOrDefault(key);
+                int bits = acl.Operation == AclOperation.All ? int.MaxValue : Bit(acl.Operation);
+                _bits[key] = acl.Permission == AclPermission.Allow
+                    ? (allowed | bits | ImpliedBy(acl.Operation), denied)
+                    : (allowed, denied | bits);
+            }
+        }
+
+        public void AddTo(ref Access access, ReadOnlySpan<string> principals, string host)
+        {
+            access.IsMatched = true;
+            for (int i = 0; i <= principals.Length; i++)
+            {
+                string principal = i < principals.Length ? principals[i] : AllUsers;
+                Add(ref access, (principal, AclBinding.Wildcard));
+                if (_hasHosts)
+                    Add(ref access, (principal, host));
+            }
+        }
+
+        private static int ImpliedBy(AclOperation allowed) => allowed switch
+        {
+            AclOperation.Read or AclOperation.Write or AclOperation.Delete or AclOperation.Alter =>
+                Bit(AclOperation.Describe),
+            AclOperation.AlterConfigs => Bit(AclOperation.DescribeConfigs),
+            _ => 0,
+        };
+
+        private void Add(ref Access access, (string, string) key)
+        {
+            _bits.TryGetValue(key, out (int Allowed, int Denied) bits);
+            access.Allowed |= bits.Allowed;
+            access.Denied |= bits.Denied;
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using System.Globalization;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
+
+namespace Broker.Server.Services.Configs;
+
+/// <summary>
+/// What a client wants of a broker's configs, or of all brokers'. Names and values are judged here, as this broker
+/// judges its own configuration at its start; the metadata leader only writes them down.
+/// </summary>
+internal static class BrokerConfigRequest
+{
+    /// <summary>Null, or why the wish is none that can be granted.</summary>
+    public static string? Read(
+        ConfigResource resource, BrokerOptions own, ClusterImage image, out BrokerConfigWish wish)
+    {
+        wish = null!;
+        if (ReadBroker(resource.Name, out BrokerId broker) is { } noBroker)
+            return noBroker;
+
+        // As any config that is not named, the mark goes back to its default where all is replaced.
+        bool? isDraining = resource.ReplacesAll && broker != BrokerId.None ? false : null;
+        List<ConfigChange> changes = [];
+        foreach (ConfigChange given in resource.Changes.Where(change => !DeletesNothing(change)))
+        {
+            ConfigChange change = Normalize(given, image.ConfigsOf(broker));
+            if (Check(change, broker) is { } objection)
+                return objection;
+
+            if (change.Name != DrainingConfig.Name)
+                changes.Add(change);
+            else if (DrainingConfig.Read(change, out bool isSet) is { } noMark)
+                return noMark;
+            else
+                isDraining = isSet;
+        }
+
+        wish = new BrokerConfigWish(broker, resource.ReplacesAll, [.. changes], isDraining);
+        return DynamicSettings.CheckValues(
+            own,
+            changes.Where(change => change.Operation == ConfigOperation.Set)
+                .Select(change => KeyValuePair.Create(change.Name, change.Value!)));
+    }
+
+    /// <summary>Null, or why that is neither a broker's number nor the empty name, which stands for all.</summary>
+    public static string? ReadBroker(string resource, out BrokerId broker)
+    {
+        int id = BrokerId.None.Value;
+        bool isKnown = resource.Length == 0
+            || int.TryParse(resource, NumberStyles.None, CultureInfo.InvariantCulture, out id);
+        broker = new BrokerId(id);
+        return isKnown ? null : $"'{resource}' is not the number of a broker.";
+    }
+
+    // Tools delete keys without looking whether they are set. A near miss of a real key is still reported.
+    private static bool DeletesNothing(ConfigChange change) =>
+        change is { Operation: ConfigOperation.Delete, Name: not DrainingConfig.Name }
+        && DynamicSettings.Find(change.Name) is null
+        && ListenerSettings.Match(change.Name) is null
+        && !NearestName.IsMisspelling(
+            change.Name, DynamicSettings.All.Select(setting => setting.Key).Append(DrainingConfig.Name));
+
+    /// <summary>Puts the value in its stored form, and turns a list operation into a plain set.</summary>
+    private static ConfigChange Normalize(ConfigChange change, IReadOnlyDictionary<string, string> current)
+    {
+        if (change.Value is not { } value || DynamicSettings.Find(change.Name)?.Definition is not { } setting)
+            return change;
+        if (setting.Type != TopicConfigType.List || change.Operation is ConfigOperation.Set or ConfigOperation.Delete)
+            return change with { Value = ConfigValues.Normalize(setting.Type, value) };
+
+        string list = current.GetValueOrDefault(change.Name) ?? setting.Default ?? "";
+        return new ConfigChange(change.Name, ConfigOperation.Set, ConfigValues.Edit(list, change.Operation, value));
+    }
+
+    private static string? Check(ConfigChange change, BrokerId broker)
+    {
+        string name = change.Name;
+        string? unknown = name == DrainingConfig.Name
+            ? broker == BrokerId.None ? $"{name} is said of one broker, not of all: name one." : null
+            : DynamicSettings.CheckName(name, ofAllBrokers: broker == BrokerId.None);
+        return unknown ?? (change.Operation switch
+        {
+            ConfigOperation.Set or ConfigOperation.Delete => null,
+            _ => $"{name} is no list: it can be set and deleted only.",
+        });
+    }
+}

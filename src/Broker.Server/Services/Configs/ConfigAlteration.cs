@@ -1,0 +1,175 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services.Configs;
+
+/// <summary>
+/// Changes configs of any resource, as both AlterConfigs and IncrementalAlterConfigs want it. Any broker takes
+/// it; each resource is answered for itself.
+/// </summary>
+internal sealed class ConfigAlteration(
+    IClusterView cluster,
+    IController controller,
+    LiveOptions options,
+    LoggerConfigs loggers,
+    Authorizer authorizer,
+    AuditLog audit)
+{
+    // The requests name no time to wait.
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+
+    private static readonly (ErrorCode, string?) NoLeader =
+        (ErrorCode.RequestTimedOut, "The metadata group has no leader that could be asked.");
+
+    /// <returns>An answer for each resource, in order.</returns>
+    public async Task<IReadOnlyList<(ErrorCode Code, string? Message)>> AlterAsync(
+        CallContext call, IReadOnlyList<ConfigResource> resources, bool validateOnly)
+    {
+        CancellationToken cancellation = call.Cancellation;
+
+        // Names and levels are judged by an image that has all that was written down before this request came.
+        // Log levels are local, and are needed most when the metadata quorum is down.
+        bool isCurrent = resources.All(resource => resource.Type == ConfigResource.BrokerLogger)
+            || await cluster.BarrierAsync(Limit, cancellation);
+        HashSet<(sbyte, string)> twice = NamedTwice.In(resources.Select(resource => (resource.Type, resource.Name)));
+        var answers = new (ErrorCode, string?)[resources.Count];
+        var wishes = ImmutableArray.CreateBuilder<TopicConfigWish>();
+        var asked = new List<int>();
+        for (int i = 0; i < answers.Length; i++)
+        {
+            ConfigResource resource = resources[i];
+            Resource guarded = ConfigResource.ProtectedBy(resource.Type, resource.Name);
+            if (authorizer.Denial(call, AclOperation.AlterConfigs, guarded) is { } denial)
+                answers[i] = denial;
+            else if (Objection(resource, twice) is { } objection)
+                answers[i] = objection;
+            else if (resource.Type == ConfigResource.Broker)
+                answers[i] = await AlterBrokerAsync(resource, isCurrent, validateOnly, cancellation);
+            else if (resource.Type == ConfigResource.BrokerLogger)
+                answers[i] = loggers.Alter(resource, validateOnly);
+            else if (resource.Type == ConfigResource.Group)
+                answers[i] = isCurrent ? await AlterGroupAsync(resource, validateOnly, cancellation) : NoLeader;
+            else if (WishOf(resource, isCurrent, out answers[i]) is { } wish)
+            {
+                wishes.Add(wish);
+                asked.Add(i);
+            }
+        }
+
+        if (wishes.Count > 0)
+        {
+            ImmutableArray<TopicAnswer> granted = await controller.AlterTopicConfigsAsync(
+                wishes.ToImmutable(), validateOnly, Limit, cancellation);
+            for (int i = 0; i < granted.Length; i++)
+                answers[asked[i]] = RefusalCode.Of(granted[i]);
+        }
+
+        for (int i = 0; i < answers.Length && !validateOnly; i++)
+            Audit(call, resources[i], answers[i].Item1);
+        return answers;
+    }
+
+    // Values are left out, so that a secret can never reach the log.
+    private void Audit(in CallContext call, ConfigResource resource, ErrorCode result)
+    {
+        Resource guarded = ConfigResource.ProtectedBy(resource.Type, resource.Name);
+        string detail = string.Join(", ", resource.Changes.Select(change => $"{change.Operation} {change.Name}"));
+        if (guarded == Resource.Cluster)
+            detail = $"broker={(resource.Name.Length == 0 ? "all" : resource.Name)} {detail}";
+        audit.Changed(call, resource.ReplacesAll ? "ReplaceConfigs" : "AlterConfigs", guarded, result, detail);
+    }
+
+    private static (ErrorCode, string?)? Objection(ConfigResource resource, HashSet<(sbyte, string)> twice)
+    {
+        if (resource.Type is not (ConfigResource.Topic or ConfigResource.Broker or ConfigResource.BrokerLogger
+            or ConfigResource.Group))
+            return (ErrorCode.InvalidRequest, ConfigResource.UnknownType);
+        if (resource is { Type: ConfigResource.Group, Name: "" })
+            return (ErrorCode.InvalidRequest, ConfigResource.UnnamedGroup);
+        if (twice.Contains((resource.Type, resource.Name)))
+            return (ErrorCode.InvalidRequest, "The resource is named twice in the request.");
+
+        HashSet<string> named = [];
+        foreach (ConfigChange change in resource.Changes)
+        {
+            if (!named.Add(change.Name))
+                return (ErrorCode.InvalidRequest, $"Config '{change.Name}' is named twice in the request.");
+            if (change is { Value: null, Operation: not ConfigOperation.Delete })
+                return (ErrorCode.InvalidRequest, $"{change.Name}: no value is given.");
+        }
+
+        ConfigChange? unknown = resource.Changes.FirstOrDefault(change => !Enum.IsDefined(change.Operation));
+        return unknown is null
+            ? null
+            : (ErrorCode.InvalidRequest,
+                $"{unknown.Name}: there is no operation {(int)unknown.Operation}; configs are set (0), deleted (1), "
+                + "appended to (2) and subtracted from (3).");
+    }
+
+    private TopicConfigWish? WishOf(ConfigResource resource, bool isCurrent, out (ErrorCode, string?) answer)
+    {
+        ClusterImage image = cluster.Image;
+        TopicImage? topic = image.FindTopic(resource.Name);
+
+        // Said here too, and not only by the planner: a leader of an older version would not know the question.
+        answer = topic is null && !isCurrent
+            ? NoLeader
+            : topic is null
+                ? (ErrorCode.UnknownTopicOrPartition, $"There is no topic '{resource.Name}'.")
+                : TopicConfigPlanner.Require(image) is { } tooOld
+                    ? RefusalCode.Of(ControllerFault.Refused, tooOld)
+                    : (ErrorCode.None, null);
+        return answer.Item1 == ErrorCode.None
+            ? new TopicConfigWish(resource.Name, topic!.Id, resource.ReplacesAll, resource.Changes)
+            : null;
+    }
+
+    private async Task<(ErrorCode, string?)> AlterGroupAsync(
+        ConfigResource resource, bool validateOnly, CancellationToken cancellation)
+    {
+        // Checked here too, because a metadata leader of an older version cannot decode the request.
+        ClusterImage image = cluster.Image;
+        if (GroupConfigPlanner.Require(image) is { } tooOld)
+            return RefusalCode.Of(ControllerFault.Refused, tooOld);
+
+        Dictionary<string, string> defaults = GroupConfigEntries.Defaults(options.Own, image);
+        var spec = new GroupConfigSpec(resource.Name, resource.ReplacesAll, resource.Changes, defaults);
+        (ControllerFault fault, Refusal? refusal) = await controller.AlterGroupConfigsAsync(
+            spec, validateOnly, Limit, cancellation);
+        return RefusalCode.Of(fault, refusal);
+    }
+
+    private async Task<(ErrorCode, string?)> AlterBrokerAsync(
+        ConfigResource resource, bool isCurrent, bool validateOnly, CancellationToken cancellation)
+    {
+        // Kafka's code for all that is wrong with a broker's configs; INVALID_CONFIG is for topics.
+        ClusterImage image = cluster.Image;
+        string? objection = BrokerConfigRequest.Read(
+            resource, options.Own, image, out BrokerConfigWish wish);
+        if (objection is not null)
+            return (ErrorCode.InvalidRequest, objection);
+        if (!isCurrent)
+            return NoLeader;
+
+        // Said here too: see above. Whether a broker is to leave is older than the level.
+        bool isOlder = wish is { Changes: [], IsDraining: not null };
+        if (!isOlder && BrokerConfigPlanner.Require(image) is { } tooOld)
+            return RefusalCode.Of(ControllerFault.Refused, tooOld);
+
+        foreach (ConfigChange change in wish.Changes.Where(change => change.Operation == ConfigOperation.Set))
+        {
+            int level = DynamicSettings.Find(change.Name)!.RequiredLevel;
+            if (FeatureLevelPlanner.Require(image, level, $"Broker config '{change.Name}'") is { } unsupported)
+                return RefusalCode.Of(ControllerFault.Refused, unsupported);
+        }
+
+        (ControllerFault fault, Refusal? refusal) = await controller.AlterBrokerConfigsAsync(
+            wish, validateOnly, Limit, cancellation);
+        return RefusalCode.Of(fault, refusal);
+    }
+}

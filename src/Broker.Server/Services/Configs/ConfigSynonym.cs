@@ -1,0 +1,47 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Configuration;
+
+namespace Broker.Server.Services.Configs;
+
+/// <summary>
+/// A value that a config has in one place. A list of them begins with the one in force and goes on with what it would
+/// fall back to.
+/// </summary>
+/// <param name="Source">Kafka's number for the place.</param>
+internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte Source)
+{
+    public const sbyte OnTopic = 1;
+    public const sbyte OnBroker = 2;
+    public const sbyte OnAllBrokers = 3;
+    public const sbyte InConfiguration = 4;
+    public const sbyte Default = 5;
+    public const sbyte OnLogger = 6;
+    public const sbyte OnGroup = 8;
+
+    /// <param name="own">As the broker was started.</param>
+    public static IEnumerable<ConfigSynonym> Of(SettingDefinition setting, BrokerOptions own, ClusterImage image)
+    {
+        string key = (setting as SettingAlias)?.Target ?? setting.Key;
+        (IReadOnlyDictionary<string, string>, sbyte)[] scopes =
+        [
+            (image.ConfigsOf(own.Id), OnBroker),
+            (image.ConfigsOf(BrokerId.None), OnAllBrokers),
+            (own.Given, InConfiguration),
+        ];
+        foreach ((IReadOnlyDictionary<string, string> values, sbyte source) in scopes)
+        {
+            foreach (string name in SettingAlias.NamesOf(key).Where(values.ContainsKey))
+                yield return new ConfigSynonym(name, values[name], source);
+        }
+
+        if (setting.Default is not null)
+        {
+            string value = own.Derived?.GetValueOrDefault(setting.Key) ?? setting.Default;
+            yield return new ConfigSynonym(setting.Key, value, Default);
+        }
+    }
+
+    /// <summary>The value in the unit of the named config, of which this is a synonym.</summary>
+    public string? ValueFor(string config) => SettingAlias.Convert(Value, Name, config);
+}

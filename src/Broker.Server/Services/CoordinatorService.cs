@@ -1,0 +1,52 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Coordination;
+using Broker.Server.Partitions;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services;
+
+/// <summary>Locates group and transaction coordinators, creating their topics on first use. Thread-safe.</summary>
+internal sealed class CoordinatorService(
+    IClusterView cluster, PartitionFinder finder, CoordinatorTopics topics, Authorizer authorizer)
+{
+    /// <param name="type">Group or transactional id.</param>
+    /// <returns>One location per key, in order.</returns>
+    public async ValueTask<CoordinatorLocation[]> FindAsync(
+        CallContext call, AclResourceType type, IReadOnlyList<string> keys)
+    {
+        (ErrorCode Code, string? Message)?[] denials =
+            [.. keys.Select(key => authorizer.Denial(call, AclOperation.Describe, new Resource(type, key)))];
+        (TopicImage? topic, string? reason) = denials.Any(denial => denial is null)
+            ? await (type == AclResourceType.Group ? topics.Offsets : topics.Transactions).EnsureAsync()
+            : default;
+        if (topic is not null)
+            await cluster.SettleAsync([topic], call.Cancellation);
+        return [.. keys.Select(Locate)];
+
+        CoordinatorLocation Locate(string key, int i)
+        {
+            if (denials[i] is { } denial)
+                return new(denial.Code, denial.Message);
+            if (topic is null)
+                return new(ErrorCode.CoordinatorNotAvailable, reason);
+
+            int index = KeyPartitions.Of(key, topic.Partitions.Count);
+            if (finder.TryFindNewest(topic, index, call.Listener, out LeaderView leader, out NodeAddress node))
+                return new(ErrorCode.None, null) { Node = leader.Leader, Address = node.Address };
+
+            return new(
+                ErrorCode.CoordinatorNotAvailable, $"Partition {index} of {topic.Name} has no leader at the moment.");
+        }
+    }
+}
+
+internal sealed record CoordinatorLocation(ErrorCode Error, string? Message)
+{
+    public BrokerId Node { get; init; } = BrokerId.None;
+
+    public HostAndPort Address { get; init; } = new("", -1);
+}

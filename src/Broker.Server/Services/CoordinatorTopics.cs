@@ -1,0 +1,54 @@
+using Broker.Metadata;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Coordination;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Services;
+
+/// <summary>The internal topics in which coordinators keep their state.</summary>
+internal sealed class CoordinatorTopics(
+    IClusterView cluster,
+    IController controller,
+    IMetadataVoters? voters,
+    LiveOptions options,
+    RandomIds ids,
+    ILogger logger)
+{
+    public InternalTopic Offsets => field ??= new(
+        cluster,
+        controller,
+        InternalTopics.ConsumerOffsets,
+        () => InternalTopics.OffsetsWish(
+            ids.NewTopicId(),
+            Options.Offsets.TopicPartitions,
+            Replicas(Settings.OffsetsReplicas, Options.Offsets.TopicReplicas),
+            Options.Topics.MinInSyncReplicas),
+        Settings.OffsetsReplicas.Key,
+        logger);
+
+    public InternalTopic Transactions => field ??= new(
+        cluster,
+        controller,
+        InternalTopics.TransactionState,
+        () => InternalTopics.TransactionsWish(
+            ids.NewTopicId(),
+            Options.Transactions.TopicPartitions,
+            Replicas(Settings.TransactionReplicas, Options.Transactions.TopicReplicas),
+            Options.Topics.MinInSyncReplicas),
+        Settings.TransactionReplicas.Key,
+        logger);
+
+    /// <summary>The replication factor of an internal topic for which none is configured.</summary>
+    public int DefaultReplicas =>
+        Math.Min(3, voters?.Voters.Count is > 0 and int count ? count : Options.MetadataVoters.Count);
+
+    private BrokerOptions Options => options.At(cluster.Image);
+
+    // An embedding program may have changed the option without going through the settings.
+    private int Replicas(Setting<int> setting, int configured) =>
+        Options.Given.ContainsKey(setting.Key) || !configured.Equals(setting.Read(setting.Default!))
+            ? configured
+            : DefaultReplicas;
+}

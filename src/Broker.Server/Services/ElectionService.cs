@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Elections;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services;
+
+/// <summary>Runs leader elections on request, on any broker. Thread-safe.</summary>
+internal sealed class ElectionService(IClusterView cluster, IElections elections, Authorizer authorizer, AuditLog audit)
+{
+    public const sbyte Preferred = 0;
+    public const sbyte Unclean = 1;
+    private const string OnlyPreferred =
+        "Only preferred leaders are elected: a replica that lacks acknowledged records can't lead, by no election.";
+
+    /// <param name="wanted">Null for all; the result then omits partitions that needed no election.</param>
+    public async Task<(ErrorCode Error, List<(TopicPartition, (ErrorCode, string?))> Results)> ElectAsync(
+        CallContext call, IReadOnlyList<TopicPartition>? wanted, sbyte type)
+    {
+        (ErrorCode Code, string? Message)? rejection = type is Preferred or Unclean
+            ? authorizer.Denial(call, AclOperation.Alter, Resource.Cluster)
+            : (ErrorCode.InvalidRequest, OnlyPreferred);
+        if (rejection is { } error)
+            return (error.Code, [.. (wanted ?? []).Select(partition => (partition, error))]);
+
+        bool isCurrent = await cluster.BarrierAsync(call.Timeout, call.Cancellation);
+        ClusterImage image = cluster.Image;
+        IReadOnlyList<TopicPartition> partitions = wanted ?? [.. image.Topics.Values.SelectMany(
+            topic => topic.Partitions.Select((_, index) => new TopicPartition(topic.Name, index)))];
+        ImmutableArray<PartitionId> ids = [.. partitions.Select(
+            each => new PartitionId(image.FindTopic(each.Topic)?.Id ?? TopicId.Empty, each.Partition))];
+        IEnumerable<(ErrorCode Code, string? Message)> results = type == Unclean
+            ? ids.Select(id => OfUnclean(image, id, isCurrent))
+            : (await elections.ElectPreferredAsync(ids, call.Timeout, call.Cancellation))
+                .Select(outcome => Of(outcome, isCurrent));
+        if (type == Preferred)
+            audit.Changed(call, "ElectLeaders", Resource.Cluster, ErrorCode.None, $"partitions={ids.Length}");
+        return (ErrorCode.None, [.. partitions.Zip(results)
+            .Where(each => wanted is not null || each.Second.Code != ErrorCode.ElectionNotNeeded)]);
+    }
+
+    // Nothing is elected: a partition either has a leader or has no replica that may become one.
+    private (ErrorCode Code, string? Message) OfUnclean(ClusterImage image, PartitionId id, bool isCurrent)
+    {
+        if (image.FindPartition(id) is null)
+            return Of(ElectionOutcome.UnknownPartition, isCurrent);
+
+        return cluster.LeaderOf(image.FindTopic(id.Topic)!, id.Index).Leader == BrokerId.None
+            ? (ErrorCode.EligibleLeadersNotAvailable, OnlyPreferred)
+            : (ErrorCode.ElectionNotNeeded, "The partition has a leader.");
+    }
+
+    private static (ErrorCode Code, string? Message) Of(ElectionOutcome outcome, bool isCurrent) => outcome switch
+    {
+        // What was created lately may not be known here yet.
+        ElectionOutcome.UnknownPartition when !isCurrent => (
+            ErrorCode.RequestTimedOut, "The metadata group could not be asked whether there is such a partition."),
+        ElectionOutcome.Elected => (ErrorCode.None, null),
+        ElectionOutcome.NotNeeded => (ErrorCode.ElectionNotNeeded, "The preferred replica leads already."),
+        ElectionOutcome.PreferredNotAvailable => (
+            ErrorCode.PreferredLeaderNotAvailable, "The preferred replica is dead, behind, damaged or out of room."),
+        ElectionOutcome.NotLeader => (ErrorCode.NotLeaderOrFollower, "Leadership moved meanwhile; ask again."),
+        ElectionOutcome.TimedOut => (ErrorCode.RequestTimedOut, "Not seen to have ended in time."),
+        _ => (ErrorCode.UnknownTopicOrPartition, ErrorText.MessageFor(ErrorCode.UnknownTopicOrPartition)),
+    };
+}

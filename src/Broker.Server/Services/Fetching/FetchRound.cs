@@ -1,0 +1,121 @@
+using System.Runtime.CompilerServices;
+using Broker.Model;
+using Broker.Protocol;
+
+namespace Broker.Server.Services.Fetching;
+
+/// <summary>
+/// The partitions of one fetch and the records that were read for it, whose buffers it holds until the response is
+/// sent.
+/// Then it is disposed, which gives the buffers and their memory back, and is used again.
+/// </summary>
+internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : IDisposable
+{
+    /// <summary>A response counts as full after this many reads whose first batch did not fit in it.</summary>
+    private const int MaxWastedReads = 8;
+
+    private readonly List<FetchPart> _parts = [];
+
+    /// <summary>The parts kept for reuse.</summary>
+    public int Capacity => _parts.Count;
+
+    /// <summary>Whether the last read ran out of response memory.</summary>
+    public bool IsThrottled { get; private set; }
+
+    public int Count { get; private set; }
+
+    public FetchPart this[int index] => _parts[index];
+
+    public IEnumerable<FetchPart> Parts => _parts.Take(Count);
+
+    public FetchPart Add()
+    {
+        if (Count == _parts.Count)
+            _parts.Add(new FetchPart(memory.Budget));
+
+        return _parts[Count++];
+    }
+
+    /// <summary>
+    /// Reads all partitions anew. True if there is enough to answer with, or something that cannot wait.
+    /// </summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<bool> ReadAsync(int minBytes, int maxBytes)
+    {
+        ReleaseRecords();
+        int room = memory.Room(maxBytes);
+        IsThrottled = room == 0 && maxBytes > 0;
+        long total = 0;
+        int wasted = 0;
+        bool isDecided = false;
+        for (int i = 0; i < Count; i++)
+        {
+            FetchPart part = _parts[i];
+            if (part.Partition is not null)
+            {
+                bool reads = part.Preferred == BrokerId.None && !IsThrottled && wasted < MaxWastedReads;
+                int most = reads ? (int)Math.Clamp(room - total, 0, part.MaxBytes) : 0;
+                part.Outcome = await part.Partition.ReadAsync(part.Position, most, total == 0, part.Slices);
+                total += part.Slices.Bytes;
+                IsThrottled |= part.Slices.IsThrottled;
+                if (reads && most < part.MaxBytes && total > 0 && part.Slices.Bytes == 0
+                    && part.Position.Offset < part.Outcome.LastStable)
+                {
+                    wasted++;
+                }
+            }
+
+            isDecided |= part.IsDecided;
+        }
+
+        // Waiting cannot fill a response that memory limits. Whole batches rarely add up to the limit exactly.
+        int enough = IsThrottled ? 1 : Math.Min(minBytes, room < maxBytes ? room / 2 : room);
+        return isDecided || total >= enough && (total > 0 || minBytes <= 0);
+    }
+
+    /// <summary>Whether some partition is to be answered so.</summary>
+    public bool Has(ErrorCode code)
+    {
+        for (int i = 0; i < Count; i++)
+        {
+            if (_parts[i].Code == code)
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether this replica may answer for as long as the client takes it for the leader.</summary>
+    public void Stay(bool stays)
+    {
+        for (int i = 0; i < Count; i++)
+            _parts[i].Stay(stays);
+    }
+
+    public void Watch(FetchWait wait)
+    {
+        for (int i = 0; i < Count; i++)
+            _parts[i].Partition?.Watch(wait);
+    }
+
+    public void Unwatch(FetchWait wait)
+    {
+        for (int i = 0; i < Count; i++)
+            _parts[i].Partition?.Unwatch(wait);
+    }
+
+    public void Dispose()
+    {
+        for (int i = 0; i < Count; i++)
+            _parts[i].Clear();
+
+        Count = 0;
+        pool.Return(this);
+    }
+
+    public void ReleaseRecords()
+    {
+        for (int i = 0; i < Count; i++)
+            _parts[i].Slices.Clear();
+    }
+}

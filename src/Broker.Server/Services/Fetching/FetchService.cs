@@ -1,0 +1,122 @@
+using System.Runtime.CompilerServices;
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Partitions;
+using Broker.Server.Security;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Services.Fetching;
+
+/// <summary>
+/// Reads records from this broker's replicas. A caller rents a round, adds its partitions, locates, reads, waits if
+/// that returned too little, and completes. It disposes the round once the records are sent. Thread-safe.
+/// </summary>
+internal sealed class FetchService(
+    IClusterView cluster, PartitionFinder finder, BrokerOptions options, ResponseMemory memory, Deadlines deadlines)
+{
+    /// <summary>
+    /// A wait for more than one byte looks again at most so often, since each look reads all that there is.
+    /// </summary>
+    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(5);
+
+    private static readonly TimeSpan MemoryRetry = TimeSpan.FromMilliseconds(20);
+
+    private readonly FetchRoundPool _rounds = new(memory);
+    private readonly ReplicaSelector _selector = new(options, cluster);
+
+    /// <summary>Raised with the topic name and the bytes returned from a partition. Handlers must not block.</summary>
+    public event Action<string, long>? Fetched;
+
+    public FetchRound Rent() => _rounds.Rent();
+
+    /// <summary>Authorizes and finds each partition. Runs for every fetch, so ACL changes reach sessions.</summary>
+    /// <param name="rack">The consumer's rack, or empty.</param>
+    public void Locate(in CallContext call, FetchRound round, bool byId, string rack)
+    {
+        TopicImage? topic = null;
+        ErrorCode error = ErrorCode.None;
+        for (int i = 0; i < round.Count; i++)
+        {
+            FetchPart part = round[i];
+            FetchKey key = part.Key;
+            if (i == 0 || !key.IsOfSameTopic(round[i - 1].Key))
+                error = finder.FindTopic(call, AclOperation.Read, TopicRef.Of(key.Name, key.Topic, byId), out topic);
+
+            IPartition? partition = null;
+            part.Error = topic is null ? error : finder.Find(topic, part.Index, out partition);
+            (part.Topic, part.Partition) = (topic, partition);
+        }
+
+        if (_selector.Heeds(rack))
+            SendNear(round, rack, call.Listener);
+    }
+
+    /// <summary>Reads once. Returns false if waiting could give a fuller result.</summary>
+    public ValueTask<bool> ReadAsync(FetchRound round, int minBytes, int maxBytes) => round.Count == 0
+        ? new(true)
+        : round.ReadAsync(minBytes, Math.Clamp(maxBytes, 0, options.Requests.MaxFetchBytes));
+
+    /// <summary>Reads until there are enough bytes, the call times out, or the caller ends the wait.</summary>
+    /// <param name="woken">Runs before each further read.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask WaitAsync(
+        CallContext call, FetchRound round, int minBytes, int maxBytes, FetchWait wait, Action? woken = null)
+    {
+        deadlines.Add(wait.Deadline, deadlines.After(call.Timeout));
+        using CancellationTokenRegistration registration =
+            call.Cancellation.UnsafeRegister(static wait => ((FetchWait)wait!).End(), wait);
+        try
+        {
+            while (true)
+            {
+                round.Watch(wait);
+                if (await ReadAsync(round, minBytes, maxBytes) || wait.IsOver)
+                    return;
+
+                // The records are read again after the wait, and other fetches need the memory meanwhile.
+                round.ReleaseRecords();
+                if (round.IsThrottled)
+                    await Task.Delay(MemoryRetry, deadlines.Time, CancellationToken.None);
+                else
+                    await wait.WaitAsync();
+                round.Unwatch(wait);
+                woken?.Invoke();
+                if (minBytes > 1 && !wait.IsOver)
+                    await Task.Delay(LookAgain, deadlines.Time, CancellationToken.None);
+            }
+        }
+        finally
+        {
+            round.Unwatch(wait);
+            deadlines.Remove(wait.Deadline);
+        }
+    }
+
+    /// <summary>Accounts for the records that the caller is about to return.</summary>
+    public void Complete(FetchRound round)
+    {
+        for (int i = 0; i < round.Count; i++)
+        {
+            if (round[i] is { Slices.Bytes: > 0, Topic: { } topic } part)
+                Fetched?.Invoke(topic.Name, part.Slices.Bytes);
+        }
+    }
+
+    private void SendNear(FetchRound round, string rack, string listener)
+    {
+        bool isNear = _selector.IsNear(rack);
+        for (int i = 0; i < round.Count; i++)
+        {
+            FetchPart part = round[i];
+            if (part.Partition is null)
+                continue;
+            if (isNear)
+                part.ComeNear();
+            else if (part.Partition.Leader.Leader == cluster.Self)
+                part.Preferred = _selector.Choose(part.Topic!, part.Index, rack, listener);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Groups;
+using Broker.Server.Groups.Classic;
+using Broker.Server.Groups.Consumer;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services;
+
+/// <summary>Group membership in the classic and consumer protocols, on the group's coordinator. Thread-safe.</summary>
+internal sealed class MembershipService(
+    IClusterView cluster, GroupCoordinators groups, LiveOptions options, Authorizer authorizer)
+{
+    private readonly GroupFinder _finder = new(groups, authorizer);
+
+    private ConsumerGroupOptions Options => options.At(cluster.Image).Groups.Consumers;
+
+    /// <summary>A member's host as Kafka reports it, with a leading slash.</summary>
+    public static string HostOf(in CallContext call) => "/" + call.Address;
+
+    public TimeSpan HeartbeatIntervalOf(string group) => Options.For(group, cluster.Image).HeartbeatInterval;
+
+    public async Task<JoinAnswer> JoinAsync(CallContext call, string group, JoinAsk request)
+    {
+        if (_finder.Find(call, AclOperation.Read, group, out ErrorCode error) is not { } coordinator)
+            return JoinAnswer.Refuse(error, request.MemberId);
+
+        try
+        {
+            return await coordinator.JoinAsync(group, request).OrCancelledAsync(call.Cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            return JoinAnswer.Refuse(ErrorCode.CoordinatorNotAvailable, request.MemberId);
+        }
+    }
+
+    public async Task<SyncAnswer> SyncAsync(CallContext call, string group, SyncAsk request)
+    {
+        if (_finder.Find(call, AclOperation.Read, group, out ErrorCode error) is not { } coordinator)
+            return SyncAnswer.Refuse(error);
+
+        try
+        {
+            return await coordinator.SyncAsync(group, request).OrCancelledAsync(call.Cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            return SyncAnswer.Refuse(ErrorCode.CoordinatorNotAvailable);
+        }
+    }
+
+    public ErrorCode Heartbeat(in CallContext call, string group, MemberClaim claim) =>
+        _finder.Find(call, AclOperation.Read, group, out ErrorCode error)?.Heartbeat(group, claim) ?? error;
+
+    public async Task<(ErrorCode Error, IReadOnlyList<ErrorCode> Results)> LeaveAsync(
+        CallContext call, string group, IReadOnlyList<LeavingMember> members) =>
+        _finder.Find(call, AclOperation.Read, group, out ErrorCode error) is { } coordinator
+            ? await coordinator.LeaveAsync(group, members)
+            : (error, []);
+
+    /// <summary>A heartbeat of the consumer protocol (KIP-848). An empty member id is replaced by a new one.</summary>
+    /// <param name="validate">The adapter's checks, given the enabled assignors. Runs after authorization.</param>
+    public async Task<HeartbeatAnswer> HeartbeatAsync(
+        CallContext call,
+        string group,
+        HeartbeatAsk request,
+        Func<IReadOnlyList<string>, (ErrorCode, string?)> validate)
+    {
+        (ErrorCode error, string? message) = Rejection(call, group, request) ?? validate(Options.Assignors);
+        GroupCoordinator? coordinator = null;
+        if (error == ErrorCode.None)
+            error = groups.Find(group, out coordinator);
+        if (coordinator is null)
+            return HeartbeatAnswer.Refuse(error, request.MemberId, message);
+
+        HeartbeatAnswer result = await coordinator.HeartbeatAsync(
+            group, request.MemberId.Length > 0 ? request : request with { MemberId = groups.NewMemberId() });
+
+        // A pattern may match topics that the member must not learn of.
+        return authorizer.IsEnabled ? result with { Assigned = result.Assigned?.Where(IsVisible) } : result;
+
+        bool IsVisible(PartitionId id) =>
+            cluster.Image.FindTopic(id.Topic) is not { } topic || authorizer.CanSeeTopic(call, topic.Name);
+    }
+
+    private (ErrorCode, string?)? Rejection(CallContext call, string group, HeartbeatAsk request)
+    {
+        if (cluster.Image.Level < FeatureLevel.ConsumerGroups)
+        {
+            return (ErrorCode.UnsupportedVersion,
+                $"The consumer group protocol needs feature level {FeatureLevel.ConsumerGroups}; this cluster is at "
+                + $"{cluster.Image.Level}. Raise it when all brokers are of this version, or use "
+                + "group.protocol=classic.");
+        }
+
+        return authorizer.Denial(call, AclOperation.Read, Resource.Group(group))
+            ?? request.Topics?.Select(topic => authorizer.Denial(call, AclOperation.Describe, Resource.Topic(topic)))
+                .FirstOrDefault(denial => denial is not null);
+    }
+}

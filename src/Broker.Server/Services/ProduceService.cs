@@ -1,0 +1,51 @@
+using System.Runtime.CompilerServices;
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Partitions;
+using Broker.Server.Security;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Services;
+
+/// <summary>Appends record batches to the partitions that this broker leads. Thread-safe.</summary>
+internal sealed class ProduceService(PartitionFinder finder, Authorizer authorizer, Deadlines deadlines)
+{
+    /// <summary>Raised with the topic name for each acknowledged batch. Handlers must not block.</summary>
+    public event Action<string, ProduceBatch>? Appended;
+
+    /// <summary>Authorizes a write and finds its partition.</summary>
+    public Target Open(in CallContext call, TopicRef wanted, int index, string? transactionalId)
+    {
+        if (transactionalId is not null
+            && authorizer.Denial(call, AclOperation.Write, Resource.TransactionalId(transactionalId)) is { } denial)
+        {
+            return new Target(denial.Code, denial.Message);
+        }
+
+        ErrorCode error = finder.FindTopic(call, AclOperation.Write, wanted, out TopicImage? topic);
+        if (topic is null)
+            return new Target(error);
+        if (InternalTopics.IsInternal(topic.Name))
+            return new Target(ErrorCode.InvalidTopicException, "The topic is internal.");
+
+        return new Target(finder.Find(topic, index, out IPartition? partition), null, topic.Name, partition);
+    }
+
+    /// <summary>Queues the batch before it first yields, so batches are appended in the order of the calls.</summary>
+    /// <param name="target">A successful result of <see cref="Open"/>.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<ProduceOutcome> AppendAsync(
+        CallContext call, Target target, ProduceBatch batch, bool waitForQuorum)
+    {
+        ProduceOutcome outcome = await target.Partition!.ProduceAsync(
+            batch, waitForQuorum ? (short)-1 : (short)1, deadlines.After(call.Timeout));
+        if (outcome.Fault == PartitionFault.None)
+            Appended?.Invoke(target.Topic!, batch);
+        return outcome;
+    }
+
+    /// <summary>A partition that the caller may write to, or the reason why it cannot.</summary>
+    public readonly record struct Target(
+        ErrorCode Error, string? Message = null, string? Topic = null, IPartition? Partition = null);
+}

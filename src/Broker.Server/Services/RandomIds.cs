@@ -1,0 +1,21 @@
+using Broker.Model;
+
+namespace Broker.Server.Services;
+
+/// <summary>Draws ids from one seeded source. Thread-safe.</summary>
+internal sealed class RandomIds(Random random)
+{
+    private readonly Lock _gate = new();
+
+    public TopicId NewTopicId()
+    {
+        lock (_gate)
+            return TopicId.New(random);
+    }
+
+    public int NewSessionId()
+    {
+        lock (_gate)
+            return random.Next(1, int.MaxValue);
+    }
+}

@@ -1,0 +1,123 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services;
+
+/// <summary>Creates, extends and deletes topics, on any broker. Results are in request order. Thread-safe.</summary>
+internal sealed class TopicService(
+    IClusterView cluster,
+    IController controller,
+    LiveOptions options,
+    RandomIds ids,
+    Authorizer authorizer,
+    AuditLog audit)
+{
+    private BrokerOptions Options => options.At(cluster.Image);
+
+    /// <summary>Assigns the topic ids, and returns when all partitions have leaders.</summary>
+    public async Task<ChangeResult[]> CreateAsync(CallContext call, IReadOnlyList<TopicWish> topics, bool validateOnly)
+    {
+        HashSet<string> twice = NamedTwice.In(topics.Select(topic => topic.Name));
+        ChangeResult[] results = await ChangeResult.OfBatchAsync(
+            topics,
+            topic => Denial(call, AclOperation.Create, topic.Name) ?? Validate(topic, twice),
+            valid => controller.CreateTopicsAsync(
+                [.. valid.Select(topic => topic with { Id = ids.NewTopicId() })],
+                validateOnly,
+                call.Timeout,
+                call.Cancellation));
+        for (int i = 0; i < results.Length && !validateOnly; i++)
+            audit.Changed(call, "CreateTopic", Resource.Topic(topics[i].Name), results[i].Code);
+        return results;
+    }
+
+    public async Task<ChangeResult[]> CreatePartitionsAsync(
+        CallContext call, IReadOnlyList<PartitionsWish> topics, bool validateOnly)
+    {
+        HashSet<string> twice = NamedTwice.In(topics.Select(each => each.Topic));
+        ChangeResult[] results = await ChangeResult.OfBatchAsync(
+            topics,
+            each => twice.Contains(each.Topic)
+                ? (ErrorCode.InvalidRequest, $"Topic '{each.Topic}' is named twice in the request.")
+                : authorizer.Denial(call, AclOperation.Alter, Resource.Topic(each.Topic)),
+            valid => controller.CreatePartitionsAsync(valid, validateOnly, call.Timeout, call.Cancellation));
+        for (int i = 0; i < results.Length && !validateOnly; i++)
+        {
+            audit.Changed(
+                call, "CreatePartitions", Resource.Topic(topics[i].Topic), results[i].Code, $"total={topics[i].Total}");
+        }
+
+        return results;
+    }
+
+    /// <returns>Each topic, with both name and id if the caller may delete it, and its result.</returns>
+    public async Task<IEnumerable<(TopicRef Topic, ChangeResult Result)>> DeleteAsync(
+        CallContext call, IReadOnlyList<TopicRef> topics)
+    {
+        // Names are resolved in an image that has every topic created before this call.
+        bool isCurrent = await cluster.BarrierAsync(call.Timeout, call.Cancellation);
+        Deletion[] deletions = [.. topics.Select(topic => Resolve(call, topic, isCurrent))];
+        HashSet<TopicId> twice = NamedTwice.In(deletions.Select(each => each.Topic.Id).Where(id => !id.IsEmpty));
+        ChangeResult[] results = await ChangeResult.OfBatchAsync(
+            deletions,
+            each => twice.Contains(each.Topic.Id)
+                ? (ErrorCode.InvalidRequest, "The topic is named twice.")
+                : each.Error,
+            valid => controller.DeleteTopicsAsync(
+                [.. valid.Select(each => each.Topic.Id)], call.Timeout, call.Cancellation));
+        for (int i = 0; i < results.Length; i++)
+        {
+            if (results[i].Decision is not null)
+                audit.Changed(call, "DeleteTopic", Resource.Topic(deletions[i].Topic.Name!), results[i].Code);
+        }
+
+        return deletions.Select(each => each.Topic).Zip(results);
+    }
+
+    private Deletion Resolve(in CallContext call, TopicRef wanted, bool isCurrent)
+    {
+        if ((wanted.Name is null) == wanted.Id.IsEmpty)
+            return new(wanted, (ErrorCode.InvalidRequest, "Give either a name or an id."));
+
+        TopicImage? topic = wanted.In(cluster.Image);
+        if ((wanted.Name ?? topic?.Name) is { } name && Denial(call, AclOperation.Delete, name) is { } denial)
+            return new(wanted, denial);
+        if (topic is not null)
+            return new(new TopicRef(topic.Name, topic.Id), null);
+
+        ErrorCode error = isCurrent ? wanted.UnknownCode : ErrorCode.RequestTimedOut;
+        return new(wanted, (error, ErrorText.MessageFor(error)));
+    }
+
+    /// <summary>Create or Delete on the cluster covers every topic.</summary>
+    private (ErrorCode Code, string? Message)? Denial(in CallContext call, AclOperation operation, string topic) =>
+        authorizer.Allows(call, operation, Resource.Cluster)
+            ? null
+            : authorizer.Denial(call, operation, Resource.Topic(topic));
+
+    private (ErrorCode Code, string? Message)? Validate(TopicWish topic, HashSet<string> twice)
+    {
+        int longest = Options.Topics.MaxNameLength;
+        if (twice.Contains(topic.Name))
+            return (ErrorCode.InvalidRequest, $"Topic '{topic.Name}' is named twice in the request.");
+
+        if (topic.Name == ClusterService.MetadataTopic)
+            return (ErrorCode.InvalidRequest, $"The name '{topic.Name}' is reserved for the metadata log.");
+
+        if (InternalTopics.IsInternal(topic.Name))
+            return (ErrorCode.InvalidTopicException, "The topic is internal: it is created when it is first needed.");
+
+        return topic.Name.Length > longest
+            ? (ErrorCode.InvalidTopicException,
+                $"The topic's name has {topic.Name.Length} characters; {longest} are allowed at most.")
+            : null;
+    }
+
+    private sealed record Deletion(TopicRef Topic, (ErrorCode Code, string? Message)? Error);
+}

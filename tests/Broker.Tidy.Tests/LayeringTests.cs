@@ -1,0 +1,82 @@
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Xunit;
+
+namespace Broker.Tidy.Tests;
+
+/// <summary>Inside Broker.Server each namespace uses only those below it, so they form no cycle.</summary>
+public sealed class LayeringTests
+{
+    private const string Root = "Broker.Server";
+
+    /// <summary>Top-level namespaces, lowest first. Child namespaces belong to their parent.</summary>
+    private static readonly string[] Order =
+    [
+        "Configuration", "Timing", "Security",
+        "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Groups",
+        "Transactions",
+        "Services",
+        "Network", "Handlers",
+        "Environment", "Recovery", "Node", "Http",
+    ];
+
+    /// <summary>Types of the embedding API, which cannot move to the namespace of their layer.</summary>
+    private static readonly Dictionary<string, string> Pinned = new()
+    {
+        ["CompactionOptions"] = "Configuration",
+        ["ConsumerGroupOptions"] = "Configuration",
+        ["MigrationPolicy"] = "Configuration",
+        ["OffsetOptions"] = "Configuration",
+        ["TransactionOptions"] = "Configuration",
+        ["RefusedByClusterException"] = "Configuration",
+        ["BrokerEnvironment"] = "Environment",
+        ["OpenMetadataLog"] = "Environment",
+        ["BrokerNode"] = "Node",
+    };
+
+    private static readonly SourceFile[] Files = [.. Repository.Sources.Where(file => file.Project == Root)];
+
+    [Fact]
+    public void Every_file_has_a_layer() => Report.None(
+        Files.Where(file => RankOf(file) < 0).Select(file => file.Path), "add the folder to LayeringTests.Order");
+
+    [Fact]
+    public void No_file_uses_a_higher_layer() => Report.None(
+        from file in Files
+        let visible = Imports(file).ToHashSet()
+        let names = file.Unit.DescendantNodes().OfType<SimpleNameSyntax>()
+            .Select(name => name.Identifier.ValueText).ToHashSet()
+        from used in Files
+        where visible.Contains(NamespaceOf(used)) && RankOf(used) > RankOf(file)
+        from type in used.TopLevelTypes.Select(SourceFile.NameOf)
+        where names.Contains(type)
+        select $"{file.Path} uses {type} of {LayerOf(used)}",
+        "a layer uses only those below it");
+
+    [Fact]
+    public void Services_do_not_know_Kafka_messages() => Report.None(
+        from file in Files
+        where LayerOf(file) == "Services" && Imports(file).Contains("Broker.Protocol.Messages")
+        select file.Path,
+        "services are protocol-neutral");
+
+    [Fact]
+    public void Handlers_reach_stored_state_only_through_services() => Report.None(
+        from file in Files.Where(file => LayerOf(file) == "Handlers")
+        from type in file.Identifiers.Intersect(
+            ["IController", "IPartitions", "IElections", "GroupCoordinators", "TransactionCoordinators"])
+        select $"{file.Path} uses {type}",
+        "services authorize every access");
+
+    private static string NamespaceOf(SourceFile file) => file.FolderInRoom.Replace('/', '.');
+
+    private static string LayerOf(SourceFile file) =>
+        Pinned.GetValueOrDefault(file.Stem) ?? file.FolderInRoom.Split('/').ElementAtOrDefault(1) ?? "";
+
+    private static int RankOf(SourceFile file) => Array.IndexOf(Order, LayerOf(file));
+
+    /// <summary>The namespaces that a file can see: its own, the root, and every qualified name in it.</summary>
+    private static IEnumerable<string> Imports(SourceFile file) =>
+        file.Unit.DescendantNodes().OfType<QualifiedNameSyntax>()
+            .SelectMany(name => new[] { name.ToString(), $"{Root}.{name.Left}" })
+            .Append(Root);
+}
