@@ -1,23 +1,72 @@
+using System.Buffers;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.Text.Json.Nodes;
 
 namespace Broker.Cli.Output;
 
-/// <summary>JSON as all commands print it: camel case, and one object a line where there are many.</summary>
+/// <summary>
+/// Prints JSON without reflection. Commands build a <see cref="JsonObject"/> with camel-case keys; its null members are
+/// omitted. Types that are printed whole are listed in <see cref="JsonTypes"/>.
+/// </summary>
 internal static class Json
 {
-    private static readonly JsonSerializerOptions Indented = new()
+    public static void Print(JsonNode? value) => Console.WriteLine(Format(value, isIndented: true));
+
+    public static void Print(IEnumerable<JsonObject> values) => Print(values.ToJson());
+
+    public static string Line(JsonNode value) => Format(value, isIndented: false);
+
+    public static JsonArray ToJson(this IEnumerable<JsonNode?> values) => new(values.ToArray());
+
+    public static JsonArray ToJson(this IEnumerable<int> values) => values.Select(each => (JsonNode)each).ToJson();
+
+    public static JsonArray ToJson(this IEnumerable<string> values) => values.Select(each => (JsonNode?)each).ToJson();
+
+    /// <summary>Keeps entries whose value is null.</summary>
+    public static JsonNode? ToJson(this IReadOnlyDictionary<string, string?> values) =>
+        JsonValue.Create(values, JsonTypes.Default.IReadOnlyDictionaryStringString!);
+
+    private static string Format(JsonNode? value, bool isIndented)
     {
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        WriteIndented = true,
-    };
+        var bytes = new ArrayBufferWriter<byte>();
+        JsonWriterOptions options = new()
+        {
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            Indented = isIndented,
+        };
+        using (var writer = new Utf8JsonWriter(bytes, options))
+            Write(writer, value);
+        return Encoding.UTF8.GetString(bytes.WrittenSpan);
+    }
 
-    private static readonly JsonSerializerOptions OneLine = new(Indented) { WriteIndented = false };
+    private static void Write(Utf8JsonWriter writer, JsonNode? node)
+    {
+        switch (node)
+        {
+            case null:
+                writer.WriteNullValue();
+                break;
+            case JsonObject members:
+                writer.WriteStartObject();
+                foreach ((string name, JsonNode? value) in members.Where(member => member.Value is not null))
+                {
+                    writer.WritePropertyName(name);
+                    Write(writer, value);
+                }
 
-    public static void Print<T>(T value) => Console.WriteLine(JsonSerializer.Serialize(value, Indented));
-
-    public static string Line<T>(T value) => JsonSerializer.Serialize(value, OneLine);
+                writer.WriteEndObject();
+                break;
+            case JsonArray items:
+                writer.WriteStartArray();
+                foreach (JsonNode? item in items)
+                    Write(writer, item);
+                writer.WriteEndArray();
+                break;
+            default:
+                node.WriteTo(writer);
+                break;
+        }
+    }
 }

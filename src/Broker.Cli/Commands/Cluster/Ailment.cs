@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Disks;
@@ -58,23 +59,23 @@ internal sealed class Ailment(
         }
     }
 
-    public object ForMachines() => new
+    public JsonObject ForMachines() => new()
     {
-        name.Topic,
-        name.Partition,
-        State,
-        Leader = partition.Leader.Value,
-        NotInSync = NotInSync.Select(broker => broker.Value),
-        Down = partition.Offline.Select(broker => broker.Value),
-        Behind = NotInSync.Where(broker => LagOf(broker) > 0).Select(broker => new
+        ["topic"] = name.Topic,
+        ["partition"] = name.Partition,
+        ["state"] = State,
+        ["leader"] = partition.Leader.Value,
+        ["notInSync"] = NotInSync.Select(broker => broker.Value).ToJson(),
+        ["down"] = partition.Offline.Select(broker => broker.Value).ToJson(),
+        ["behind"] = NotInSync.Where(broker => LagOf(broker) > 0).Select(broker => new JsonObject
         {
-            Broker = broker.Value,
-            Entries = LagOf(broker),
-        }),
-        Quarantined = Sick.Where(replica => replica.IsQuarantined).Select(replica => replica.Broker.Value),
-        StorageFull = Sick.Where(replica => replica.IsStorageFull).Select(replica => replica.Broker.Value),
-        RebuildObstacle,
-        RetentionWaitsFor = IsHeldBack ? _leader!.HeldBackBy.Value : (int?)null,
+            ["broker"] = broker.Value,
+            ["entries"] = LagOf(broker),
+        }).ToJson(),
+        ["quarantined"] = Sick.Where(replica => replica.IsQuarantined).Select(replica => replica.Broker.Value).ToJson(),
+        ["storageFull"] = Sick.Where(replica => replica.IsStorageFull).Select(replica => replica.Broker.Value).ToJson(),
+        ["rebuildObstacle"] = RebuildObstacle,
+        ["retentionWaitsFor"] = IsHeldBack ? _leader!.HeldBackBy.Value : (int?)null,
     };
 
     public string[] Row() =>

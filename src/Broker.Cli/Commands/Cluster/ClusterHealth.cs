@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client.Features;
 using Broker.Model;
@@ -68,21 +69,21 @@ internal sealed class ClusterHealth
             PrintText();
     }
 
-    private object ForMachines() => new
+    private JsonObject ForMachines() => new()
     {
-        Healthy = ExitCode == Healthy,
-        Down = Down.Select(broker => broker.Value),
-        VotersDown = VotersDown.Select(broker => broker.Value),
-        VotesLost = VotesLost.Select(broker => broker.Value),
-        QuorumSilent,
-        QuorumLost,
-        MetadataMismatch = MetadataMismatch.Select(broker => broker.Value),
-        Silent = Silent.OrderBy(broker => broker.Key).Select(
-            broker => new { Broker = broker.Key.Value, Why = broker.Value }),
-        Partitions = Ailments.Select(ailment => ailment.ForMachines()),
-        Draining = Leavers,
-        Level = Features?.Level,
-        LevelToFinalize = NewLevel,
+        ["healthy"] = ExitCode == Healthy,
+        ["down"] = Down.Select(broker => broker.Value).ToJson(),
+        ["votersDown"] = VotersDown.Select(broker => broker.Value).ToJson(),
+        ["votesLost"] = VotesLost.Select(broker => broker.Value).ToJson(),
+        ["quorumSilent"] = QuorumSilent,
+        ["quorumLost"] = QuorumLost,
+        ["metadataMismatch"] = MetadataMismatch.Select(broker => broker.Value).ToJson(),
+        ["silent"] = Silent.OrderBy(broker => broker.Key).Select(
+            broker => new JsonObject { ["broker"] = broker.Key.Value, ["why"] = broker.Value }).ToJson(),
+        ["partitions"] = Ailments.Select(ailment => ailment.ForMachines()).ToJson(),
+        ["draining"] = Leavers.Select(leaver => JsonValue.Create(leaver, JsonTypes.Default.Leaver)).ToJson(),
+        ["level"] = Features?.Level,
+        ["levelToFinalize"] = NewLevel,
     };
 
     private void PrintQuorum()

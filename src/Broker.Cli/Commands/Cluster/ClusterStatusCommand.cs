@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
@@ -24,16 +25,16 @@ internal sealed class ClusterStatusCommand()
         int underReplicated = partitions.Count(partition => partition.InSync.Count < partition.Replicas.Count);
         if (format == OutputFormat.Json)
         {
-            Json.Print(new
+            Json.Print(new JsonObject
             {
-                cluster.ClusterId,
-                MetadataLeader = cluster.Controller.Value,
-                Brokers = cluster.Brokers.Select(
-                    broker => ForMachines(broker, partitions, draining.Contains(broker.Id))),
-                Topics = topics.Count,
-                Partitions = partitions.Length,
-                Leaderless = leaderless,
-                UnderReplicated = underReplicated,
+                ["clusterId"] = cluster.ClusterId,
+                ["metadataLeader"] = cluster.Controller.Value,
+                ["brokers"] = cluster.Brokers.Select(
+                    broker => ForMachines(broker, partitions, draining.Contains(broker.Id))).ToJson(),
+                ["topics"] = topics.Count,
+                ["partitions"] = partitions.Length,
+                ["leaderless"] = leaderless,
+                ["underReplicated"] = underReplicated,
             });
             return false;
         }
@@ -49,15 +50,15 @@ internal sealed class ClusterStatusCommand()
         return false;
     }
 
-    private static object ForMachines(
-        BrokerDescription broker, PartitionDescription[] partitions, bool isDraining) => new
+    private static JsonObject ForMachines(
+        BrokerDescription broker, PartitionDescription[] partitions, bool isDraining) => new()
         {
-            Id = broker.Id.Value,
-            Address = broker.Address.ToString(),
-            broker.Rack,
-            Leads = Leads(broker, partitions),
-            Replicas = Replicas(broker, partitions),
-            Draining = isDraining,
+            ["id"] = broker.Id.Value,
+            ["address"] = broker.Address.ToString(),
+            ["rack"] = broker.Rack,
+            ["leads"] = Leads(broker, partitions),
+            ["replicas"] = Replicas(broker, partitions),
+            ["draining"] = isDraining,
         };
 
     private static string[] Row(BrokerDescription broker, PartitionDescription[] partitions, string state) =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Configs;
@@ -63,7 +64,15 @@ internal sealed class ConfigCommand : ClientCommand
     private void Print(IReadOnlyList<BrokerConfig> now, ParseResult parsed)
     {
         if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(now.Select(config => new { config.Name, config.Value, From = Told(config), config.IsReadOnly }));
+        {
+            Json.Print(now.Select(config => new JsonObject
+            {
+                ["name"] = config.Name,
+                ["value"] = config.Value,
+                ["from"] = Told(config),
+                ["isReadOnly"] = config.IsReadOnly,
+            }));
+        }
         else if (now.Count == 0)
             Console.WriteLine("nothing is set on all brokers: each goes by its own configuration");
         else

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Moving;
@@ -62,7 +63,7 @@ internal sealed class DecommissionCommand : ClientCommand
     {
         await client.Draining.SetAsync(broker, false, token);
         if (format == OutputFormat.Json)
-            Console.WriteLine(Json.Line(new { Broker = broker.Value, Draining = false }));
+            Console.WriteLine(Json.Line(new JsonObject { ["broker"] = broker.Value, ["draining"] = false }));
         else
             Console.WriteLine($"broker {broker} stays, and gets replicas again");
     }
@@ -115,11 +116,11 @@ internal sealed class DecommissionCommand : ClientCommand
     {
         if (format == OutputFormat.Json)
         {
-            Json.Print(moves.Select(move => new
+            Json.Print(moves.Select(move => new JsonObject
             {
-                move.Topic,
-                move.Partition,
-                Replicas = move.Replicas.Select(replica => replica.Value),
+                ["topic"] = move.Topic,
+                ["partition"] = move.Partition,
+                ["replicas"] = move.Replicas.Select(replica => replica.Value).ToJson(),
             }));
             return;
         }
@@ -131,7 +132,7 @@ internal sealed class DecommissionCommand : ClientCommand
     private static void Tell(BrokerId leaving, int left, OutputFormat format)
     {
         if (format == OutputFormat.Json)
-            Console.WriteLine(Json.Line(new { Broker = leaving.Value, ReplicasLeft = left }));
+            Console.WriteLine(Json.Line(new JsonObject { ["broker"] = leaving.Value, ["replicasLeft"] = left }));
         else
             Console.WriteLine($"broker {leaving} has {left} replicas left");
     }
@@ -139,7 +140,14 @@ internal sealed class DecommissionCommand : ClientCommand
     private static void TellEnd(BrokerId leaving, bool votes, OutputFormat format)
     {
         if (format == OutputFormat.Json)
-            Console.WriteLine(Json.Line(new { Broker = leaving.Value, ReplicasLeft = 0, VotesOnMetadata = votes }));
+        {
+            Console.WriteLine(Json.Line(new JsonObject
+            {
+                ["broker"] = leaving.Value,
+                ["replicasLeft"] = 0,
+                ["votesOnMetadata"] = votes,
+            }));
+        }
         else if (votes)
             Console.WriteLine(
                 $"broker {leaving} has no replicas any more, but votes on the metadata: before it is stopped for good, "

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Features;
@@ -19,12 +20,17 @@ internal sealed class FeaturesCommand()
         FeatureDescription features = await client.Features.DescribeAsync(token);
         if (format == OutputFormat.Json)
         {
-            Json.Print(new
+            Json.Print(new JsonObject
             {
-                features.Level,
-                features.SupportedByAll,
-                Brokers = features.Brokers.Select(
-                    broker => new { Id = broker.Broker.Value, broker.Oldest, broker.Newest }),
+                ["level"] = features.Level,
+                ["supportedByAll"] = features.SupportedByAll,
+                ["brokers"] = features.Brokers.Select(
+                    broker => new JsonObject
+                    {
+                        ["id"] = broker.Broker.Value,
+                        ["oldest"] = broker.Oldest,
+                        ["newest"] = broker.Newest,
+                    }).ToJson(),
             });
         }
         else

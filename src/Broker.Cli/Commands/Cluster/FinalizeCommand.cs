@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Features;
@@ -27,7 +28,7 @@ internal sealed class FinalizeCommand : ClientCommand
             await client.Features.RaiseAsync(level, token);
 
         if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new { Level = level, Raised = isRaised, HeldBackBy = older });
+            Json.Print(new JsonObject { ["level"] = level, ["raised"] = isRaised, ["heldBackBy"] = older.ToJson() });
         else
             Console.WriteLine($"the cluster is {(isRaised ? "now" : "already")} at feature level {level}");
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Replicas;
@@ -29,29 +30,33 @@ internal sealed class RaftReport(TopicPartition asked, PartitionDescription part
                 + (replica.Leader == BrokerId.None ? "" : $" and takes {replica.Leader} for the leader"))
             .Concat(NotTold.Select(broker => $"broker {broker} {Silence(broker)}")));
 
-    public object ForMachines() => new
+    public JsonObject ForMachines() => new()
     {
-        asked.Topic,
-        asked.Partition,
-        Leader = Leader?.Broker.Value,
-        Term = Leader?.Term.Value,
-        FirstIndex = Leader?.FirstIndex.Value,
-        LastIndex = Leader?.LastIndex.Value,
-        CommitIndex = Leader?.CommitIndex.Value,
-        HighWatermark = Leader?.HighWatermark,
-        LogStart = Leader?.LogStart.Value,
-        LogEnd = Leader?.LogEnd.Value,
-        RetentionWaitsFor = IsHeldBack ? Leader!.HeldBackBy.Value : (int?)null,
-        Configuration = Leader is null ? null : ForMachines(Leader),
-        Replicas = Told.Select(ForMachinesOf),
-        NotTold = NotTold.Select(broker => new { Broker = broker.Value, Why = Silence(broker) }),
-        Elections = Elections.Select(election => new
+        ["topic"] = asked.Topic,
+        ["partition"] = asked.Partition,
+        ["leader"] = Leader?.Broker.Value,
+        ["term"] = Leader?.Term.Value,
+        ["firstIndex"] = Leader?.FirstIndex.Value,
+        ["lastIndex"] = Leader?.LastIndex.Value,
+        ["commitIndex"] = Leader?.CommitIndex.Value,
+        ["highWatermark"] = Leader?.HighWatermark,
+        ["logStart"] = Leader?.LogStart.Value,
+        ["logEnd"] = Leader?.LogEnd.Value,
+        ["retentionWaitsFor"] = IsHeldBack ? Leader!.HeldBackBy.Value : (int?)null,
+        ["configuration"] = Leader is null ? null : ForMachines(Leader),
+        ["replicas"] = Told.Select(ForMachinesOf).ToJson(),
+        ["notTold"] = NotTold.Select(broker => new JsonObject
         {
-            Term = election.Term.Value,
-            Leader = election.Leader.Value,
-            election.At,
-            Reason = election.Reason.Length == 0 ? null : election.Reason,
-        }),
+            ["broker"] = broker.Value,
+            ["why"] = Silence(broker),
+        }).ToJson(),
+        ["elections"] = Elections.Select(election => new JsonObject
+        {
+            ["term"] = election.Term.Value,
+            ["leader"] = election.Leader.Value,
+            ["at"] = election.At,
+            ["reason"] = election.Reason.Length == 0 ? null : election.Reason,
+        }).ToJson(),
     };
 
     public void Print()
@@ -92,34 +97,34 @@ internal sealed class RaftReport(TopicPartition asked, PartitionDescription part
     private FollowerDescription? Seen(BrokerId broker) =>
         Leader?.Followers.FirstOrDefault(follower => follower.Broker == broker);
 
-    private static object ForMachines(ReplicaDescription leader) => new
+    private static JsonObject ForMachines(ReplicaDescription leader) => new()
     {
-        Voters = leader.Voters.Select(id => id.Value),
-        Outgoing = leader.Outgoing.Select(id => id.Value),
-        Learners = leader.Learners.Select(id => id.Value),
-        IsJoint = leader.Outgoing.Count > 0,
-        IsCommitted = leader.IsConfigurationCommitted,
+        ["voters"] = leader.Voters.Select(id => id.Value).ToJson(),
+        ["outgoing"] = leader.Outgoing.Select(id => id.Value).ToJson(),
+        ["learners"] = leader.Learners.Select(id => id.Value).ToJson(),
+        ["isJoint"] = leader.Outgoing.Count > 0,
+        ["isCommitted"] = leader.IsConfigurationCommitted,
     };
 
-    private object ForMachinesOf(ReplicaDescription replica) => new
+    private JsonObject ForMachinesOf(ReplicaDescription replica) => new()
     {
-        Broker = replica.Broker.Value,
-        replica.Role,
-        Term = replica.Term.Value,
-        State = Seen(replica.Broker)?.State,
-        MatchIndex = Seen(replica.Broker)?.Match.Value,
-        Lag = LagOf(replica),
-        LastIndex = replica.LastIndex.Value,
-        FlushedIndex = replica.FlushedIndex.Value,
-        CommitIndex = replica.CommitIndex.Value,
-        LogEnd = replica.LogEnd.Value,
-        HeardMsAgo = Seen(replica.Broker)?.Heard?.TotalMilliseconds,
-        InSync = replica == Leader ? true : Seen(replica.Broker)?.IsInSync,
-        replica.Abstains,
-        Damaged = replica.IsDamaged,
-        replica.BeginsAnew,
-        StorageFull = replica.IsStorageFull,
-        Asleep = replica.IsAsleep,
+        ["broker"] = replica.Broker.Value,
+        ["role"] = replica.Role,
+        ["term"] = replica.Term.Value,
+        ["state"] = Seen(replica.Broker)?.State,
+        ["matchIndex"] = Seen(replica.Broker)?.Match.Value,
+        ["lag"] = LagOf(replica),
+        ["lastIndex"] = replica.LastIndex.Value,
+        ["flushedIndex"] = replica.FlushedIndex.Value,
+        ["commitIndex"] = replica.CommitIndex.Value,
+        ["logEnd"] = replica.LogEnd.Value,
+        ["heardMsAgo"] = Seen(replica.Broker)?.Heard?.TotalMilliseconds,
+        ["inSync"] = replica == Leader ? true : Seen(replica.Broker)?.IsInSync,
+        ["abstains"] = replica.Abstains,
+        ["damaged"] = replica.IsDamaged,
+        ["beginsAnew"] = replica.BeginsAnew,
+        ["storageFull"] = replica.IsStorageFull,
+        ["asleep"] = replica.IsAsleep,
     };
 
     private string[] Row(ReplicaDescription replica) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
@@ -58,12 +59,12 @@ internal sealed class ReassignCommand : ClientCommand
         await client.Admin.ReassignAsync(topic, partition, replicas, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
-            Json.Print(new
+            Json.Print(new JsonObject
             {
-                Topic = topic,
-                Partition = partition,
-                Replicas = replicas?.Select(id => id.Value),
-                Replaces = before is null ? null : TargetOf(before).Select(id => id.Value),
+                ["topic"] = topic,
+                ["partition"] = partition,
+                ["replicas"] = replicas?.Select(id => id.Value).ToJson(),
+                ["replaces"] = before is null ? null : TargetOf(before).Select(id => id.Value).ToJson(),
             });
             return;
         }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Replicas;
@@ -94,17 +95,17 @@ internal sealed class ReassignmentsCommand : WatchableCommand
             : Filling.Count > 0 ? $"fills {List(Filling)}"
             : "goes over to its new replicas";
 
-        public object ForMachines() => new
+        public JsonObject ForMachines() => new()
         {
-            Move.Topic,
-            Move.Partition,
-            Leader = Partition?.Leader.Value,
-            Replicas = Move.Replicas.Select(id => id.Value),
-            Adding = Move.Adding.Select(id => id.Value),
-            Removing = Move.Removing.Select(id => id.Value),
-            Filling = Filling.Select(id => id.Value),
-            EntriesLeft,
-            State,
+            ["topic"] = Move.Topic,
+            ["partition"] = Move.Partition,
+            ["leader"] = Partition?.Leader.Value,
+            ["replicas"] = Move.Replicas.Select(id => id.Value).ToJson(),
+            ["adding"] = Move.Adding.Select(id => id.Value).ToJson(),
+            ["removing"] = Move.Removing.Select(id => id.Value).ToJson(),
+            ["filling"] = Filling.Select(id => id.Value).ToJson(),
+            ["entriesLeft"] = EntriesLeft,
+            ["state"] = State,
         };
 
         public string[] Row() =>

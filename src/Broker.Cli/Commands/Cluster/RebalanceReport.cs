@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client.Moving;
 using Broker.Model;
@@ -55,7 +56,11 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
     {
         if (format == OutputFormat.Json)
         {
-            Console.WriteLine(Json.Line(new { Partitions = plan.Moves.Count, PartitionsLeft = left }));
+            Console.WriteLine(Json.Line(new JsonObject
+            {
+                ["partitions"] = plan.Moves.Count,
+                ["partitionsLeft"] = left,
+            }));
             return;
         }
 
@@ -81,34 +86,34 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
             : $"{size}: racks, full disks, or replicas that stay or move already, leave nothing better";
     }
 
-    private object ForMachines() => new
+    private JsonObject ForMachines() => new()
     {
-        Moves = plan.Moves.Select(move => new
+        ["moves"] = plan.Moves.Select(move => new JsonObject
         {
-            move.Topic,
-            move.Partition,
-            Replicas = move.Replicas.Select(replica => replica.Value),
-        }),
-        Before = plan.Before.Select(ForMachines),
-        After = plan.After.Select(ForMachines),
-        Uneven = plan.Uneven.Select(uneven => new
+            ["topic"] = move.Topic,
+            ["partition"] = move.Partition,
+            ["replicas"] = move.Replicas.Select(replica => replica.Value).ToJson(),
+        }).ToJson(),
+        ["before"] = plan.Before.Select(ForMachines).ToJson(),
+        ["after"] = plan.After.Select(ForMachines).ToJson(),
+        ["uneven"] = plan.Uneven.Select(uneven => new JsonObject
         {
-            Broker = uneven.Broker.Value,
-            uneven.Bytes,
-            uneven.Mean,
-            uneven.Largest?.Topic,
-            uneven.Largest?.Partition,
-            PartitionBytes = uneven.Largest is null ? (long?)null : uneven.LargestBytes,
-        }),
-        SilentOnBytes = layout.Disks.Silent.Keys.Order().Select(broker => broker.Value),
+            ["broker"] = uneven.Broker.Value,
+            ["bytes"] = uneven.Bytes,
+            ["mean"] = uneven.Mean,
+            ["topic"] = uneven.Largest?.Topic,
+            ["partition"] = uneven.Largest?.Partition,
+            ["partitionBytes"] = uneven.Largest is null ? (long?)null : uneven.LargestBytes,
+        }).ToJson(),
+        ["silentOnBytes"] = layout.Disks.Silent.Keys.Order().Select(broker => broker.Value).ToJson(),
     };
 
-    private object ForMachines(BrokerShare share) => new
+    private JsonObject ForMachines(BrokerShare share) => new()
     {
-        Broker = share.Broker.Value,
-        share.Replicas,
-        share.Leads,
-        Bytes = layout.AreSizesKnown ? share.Bytes : (long?)null,
+        ["broker"] = share.Broker.Value,
+        ["replicas"] = share.Replicas,
+        ["leads"] = share.Leads,
+        ["bytes"] = layout.AreSizesKnown ? share.Bytes : (long?)null,
     };
 
     private string Size(BrokerShare share) => layout.AreSizesKnown ? ByteText.Of(share.Bytes) : "-";

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Voters;
@@ -14,13 +15,13 @@ internal static class VoterTable
         QuorumDescription quorum = await client.Quorum.DescribeAsync(token);
         if (format == OutputFormat.Json)
         {
-            Json.Print(new
+            Json.Print(new JsonObject
             {
-                Leader = quorum.Leader == BrokerId.None ? (int?)null : quorum.Leader.Value,
-                Epoch = quorum.Epoch.Value,
-                quorum.HighWatermark,
-                Voters = quorum.Voters.Select(ForMachines),
-                Observers = quorum.Observers.Select(ForMachines),
+                ["leader"] = quorum.Leader == BrokerId.None ? (int?)null : quorum.Leader.Value,
+                ["epoch"] = quorum.Epoch.Value,
+                ["highWatermark"] = quorum.HighWatermark,
+                ["voters"] = quorum.Voters.Select(ForMachines).ToJson(),
+                ["observers"] = quorum.Observers.Select(ForMachines).ToJson(),
             });
             return;
         }
@@ -31,10 +32,10 @@ internal static class VoterTable
                 .Concat(quorum.Observers.Select(observer => Row(observer, "observer", quorum))));
     }
 
-    private static object ForMachines(QuorumReplica replica) => new
+    private static JsonObject ForMachines(QuorumReplica replica) => new()
     {
-        Id = replica.Broker.Value,
-        LogEnd = replica.LogEnd < 0 ? (long?)null : replica.LogEnd,
+        ["id"] = replica.Broker.Value,
+        ["logEnd"] = replica.LogEnd < 0 ? (long?)null : replica.LogEnd,
     };
 
     private static string[] Row(QuorumReplica replica, string part, QuorumDescription quorum) =>

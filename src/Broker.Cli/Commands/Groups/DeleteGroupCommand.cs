@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 
@@ -22,7 +23,7 @@ internal sealed class DeleteGroupCommand : ClientCommand
         string group = parsed.GetRequiredValue(_group);
         await client.Groups.DeleteAsync(group, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new { Deleted = group });
+            Json.Print(new JsonObject { ["deleted"] = group });
         else
             Console.WriteLine($"deleted group '{group}'");
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
@@ -27,15 +28,15 @@ internal sealed class DescribeGroupCommand : ClientCommand
         GroupDescription group = await client.Groups.DescribeAsync(parsed.GetRequiredValue(_group), token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
-            Json.Print(new
+            Json.Print(new JsonObject
             {
-                group.Id,
-                group.State,
-                group.ProtocolType,
-                group.Protocol,
-                Coordinator = group.Coordinator.Value,
-                Members = group.Members.Select(ForMachines),
-                Partitions = group.Progress.Select(ForMachines),
+                ["id"] = group.Id,
+                ["state"] = group.State,
+                ["protocolType"] = group.ProtocolType,
+                ["protocol"] = group.Protocol,
+                ["coordinator"] = group.Coordinator.Value,
+                ["members"] = group.Members.Select(ForMachines).ToJson(),
+                ["partitions"] = group.Progress.Select(ForMachines).ToJson(),
             });
             return;
         }
@@ -56,23 +57,27 @@ internal sealed class DescribeGroupCommand : ClientCommand
         }
     }
 
-    private static object ForMachines(MemberDescription member) => new
+    private static JsonObject ForMachines(MemberDescription member) => new()
     {
-        member.Id,
-        member.InstanceId,
-        member.ClientId,
-        member.Host,
-        Assigned = member.Assigned?.Select(partition => new { partition.Topic, partition.Partition }),
+        ["id"] = member.Id,
+        ["instanceId"] = member.InstanceId,
+        ["clientId"] = member.ClientId,
+        ["host"] = member.Host,
+        ["assigned"] = member.Assigned?.Select(partition => new JsonObject
+        {
+            ["topic"] = partition.Topic,
+            ["partition"] = partition.Partition,
+        }).ToJson(),
     };
 
-    private static object ForMachines(GroupProgress progress) => new
+    private static JsonObject ForMachines(GroupProgress progress) => new()
     {
-        progress.Partition.Topic,
-        progress.Partition.Partition,
-        Committed = progress.Committed?.Value,
-        LogEnd = progress.LogEnd?.Value,
-        progress.Lag,
-        progress.Owner,
+        ["topic"] = progress.Partition.Topic,
+        ["partition"] = progress.Partition.Partition,
+        ["committed"] = progress.Committed?.Value,
+        ["logEnd"] = progress.LogEnd?.Value,
+        ["lag"] = progress.Lag,
+        ["owner"] = progress.Owner,
     };
 
     private static string[] Row(MemberDescription member) =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
@@ -20,10 +21,14 @@ internal sealed class ListGroupsCommand : ClientCommand
         GroupSurvey survey = await client.Groups.ListAsync(token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
-            Json.Print(new
+            Json.Print(new JsonObject
             {
-                Groups = survey.Groups.Select(ForMachines),
-                NotTold = survey.Silent.Select(told => new { Broker = told.Key.Value, Why = told.Value }),
+                ["groups"] = survey.Groups.Select(ForMachines).ToJson(),
+                ["notTold"] = survey.Silent.Select(told => new JsonObject
+                {
+                    ["broker"] = told.Key.Value,
+                    ["why"] = told.Value,
+                }).ToJson(),
             });
         }
         else
@@ -36,13 +41,13 @@ internal sealed class ListGroupsCommand : ClientCommand
         ExitCode = survey.Silent.Count == 0 ? 0 : 1;
     }
 
-    private static object ForMachines(GroupListing group) => new
+    private static JsonObject ForMachines(GroupListing group) => new()
     {
-        group.Id,
-        group.State,
-        group.Type,
-        group.ProtocolType,
-        Coordinator = group.Coordinator.Value,
+        ["id"] = group.Id,
+        ["state"] = group.State,
+        ["type"] = group.Type,
+        ["protocolType"] = group.ProtocolType,
+        ["coordinator"] = group.Coordinator.Value,
     };
 
     private static string[] Row(GroupListing group) =>

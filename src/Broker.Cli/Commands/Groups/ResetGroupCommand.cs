@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
@@ -49,7 +50,12 @@ internal sealed class ResetGroupCommand : ClientCommand
 
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
-            Json.Print(new { Group = group, Done = !isPlan, Partitions = resets.Select(ForMachines) });
+            Json.Print(new JsonObject
+            {
+                ["group"] = group,
+                ["done"] = !isPlan,
+                ["partitions"] = resets.Select(ForMachines).ToJson(),
+            });
             return;
         }
 
@@ -66,12 +72,12 @@ internal sealed class ResetGroupCommand : ClientCommand
             : throw new UsageException($"--to: '{text}' is no offset; write `earliest`, `latest` or a number"),
     };
 
-    private static object ForMachines(OffsetReset reset) => new
+    private static JsonObject ForMachines(OffsetReset reset) => new()
     {
-        reset.Partition.Topic,
-        reset.Partition.Partition,
-        From = reset.From?.Value,
-        To = reset.To.Value,
+        ["topic"] = reset.Partition.Topic,
+        ["partition"] = reset.Partition.Partition,
+        ["from"] = reset.From?.Value,
+        ["to"] = reset.To.Value,
     };
 
     private static string[] Row(OffsetReset reset) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Storage;
 using Broker.Storage.Inspection;
@@ -32,7 +33,14 @@ internal sealed class DumpLogCommand : Command
             LogDump.Read(files, parsed.GetRequiredValue(_directory)))
         {
             if (isJson)
-                Console.WriteLine(Json.Line(new { partition, entry, problem }));
+            {
+                Console.WriteLine(Json.Line(new JsonObject
+                {
+                    ["partition"] = partition,
+                    ["entry"] = JsonValue.Create(entry, JsonTypes.Default.DumpedEntry),
+                    ["problem"] = JsonValue.Create(problem, JsonTypes.Default.LogProblem),
+                }));
+            }
             else
                 Console.WriteLine(entry is null ? $"{partition} {problem}" : $"{partition} {Text(entry)}");
         }

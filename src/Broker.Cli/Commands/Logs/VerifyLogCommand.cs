@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Server.Compaction;
 using Broker.Storage;
@@ -37,7 +38,7 @@ internal sealed class VerifyLogCommand : Command
         VerifyReport report = LogVerify.Run(
             files, parsed.GetRequiredValue(_directories), static () => new LastRecords());
         if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(report);
+            Json.Print(JsonValue.Create(report, JsonTypes.Default.VerifyReport));
         else
             Print(report);
         return report.IsClean ? 0 : Damaged;

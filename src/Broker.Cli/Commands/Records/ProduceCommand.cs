@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -117,11 +118,11 @@ internal sealed class ProduceCommand : ClientCommand
     {
         if (format == OutputFormat.Json)
         {
-            var where = new
+            var where = new JsonObject
             {
-                position.Partition.Topic,
-                position.Partition.Partition,
-                Offset = position.Offset.Value,
+                ["topic"] = position.Partition.Topic,
+                ["partition"] = position.Partition.Partition,
+                ["offset"] = position.Offset.Value,
             };
             Console.WriteLine(Json.Line(where));
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -33,25 +34,25 @@ internal sealed class RecordPrinter(ConsumeFormat format, string separator)
         _output.WriteByte((byte)'\n');
     }
 
-    private static object ForMachines(ConsumedRecord record) =>
-        new
+    private static JsonObject ForMachines(ConsumedRecord record) =>
+        new()
         {
-            record.Partition.Topic,
-            record.Partition.Partition,
-            Offset = record.Offset.Value,
-            Timestamp = record.Timestamp.ToUnixTimeMilliseconds(),
-            Key = Text(record.Key),
-            KeyBase64 = Base64(record.Key),
-            Value = Text(record.Value),
-            ValueBase64 = Base64(record.Value),
-            Headers = record.Headers.Count == 0
+            ["topic"] = record.Partition.Topic,
+            ["partition"] = record.Partition.Partition,
+            ["offset"] = record.Offset.Value,
+            ["timestamp"] = record.Timestamp.ToUnixTimeMilliseconds(),
+            ["key"] = Text(record.Key),
+            ["keyBase64"] = Base64(record.Key),
+            ["value"] = Text(record.Value),
+            ["valueBase64"] = Base64(record.Value),
+            ["headers"] = record.Headers.Count == 0
                 ? null
-                : record.Headers.Select(header => new
+                : record.Headers.Select(header => new JsonObject
                 {
-                    header.Key,
-                    Value = Text(header.Value),
-                    ValueBase64 = Base64(header.Value),
-                }),
+                    ["key"] = header.Key,
+                    ["value"] = Text(header.Value),
+                    ["valueBase64"] = Base64(header.Value),
+                }).ToJson(),
         };
 
     private static string? Text(byte[]? bytes) =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 
@@ -43,7 +44,7 @@ internal sealed class AlterTopicCommand : ClientCommand
         IReadOnlyDictionary<string, string?> now = await client.Admin.DescribeTopicConfigsAsync(name, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
-            Json.Print(new { Name = name, Configs = now });
+            Json.Print(new JsonObject { ["name"] = name, ["configs"] = now.ToJson() });
             return;
         }
 

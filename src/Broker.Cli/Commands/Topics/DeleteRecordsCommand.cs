@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
@@ -36,7 +37,7 @@ internal sealed class DeleteRecordsCommand : ClientCommand
         var partition = new TopicPartition(topic, index);
         Offset start = await client.Admin.DeleteRecordsAsync(partition, before, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new { Topic = topic, Partition = index, LogStart = start.Value });
+            Json.Print(new JsonObject { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value });
         else
             Console.WriteLine($"{topic}/{index} begins at offset {start} now");
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
@@ -26,12 +27,12 @@ internal sealed class DescribeTopicCommand : ClientCommand
         IReadOnlyDictionary<string, string?> configs = await client.Admin.DescribeTopicConfigsAsync(name, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
-            Json.Print(new
+            Json.Print(new JsonObject
             {
-                topic.Name,
-                Id = topic.Id.ToString(),
-                Configs = configs,
-                Partitions = topic.Partitions.Select(ForMachines),
+                ["name"] = topic.Name,
+                ["id"] = topic.Id.ToString(),
+                ["configs"] = configs.ToJson(),
+                ["partitions"] = topic.Partitions.Select(ForMachines).ToJson(),
             });
             return;
         }
@@ -44,14 +45,14 @@ internal sealed class DescribeTopicCommand : ClientCommand
             topic.Partitions.Select(Row));
     }
 
-    private static object ForMachines(PartitionDescription partition) => new
+    private static JsonObject ForMachines(PartitionDescription partition) => new()
     {
-        partition.Index,
-        Leader = partition.Leader.Value,
-        LeaderEpoch = partition.LeaderEpoch.Value,
-        Replicas = partition.Replicas.Select(replica => replica.Value),
-        InSync = partition.InSync.Select(replica => replica.Value),
-        Offline = partition.Offline.Select(replica => replica.Value),
+        ["index"] = partition.Index,
+        ["leader"] = partition.Leader.Value,
+        ["leaderEpoch"] = partition.LeaderEpoch.Value,
+        ["replicas"] = partition.Replicas.Select(replica => replica.Value).ToJson(),
+        ["inSync"] = partition.InSync.Select(replica => replica.Value).ToJson(),
+        ["offline"] = partition.Offline.Select(replica => replica.Value).ToJson(),
     };
 
     private static string[] Row(PartitionDescription partition) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 
@@ -25,11 +26,11 @@ internal sealed class ListTopicsCommand : ClientCommand
         TextTable.Print(["TOPIC", "PARTITIONS", "REPLICATION", "ID"], topics.Select(Row));
     }
 
-    private static object ForMachines(TopicDescription topic) => new
+    private static JsonObject ForMachines(TopicDescription topic) => new()
     {
-        topic.Name,
-        Id = topic.Id.ToString(),
-        Partitions = topic.Partitions.Count,
+        ["name"] = topic.Name,
+        ["id"] = topic.Id.ToString(),
+        ["partitions"] = topic.Partitions.Count,
     };
 
     private static string[] Row(TopicDescription topic) =>

@@ -1,0 +1,16 @@
+using System.Text.Json.Serialization;
+using Broker.Cli.Commands.Cluster;
+using Broker.Storage.Inspection;
+
+namespace Broker.Cli.Output;
+
+/// <summary>Types printed with all their properties, by <c>JsonValue.Create(value, JsonTypes.Default.T)</c>.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(IReadOnlyDictionary<string, string>))]
+[JsonSerializable(typeof(DumpedEntry))]
+[JsonSerializable(typeof(Leaver))]
+[JsonSerializable(typeof(VerifyReport))]
+internal sealed partial class JsonTypes : JsonSerializerContext;
