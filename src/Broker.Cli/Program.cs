@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Broker.Cli;
+using Broker.Cli.Commands.Access;
 using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Commands.Dev;
 using Broker.Cli.Commands.Groups;
@@ -45,6 +46,18 @@ RootCommand root = new(
         new ConfigCommand(),
         new FeaturesCommand(),
         new FinalizeCommand(),
+    },
+    new Command("acl", "Manage ACLs and role memberships")
+    {
+        new ListAclsCommand(),
+        new ChangeAclsCommand(adds: true),
+        new ChangeAclsCommand(adds: false),
+    },
+    new Command("quota", "Manage client quotas")
+    {
+        new ListQuotasCommand(),
+        new ChangeQuotasCommand(sets: true),
+        new ChangeQuotasCommand(sets: false),
     },
     new Command("log", "Look into data directories, with their brokers stopped")
     {

@@ -1,3 +1,4 @@
+using Broker.Client.Access;
 using Broker.Client.Configs;
 using Broker.Client.Connections;
 using Broker.Client.Disks;
@@ -29,6 +30,8 @@ public sealed class BrokerClient : IAsyncDisposable
         _metadata = new MetadataCache(options, _pool);
         Admin = new AdminClient(options, _pool, _metadata);
         Quorum = new QuorumClient(options, Admin);
+        Acls = new AclClient(Admin);
+        Quotas = new QuotaClient(Admin);
         Features = new FeatureClient(options, _pool, Admin);
         BrokerConfigs = new BrokerConfigClient(options, _pool, Admin);
         Draining = new DrainMarks(Admin);
@@ -45,6 +48,12 @@ public sealed class BrokerClient : IAsyncDisposable
 
     /// <summary>The feature level, which is raised once all brokers are of a new version.</summary>
     public FeatureClient Features { get; }
+
+    /// <summary>ACLs and role memberships.</summary>
+    public AclClient Acls { get; }
+
+    /// <summary>Client quotas.</summary>
+    public QuotaClient Quotas { get; }
 
     /// <summary>Brokers' settings, and changes of them without a restart.</summary>
     public BrokerConfigClient BrokerConfigs { get; }

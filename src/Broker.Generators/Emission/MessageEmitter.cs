@@ -13,6 +13,8 @@ internal static class MessageEmitter
         {
             code.Line($"public ApiKey ApiKey => ApiKey.{api.Name};");
             code.Line();
+            if (!isRequest)
+                ResponseEmitter.Emit(code, message);
         });
     }
 

@@ -21,6 +21,7 @@ namespace Broker.Metadata;
 //   TopicConfigsChanged   of a topic that is there
 //   BrokerConfigsChanged  of a broker that is registered, or of all; outlives their processes and incarnations
 //   GroupConfigsChanged   always
+//   AccessChanged         always
 
 /// <summary>
 /// Everything that the cluster has agreed on, up to one index of the metadata log. Immutable: it may be read and kept
@@ -64,6 +65,8 @@ public sealed record ClusterImage
     /// <summary>The configs that are set on groups, by group id in ordinal order.</summary>
     public ImmutableSortedDictionary<string, ImmutableSortedDictionary<string, string>> GroupConfigs { get; init; } =
         ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<string, string>>(StringComparer.Ordinal);
+
+    public AccessRules Access { get; init; } = AccessRules.Empty;
 
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
@@ -178,6 +181,7 @@ public sealed record ClusterImage
             FeatureLevelRaised raised => Raise(raised),
             BrokerDraining draining => Drain(draining),
             TopicConfigsChanged changed => Configure(changed),
+            AccessChanged changed => this with { Access = Access.Apply(changed) },
             GroupConfigsChanged changed => Configure(changed),
             BrokerConfigsChanged changed => Configure(changed),
             _ => throw new MetadataRecordException($"{record.GetType().Name} is a record that nobody applies."),

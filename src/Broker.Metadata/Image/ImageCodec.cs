@@ -23,7 +23,8 @@ public static class ImageCodec
                 .Select(pair => new DeletedTopicSnapshot(pair.Key, pair.Value))],
             image.NextProducerId,
             image.BrokerConfigs,
-            image.GroupConfigs);
+            image.GroupConfigs,
+            image.Access.ToChange());
         return MessagePackSerializer.Serialize(snapshot, MetadataEncoding.Options);
     }
 
@@ -64,6 +65,7 @@ public static class ImageCodec
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,
             GroupConfigs = snapshot.GroupConfigs?.WithComparers(StringComparer.Ordinal)
                 ?? ClusterImage.Empty.GroupConfigs,
+            Access = snapshot.Access is { } access ? AccessRules.Empty.Apply(access) : AccessRules.Empty,
         }.WithTopics(snapshot.Topics.Select(topic =>
             new TopicImage(topic.Id, topic.Name, PartitionTable.Of(topic.Partitions), topic.Configs)));
 }

@@ -16,4 +16,5 @@ public sealed record ImageSnapshot(
     [property: Key(6)] ImmutableArray<DeletedTopicSnapshot> Deleted,
     [property: Key(7)] long NextProducerId,
     [property: Key(8)] ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>>? BrokerConfigs,
-    [property: Key(9)] ImmutableSortedDictionary<string, ImmutableSortedDictionary<string, string>>? GroupConfigs);
+    [property: Key(9)] ImmutableSortedDictionary<string, ImmutableSortedDictionary<string, string>>? GroupConfigs,
+    [property: Key(10)] AccessChanged? Access);

@@ -18,6 +18,7 @@ internal static class MetadataEncoding
         new IdentityFormatter<Incarnation>(id => id.Value, value => new Incarnation(value)),
         new IdentityFormatter<ProcessIncarnation>(id => id.Value, value => new ProcessIncarnation(value)),
         new AddressFormatter(),
+        new AccessFormatter(),
     ];
 
     /// <summary>Has no dynamic fallback, so a missing formatter fails in every build, not only under AOT.</summary>

@@ -23,6 +23,7 @@ namespace Broker.Metadata;
 [Union(19, typeof(BrokerConfigsChanged))]
 [Union(24, typeof(GroupConfigsChanged))]
 [Union(25, typeof(BrokerUnregistered))]
+[Union(26, typeof(AccessChanged))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -23,6 +23,12 @@ public sealed record AclBinding(
     /// <summary>Whether the operation is allowed or denied.</summary>
     public AclPermission Permission { get; init; } = AclPermission.Allow;
 
+    /// <summary>The entry that makes a user a member of a role, so that the role's ACLs apply to the user.</summary>
+    /// <param name="role">The role's name, without <c>Role:</c>.</param>
+    /// <param name="user">The user's name, without <c>User:</c>.</param>
+    public static AclBinding RoleMember(string role, string user) =>
+        new("User:" + user, AclOperation.All, AclResourceType.User, "Role:" + role);
+
     /// <summary>Whether the pattern matches a resource name.</summary>
     public bool AppliesTo(string name) => PatternType == AclPatternType.Prefixed
         ? name.StartsWith(ResourceName, StringComparison.Ordinal)

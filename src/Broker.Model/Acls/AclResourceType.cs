@@ -21,6 +21,6 @@ public enum AclResourceType
     /// <summary>Stored for compatibility; has no effect.</summary>
     DelegationToken = 6,
 
-    /// <summary>Stored for compatibility; has no effect.</summary>
+    /// <summary>Used for role membership: see <see cref="AclBinding.RoleMember"/>.</summary>
     User = 7,
 }

@@ -72,4 +72,6 @@ public sealed record BrokerOptions
 
     /// <summary>The defaults that were lowered to fit <see cref="Resources"/>, by key.</summary>
     internal IReadOnlyDictionary<string, string>? Derived { get; init; }
+
+    public AuthorizationOptions Authorization { get; init; } = new();
 }

@@ -58,6 +58,7 @@ public static class BrokerOptionsLoader
             Offsets = Offsets(values),
             Transactions = Transactions(values),
             Groups = Groups(values),
+            Authorization = AuthorizationSettings.Read(values),
             TailCacheBytes = values.Get(Settings.TailCacheBytes),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
             Given = values.Given,

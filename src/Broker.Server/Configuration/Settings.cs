@@ -354,5 +354,6 @@ public static class Settings
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,
         ConsumerMigration,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
+        .. AuthorizationSettings.All,
     ];
 }

@@ -94,6 +94,17 @@ internal sealed class ControllerClient(
         return (FaultOf(reply), reply?.Refusal);
     }
 
+    public async Task<(ControllerFault Fault, Refusal? Refusal)> AlterAccessAsync(
+        AccessChanged change, TimeSpan timeout, CancellationToken cancellation)
+    {
+        // Below the level, the leader may be of a release that cannot decode the request.
+        if (watch.Image is { Level: < FeatureLevel.AccessControl } image)
+            return (ControllerFault.Refused, AccessRules.Change(image, change).Refusal);
+
+        ControllerReply? reply = await AskAsync(new AlterAccess(change), timeout, cancellation);
+        return (FaultOf(reply), reply?.Refusal);
+    }
+
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) =>
         producerIds.NextAsync(cancellation);
 

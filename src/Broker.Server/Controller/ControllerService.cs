@@ -78,6 +78,9 @@ internal sealed class ControllerService
                 image => TopicDecisions.Alter(image, alter, _defaults(image)), cancellation),
             AlterBrokerConfigs alter => await AlterAsync(alter.Wish, alter.ValidateOnly, cancellation),
             AlterGroupConfigs alter => await _decisions.DecideAsync(image => Alter(image, alter), cancellation),
+            AlterAccess alter => await _decisions.DecideAsync(
+                image => Decision.Of(AccessRules.Change(image, alter.Change), new(ControllerStatus.Done)),
+                cancellation),
             MarkDraining mark => await AlterAsync(
                 new BrokerConfigWish(mark.Broker, ReplacesAll: false, [], mark.IsDraining),
                 mark.ValidateOnly,

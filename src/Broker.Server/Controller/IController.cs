@@ -63,4 +63,9 @@ public interface IController
 
     /// <summary>A producer id that nobody else has or will have; null if no metadata leader could be asked.</summary>
     ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation);
+
+    /// <summary>Changes ACLs and client quotas, and returns when the change is committed.</summary>
+    Task<(ControllerFault Fault, Refusal? Refusal)> AlterAccessAsync(
+        AccessChanged change, TimeSpan timeout, CancellationToken cancellation) =>
+        throw new NotSupportedException("This controller cannot store ACLs or quotas.");
 }

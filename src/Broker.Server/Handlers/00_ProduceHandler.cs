@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Broker.Metadata;
+using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
@@ -50,6 +51,7 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (ProduceRequest request, ProduceResponse response) = (exchange.Request, exchange.Response);
+        context.Charge(ClientQuota.ProducerByteRate, context.Frame.Length);
         int partitions = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
             partitions += topic.PartitionData.Count;

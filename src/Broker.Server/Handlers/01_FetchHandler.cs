@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Configuration;
@@ -48,6 +49,9 @@ internal sealed class FetchHandler(
         if (exchange.Response.ErrorCode != ErrorCode.None)
             return true;
 
+        // At most one second's worth per response keeps throttle times short.
+        if (context.Quotas?.LimitOf(context.Call, ClientQuota.ConsumerByteRate) is { } rate && rate < request.MaxBytes)
+            (request.MaxBytes, request.MinBytes) = ((int)rate, Math.Min(request.MinBytes, (int)Math.Ceiling(rate / 2)));
         fetch.Locate(context.Call, round, byId, request.RackId);
         ServeAsFollower(round, context);
         if (!await fetch.ReadAsync(round, request.MinBytes, request.MaxBytes) && request.MaxWaitMs > 0)
@@ -55,7 +59,7 @@ internal sealed class FetchHandler(
         if (shutdown.IsInProgress && round.Has(ErrorCode.NotLeaderOrFollower) && !await RedirectAsync(round, context))
             return false;
 
-        fetch.Complete(round);
+        context.Charge(ClientQuota.ConsumerByteRate, fetch.Complete(round));
         Answer(exchange, round, session, context);
         return true;
     }

@@ -48,6 +48,8 @@ public sealed class ClientSession : IDisposable
     /// <summary>Whether the client identified itself as the .NET SDK.</summary>
     public bool IsOfSdk { get; set; }
 
+    internal ConnectionMute Mute { get; } = new();
+
     public bool IsIdle => InFlight == 0;
 
     /// <summary>Requests that have come and are not answered yet.</summary>
@@ -110,6 +112,8 @@ public sealed class ClientSession : IDisposable
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask BeginAsync(RequestFrame frame)
     {
+        if (Mute.RemainingMs > 0)
+            await Mute.WaitAsync(Closed);
         var begun = new BegunRequest(frame);
         (short Api, Action End)[] waits;
         lock (_gate)
@@ -138,6 +142,10 @@ public sealed class ClientSession : IDisposable
 
         while (!HasRoom && !_closed.IsCancellationRequested)
             await _roomForRequest.WaitAsync();
+
+        // Waiting here too leaves the next request in the socket, where it holds no memory of the broker.
+        if (Mute.RemainingMs > 0)
+            await Mute.WaitAsync(Closed);
     }
 
     /// <summary>No more requests will begin; the responses of those that did still come.</summary>

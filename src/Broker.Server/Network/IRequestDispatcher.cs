@@ -11,6 +11,9 @@ public interface IRequestDispatcher
     /// <summary>While false, a connection's next request waits until all its responses are sent.</summary>
     bool AllowsPipelining => true;
 
+    /// <summary>Counts a new connection against its quota. Returns its delay, or null to close it.</summary>
+    TimeSpan? ChargeConnection(string address) => TimeSpan.Zero;
+
     /// <summary>
     /// Why a request of this API and version cannot be answered at all, so that the connection is closed before the
     /// rest of

@@ -44,8 +44,9 @@ public sealed class KafkaListener : IDisposable
         {
             while (await AcceptAsync() is { } transport)
             {
-                if (IsWithinLimits(transport))
-                    _ = ServeAsync(transport);
+                TimeSpan? delay = _resources.Dispatcher.ChargeConnection(transport.RemoteAddress);
+                if (delay is not null && IsWithinLimits(transport))
+                    _ = ServeAsync(transport, delay.Value);
                 else
                     transport.Dispose();
             }
@@ -94,12 +95,13 @@ public sealed class KafkaListener : IDisposable
         return refusal is null;
     }
 
-    private async Task ServeAsync(IClientTransport transport)
+    private async Task ServeAsync(IClientTransport transport, TimeSpan delay)
     {
         using ClientConnection connection = _resources.Connect(transport, _name);
         lock (_gate)
             _connections.Add(connection);
 
+        await Task.Delay(delay, _resources.Time);
         await connection.RunAsync();
         _resources.Counts.Leave(transport.RemoteAddress);
         lock (_gate)

@@ -7,6 +7,7 @@ using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Handlers.Fetching;
 using Broker.Server.Handlers.Groups;
+using Broker.Server.Handlers.Quotas;
 using Broker.Server.Handlers.Transactions;
 using Broker.Storage;
 
@@ -40,7 +41,10 @@ internal static class HandlerTable
             new MessageBuffers(services.Options.Resources.MessageBytes),
             services.ResponseMemory,
             services.Deadlines,
-            key => new ApiMetrics(meter, services.Options.Id, key));
+            key => new ApiMetrics(meter, services.Options.Id, key))
+        {
+            Quotas = services.QuotaLimiter,
+        };
     }
 
     private static ProduceHandler Produce(NodeServices services, ControlledShutdown shutdown, IOtherBrokers others)
@@ -122,8 +126,10 @@ internal static class HandlerTable
 
     private static ApiHandler[] OfSecurity(NodeServices services) =>
     [
-        new DescribeAclsHandler(),
-        new CreateAclsHandler(),
-        new DeleteAclsHandler(),
+        new DescribeAclsHandler(services.AclService),
+        new CreateAclsHandler(services.AclService),
+        new DeleteAclsHandler(services.AclService),
+        new DescribeClientQuotasHandler(services.QuotaService),
+        new AlterClientQuotasHandler(services.QuotaService),
     ];
 }

@@ -7,6 +7,7 @@ using Broker.Server.Groups;
 using Broker.Server.Partitions;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Access;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Fetching;
 using Broker.Server.Timing;
@@ -51,7 +52,8 @@ internal sealed class NodeServices
 
     public AuditLog Audit => field ??= new(Loggers.CreateLogger(AuditLog.Category));
 
-    public Authorizer Authorizer => field ??= new(new(), () => [], Audit, Time);
+    public Authorizer Authorizer =>
+        field ??= new(Options.Authorization, () => Cluster.Image.Access.Acls, Audit, Time);
 
     public PartitionFinder Finder => field ??= new(Cluster, Partitions, Authorizer);
 
@@ -93,6 +95,12 @@ internal sealed class NodeServices
 
     public TransactionService TransactionService =>
         field ??= new(Cluster, Controller, Transactions, CoordinatorTopics, LiveOptions, Authorizer);
+
+    public AclService AclService => field ??= new(Cluster, Controller, Authorizer, Audit);
+
+    public QuotaService QuotaService => field ??= new(Cluster, Controller, Authorizer, Audit);
+
+    public QuotaLimiter QuotaLimiter => field ??= new(Cluster, Time);
 
     private LoggerConfigs LoggerConfigs => field ??= new(Loggers as LoggerLevels, Options.Id);
 

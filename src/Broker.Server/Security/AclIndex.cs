@@ -21,6 +21,9 @@ internal sealed class AclIndex
 
     public IReadOnlyCollection<AclBinding> Source { get; }
 
+    /// <summary>Identifies this index in caches without keeping it alive.</summary>
+    public object Version { get; } = new();
+
     public static int Bit(AclOperation operation) => 1 << (int)operation;
 
     /// <summary>The allowed operations as bits. Null if no ACL of any principal matches the resource.</summary>
@@ -52,6 +55,15 @@ internal sealed class AclIndex
         && principals.Append(AllUsers).SelectMany(principal => patterns.ByPrincipal[principal]).Any(acl =>
             (Evaluate(principals, host, new(type, acl.ResourceName), acl.PatternType == AclPatternType.Prefixed)
                 & Bit(operation)) > 0);
+
+    /// <summary>The roles of which a user is a stored member, each with its <c>Role:</c> prefix.</summary>
+    public IEnumerable<string> RolesOf(string user) => _byType.TryGetValue(AclResourceType.User, out Patterns? patterns)
+        ? patterns.ByPrincipal[user].Concat(patterns.ByPrincipal[AllUsers]).Where(IsMembership)
+            .Select(acl => acl.ResourceName)
+        : [];
+
+    public static bool IsMembership(AclBinding acl) =>
+        acl.ResourceType == AclResourceType.User && acl.ResourceName.StartsWith("Role:", StringComparison.Ordinal);
 
     private record struct Access(bool IsMatched, int Allowed, int Denied);
 

@@ -15,6 +15,12 @@ internal sealed partial class AuditLog(ILogger logger)
 
     private const int MaxValueLength = 1024;
 
+    /// <summary>
+    /// The token for an audited change. The change is logged when it completes or times out, so a client must not be
+    /// able to end that wait by disconnecting.
+    /// </summary>
+    public static CancellationToken Uncancelled => CancellationToken.None;
+
     public void Authenticated(Principal principal, string address, string listener, string mechanism) =>
         LogAuthenticated(logger, new(principal.ToString()), new(address), new(listener), new(mechanism));
 

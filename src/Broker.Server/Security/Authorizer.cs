@@ -93,14 +93,16 @@ internal sealed class Authorizer(
 
     private Identity IdentityOf(Principal principal)
     {
-        if (_identities.TryGetValue(principal, out Identity? identity))
+        AclIndex index = Index;
+        if (_identities.TryGetValue(principal, out Identity? identity) && identity.Version == index.Version)
             return identity;
 
-        string[] names = [principal.ToString(), .. principal.Roles.Select(role => "Role:" + role)];
-        identity = new Identity(names, names.Intersect(options.SuperUsers).Any());
+        string user = principal.ToString();
+        string[] names = [user, .. index.RolesOf(user), .. principal.Roles.Select(role => "Role:" + role)];
+        identity = new Identity(names, names.Intersect(options.SuperUsers).Any(), index.Version);
         _identities.AddOrUpdate(principal, identity);
         return identity;
     }
 
-    private sealed record Identity(string[] Names, bool IsSuperUser);
+    private sealed record Identity(string[] Names, bool IsSuperUser, object Version);
 }

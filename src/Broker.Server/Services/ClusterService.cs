@@ -33,7 +33,7 @@ internal sealed class ClusterService(
         AlterAsync(call, validateOnly ? null : "UpdateFeatures", $"level={level}", async () =>
         {
             (ControllerFault fault, Refusal? refusal) =
-                await controller.RaiseFeatureLevelAsync(level, validateOnly, call.Timeout, call.Cancellation);
+                await controller.RaiseFeatureLevelAsync(level, validateOnly, call.Timeout, AuditLog.Uncancelled);
             return RefusalCode.Of(fault, refusal);
         });
 
@@ -49,7 +49,7 @@ internal sealed class ClusterService(
             }
 
             (ControllerFault fault, Refusal? refusal) =
-                await controller.UnregisterBrokerAsync(broker, call.Timeout, call.Cancellation);
+                await controller.UnregisterBrokerAsync(broker, call.Timeout, AuditLog.Uncancelled);
             return RefusalCode.Of(fault, refusal);
         });
 
@@ -57,13 +57,13 @@ internal sealed class ClusterService(
         CallContext call, string? clusterId, BrokerId broker, Guid directory) =>
         AlterAsync(call, "AddVoter", $"broker={broker}", async () =>
             VoterFault.Of(cluster.Image, clusterId, broker, directory)
-            ?? VoterFault.Of(await voters!.AddAsync(broker, call.Timeout, call.Cancellation)));
+            ?? VoterFault.Of(await voters!.AddAsync(broker, call.Timeout, AuditLog.Uncancelled)));
 
     public Task<(ErrorCode Code, string? Message)> RemoveVoterAsync(
         CallContext call, string? clusterId, BrokerId broker, Guid directory) =>
         AlterAsync(call, "RemoveVoter", $"broker={broker}", async () =>
             VoterFault.Of(cluster.Image, clusterId, broker, directory)
-            ?? VoterFault.Of(await voters!.RemoveAsync(broker, call.Timeout, call.Cancellation)));
+            ?? VoterFault.Of(await voters!.RemoveAsync(broker, call.Timeout, AuditLog.Uncancelled)));
 
     /// <param name="action">The name in the audit log; null for a dry run.</param>
     private async Task<(ErrorCode Code, string? Message)> AlterAsync(

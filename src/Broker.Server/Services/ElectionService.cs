@@ -35,7 +35,7 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
             each => new PartitionId(image.FindTopic(each.Topic)?.Id ?? TopicId.Empty, each.Partition))];
         IEnumerable<(ErrorCode Code, string? Message)> results = type == Unclean
             ? ids.Select(id => OfUnclean(image, id, isCurrent))
-            : (await elections.ElectPreferredAsync(ids, call.Timeout, call.Cancellation))
+            : (await elections.ElectPreferredAsync(ids, call.Timeout, AuditLog.Uncancelled))
                 .Select(outcome => Of(outcome, isCurrent));
         if (type == Preferred)
             audit.Changed(call, "ElectLeaders", Resource.Cluster, ErrorCode.None, $"partitions={ids.Length}");

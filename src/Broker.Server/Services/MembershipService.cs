@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Groups;
@@ -29,6 +30,11 @@ internal sealed class MembershipService(
     {
         if (_finder.Find(call, AclOperation.Read, group, out ErrorCode error) is not { } coordinator)
             return JoinAnswer.Refuse(error, request.MemberId);
+
+        // The limits also apply to a classic member of a consumer protocol group.
+        GroupOptions limits = options.At(cluster.Image).Groups;
+        if (request.SessionTimeout < limits.MinSessionTimeout || request.SessionTimeout > limits.MaxSessionTimeout)
+            return JoinAnswer.Refuse(ErrorCode.InvalidSessionTimeout, request.MemberId);
 
         try
         {

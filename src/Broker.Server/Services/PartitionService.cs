@@ -50,7 +50,7 @@ internal sealed class PartitionService(
         if (partition is null)
             return (error, default);
 
-        DeleteOutcome outcome = await partition.DeleteRecordsAsync(before, call.Timeout, call.Cancellation);
+        DeleteOutcome outcome = await partition.DeleteRecordsAsync(before, call.Timeout, AuditLog.Uncancelled);
         error = FaultCode.OfDelete(outcome.Fault);
         string detail = $"partition={wanted.Partition} before={before?.ToString() ?? "end"}";
         audit.Changed(call, "DeleteRecords", Resource.Topic(wanted.Topic), error, detail);
@@ -86,7 +86,7 @@ internal sealed class PartitionService(
 
         Task<ErrorCode> abort =
             new ForcedAbort(partition, producer, epoch, coordinatorEpoch).ProposeAsync(time.GetUtcNow());
-        bool isDone = await abort.WithinAsync(call.Timeout, time, call.Cancellation);
+        bool isDone = await abort.WithinAsync(call.Timeout, time, AuditLog.Uncancelled);
         error = isDone ? await abort : ErrorCode.RequestTimedOut;
         string detail = $"partition={wanted.Partition} producer={producer}";
         audit.Changed(call, "AbortTransaction", Resource.Topic(wanted.Topic), error, detail);

@@ -21,7 +21,7 @@ internal sealed class ReassignmentService(
 
         HashSet<(string, int)> twice = NamedTwice.In(targets.Select(each => (each.Topic, each.Partition)));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
-            targets, Validate, valid => controller.ReassignAsync(valid, call.Timeout, call.Cancellation));
+            targets, Validate, valid => controller.ReassignAsync(valid, call.Timeout, AuditLog.Uncancelled));
         foreach ((ReassignmentWish target, ChangeResult result) in targets.Zip(results))
         {
             string change = target.Replicas is { } replicas ? $"replicas={string.Join(',', replicas)}" : "cancel";

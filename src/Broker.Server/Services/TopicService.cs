@@ -26,12 +26,12 @@ internal sealed class TopicService(
         HashSet<string> twice = NamedTwice.In(topics.Select(topic => topic.Name));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
-            topic => Denial(call, AclOperation.Create, topic.Name) ?? Validate(topic, twice),
+            topic => Denial(call, AclOperation.Create, topic.Name) ?? Rejection(topic, twice),
             valid => controller.CreateTopicsAsync(
                 [.. valid.Select(topic => topic with { Id = ids.NewTopicId() })],
                 validateOnly,
                 call.Timeout,
-                call.Cancellation));
+                AuditLog.Uncancelled));
         for (int i = 0; i < results.Length && !validateOnly; i++)
             audit.Changed(call, "CreateTopic", Resource.Topic(topics[i].Name), results[i].Code);
         return results;
@@ -46,7 +46,7 @@ internal sealed class TopicService(
             each => twice.Contains(each.Topic)
                 ? (ErrorCode.InvalidRequest, $"Topic '{each.Topic}' is named twice in the request.")
                 : authorizer.Denial(call, AclOperation.Alter, Resource.Topic(each.Topic)),
-            valid => controller.CreatePartitionsAsync(valid, validateOnly, call.Timeout, call.Cancellation));
+            valid => controller.CreatePartitionsAsync(valid, validateOnly, call.Timeout, AuditLog.Uncancelled));
         for (int i = 0; i < results.Length && !validateOnly; i++)
         {
             audit.Changed(
@@ -70,7 +70,7 @@ internal sealed class TopicService(
                 ? (ErrorCode.InvalidRequest, "The topic is named twice.")
                 : each.Error,
             valid => controller.DeleteTopicsAsync(
-                [.. valid.Select(each => each.Topic.Id)], call.Timeout, call.Cancellation));
+                [.. valid.Select(each => each.Topic.Id)], call.Timeout, AuditLog.Uncancelled));
         for (int i = 0; i < results.Length; i++)
         {
             if (results[i].Decision is not null)
@@ -101,7 +101,7 @@ internal sealed class TopicService(
             ? null
             : authorizer.Denial(call, operation, Resource.Topic(topic));
 
-    private (ErrorCode Code, string? Message)? Validate(TopicWish topic, HashSet<string> twice)
+    private (ErrorCode Code, string? Message)? Rejection(TopicWish topic, HashSet<string> twice)
     {
         int longest = Options.Topics.MaxNameLength;
         if (twice.Contains(topic.Name))

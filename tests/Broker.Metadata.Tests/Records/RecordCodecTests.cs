@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using Broker.Model.Acls;
 using FsCheck.Xunit;
 using MessagePack;
 using Xunit;
@@ -26,6 +27,7 @@ public sealed class RecordCodecTests
             new ReassignmentsFinished([new FinishedMove(Cluster.Topic(1), 2, 77)]),
             new FeatureLevelRaised(2),
             new BrokerDraining(new(3), true),
+            new AccessChanged([AclBinding.RoleMember("ops", "alice")], [], [new(new("alice"), "key", 5)]),
             new BrokerUnregistered(new(3)),
             new TopicConfigsChanged(Cluster.Topic(1), Config("retention.ms", "7")),
             new GroupConfigsChanged("g", Config("consumer.session.timeout.ms", "50000")),

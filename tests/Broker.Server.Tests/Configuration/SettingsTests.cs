@@ -21,7 +21,7 @@ public sealed class SettingsTests
         Assert.Equal(
             typeof(Settings).GetFields().Where(field => typeof(SettingDefinition).IsAssignableFrom(field.FieldType))
                 .Select(field => (SettingDefinition)field.GetValue(null)!)
-                .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All)
+                .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
                 .Select(setting => setting.Key).Order(StringComparer.Ordinal),
             Settings.All.Select(setting => setting.Key).Order(StringComparer.Ordinal));
 

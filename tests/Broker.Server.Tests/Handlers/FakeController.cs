@@ -97,4 +97,17 @@ internal sealed class FakeController : IController
         Task.FromResult((Fault, Refusal));
 
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) => new(NextId);
+
+    public Action<MetadataRecord> Commit { get; set; } = _ => { };
+
+    public Task<(ControllerFault Fault, Refusal? Refusal)> AlterAccessAsync(
+        AccessChanged change, TimeSpan timeout, CancellationToken cancellation)
+    {
+        Commit(change);
+        return Task.FromResult<(ControllerFault, Refusal?)>((ControllerFault.None, null));
+    }
+
+    public Task<(ControllerFault Fault, Refusal? Refusal)> UnregisterBrokerAsync(
+        BrokerId broker, TimeSpan timeout, CancellationToken cancellation) =>
+        Task.FromResult<(ControllerFault, Refusal?)>((ControllerFault.None, null));
 }

@@ -12,6 +12,7 @@ using Broker.Server.Node;
 using Broker.Server.Services;
 using Broker.Server.Tests.Handlers.Departing;
 using Broker.Server.Tests.Network;
+using Broker.Server.Tests.Security;
 using Broker.Server.Tests.Transactions;
 using Broker.Server.Timing;
 using Broker.Server.Transactions;
@@ -42,6 +43,7 @@ internal sealed class HandlerBench : IDisposable
     public HandlerBench(int level, TimeProvider time, params string[] arguments)
     {
         Cluster = new FakeCluster(level);
+        Controller.Commit = Cluster.Apply;
         Deadlines = new Deadlines(time);
         Services = new NodeServices
         {
@@ -71,7 +73,7 @@ internal sealed class HandlerBench : IDisposable
             DiskSpace = () => new DiskSpace(1000, 400),
             Deadlines = Deadlines,
             Ids = new RandomIds(new Random(7)),
-            Loggers = NullLoggerFactory.Instance,
+            Loggers = Audit,
         };
         Shutdown = new ControlledShutdown(new ShutdownOptions(), time);
         Dispatcher = HandlerTable.Create(Services, Shutdown, Others, Meter);
@@ -96,6 +98,8 @@ internal sealed class HandlerBench : IDisposable
     public NodeServices Services { get; }
 
     public ControlledShutdown Shutdown { get; }
+
+    public AuditLines Audit { get; } = new();
 
     public Meter Meter { get; } = new("Broker.Server");
 

@@ -21,6 +21,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(AlterTopicConfigs), "alter-topic-configs")]
 [JsonDerivedType(typeof(AlterBrokerConfigs), "alter-broker-configs")]
 [JsonDerivedType(typeof(AlterGroupConfigs), "alter-group-configs")]
+[JsonDerivedType(typeof(AlterAccess), "alter-access")]
 [JsonDerivedType(typeof(UnregisterBroker), "unregister")]
 internal abstract record ControllerRequest
 {
@@ -81,3 +82,5 @@ internal sealed record AlterGroupConfigs(GroupConfigSpec Spec, bool ValidateOnly
 
 internal sealed record AlterTopicConfigs(ImmutableArray<TopicConfigWish> Wishes, bool ValidateOnly)
     : ControllerRequest;
+
+internal sealed record AlterAccess(AccessChanged Change) : ControllerRequest;

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Broker.Protocol;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
+using Broker.Server.Services.Access;
 using Broker.Server.Services.Fetching;
 using Broker.Server.Timing;
 
@@ -32,10 +33,13 @@ public sealed class ApiDispatcher : IRequestDispatcher
         {
             _handlers[(int)handler.Api.Key] = handler;
             _metrics[(int)handler.Api.Key] = metrics(handler.Api.Key);
+            handler.ErrorReturned = _metrics[(int)handler.Api.Key]!.CountError;
         }
     }
 
     internal MessageBuffers Buffers => _buffers;
+
+    internal QuotaLimiter? Quotas { get; init; }
 
     public bool IsLowOnMemory => _records.IsLow || _buffers.Memory.IsLow;
 
@@ -57,6 +61,9 @@ public sealed class ApiDispatcher : IRequestDispatcher
         return $"it asked for version {version} of {handler.Api.Key}; {served}";
     }
 
+    public TimeSpan? ChargeConnection(string address) =>
+        Quotas is { IsActive: true } ? Quotas.ChargeConnection(address) : TimeSpan.Zero;
+
     public bool Overlaps(short apiKey) => Find(apiKey) is { Overlaps: true };
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -68,7 +75,11 @@ public sealed class ApiDispatcher : IRequestDispatcher
         int size = frame.Length;
         try
         {
-            var context = new RequestContext(session, frame, ReadHeader(frame), _buffers);
+            var context = new RequestContext(session, frame, ReadHeader(frame), _buffers)
+            {
+                // A forwarded request was charged on the broker that received it.
+                Quotas = Quotas is { IsActive: true } && !session.Client.IsBroker ? Quotas : null,
+            };
             ResponseFrame? response = await handler.HandleAsync(context);
             _metrics[key]!.Answered(_deadlines.Since(begun), size, response?.Length ?? 0);
             return response;

@@ -8,6 +8,9 @@ internal abstract class ApiHandler(ApiKey key)
 {
     public ApiDescription Api { get; } = ApiCatalogue.Of(key);
 
+    /// <summary>Called for each error code in a response, at any depth.</summary>
+    public Action<ErrorCode> ErrorReturned { get; set; } = _ => { };
+
     /// <summary>Whether the connection's next request may begin before this one is answered.</summary>
     public virtual bool Overlaps => false;
 

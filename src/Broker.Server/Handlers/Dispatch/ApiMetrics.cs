@@ -9,6 +9,7 @@ internal sealed class ApiMetrics
 {
     private readonly Counter<long> _requestBytes;
     private readonly Counter<long> _responseBytes;
+    private readonly Counter<long> _errors;
     private readonly Histogram<double> _duration;
     private readonly KeyValuePair<string, object?> _broker;
     private readonly KeyValuePair<string, object?> _api;
@@ -19,6 +20,7 @@ internal sealed class ApiMetrics
         _api = new("api", key.ToString());
         _requestBytes = meter.CreateCounter<long>("broker.request.size", "By", "Bytes of requests, by API.");
         _responseBytes = meter.CreateCounter<long>("broker.response.size", "By", "Bytes of responses, by API.");
+        _errors = meter.CreateCounter<long>("broker.request.errors", null, "Errors in responses, by API and code.");
         _duration = meter.CreateHistogram<double>(
             "broker.request.duration",
             "s",
@@ -36,4 +38,6 @@ internal sealed class ApiMetrics
         _responseBytes.Add(responseBytes, _broker, _api);
         _duration.Record(took.TotalSeconds, _broker, _api);
     }
+
+    public void CountError(ErrorCode error) => _errors.Add(1, _broker, _api, new("error", error.ToString()));
 }

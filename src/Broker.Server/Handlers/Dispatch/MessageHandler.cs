@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
@@ -25,6 +26,7 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
         MessageMemory memory = context.Buffers.Memory;
         long reserved = 0;
         bool isReusable = false;
+        long start = context.Quotas?.Time.GetTimestamp() ?? 0;
         try
         {
             // Strings double in size when they are decoded. Records stay in the frame, which has its own budget.
@@ -38,7 +40,11 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
                 holdsFrame = false;
             }
 
-            ResponseFrame? response = await AnswerAsync(exchange, context) ? Write(exchange, context, elements) : null;
+            // Request time ends at the first wait: waiting for a quorum or for records uses no thread.
+            ValueTask<bool> responds = AnswerAsync(exchange, context);
+            if (context.Quotas is { } quotas)
+                context.Charge(ClientQuota.RequestPercentage, quotas.Time.GetElapsedTime(start).TotalSeconds * 100);
+            ResponseFrame? response = await responds ? Write(exchange, context, elements) : null;
 
             // A pooled message keeps its parts, and they keep the frame's bytes alive outside every budget.
             isReusable = Math.Max(context.Frame.Length, response?.Reserved ?? 0) <= MessageMemory.SmallBytes;
@@ -78,6 +84,8 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
 
     private ResponseFrame Write(Exchange<TRequest, TResponse> exchange, in RequestContext context, long elements)
     {
+        exchange.Response.SetThrottleTime(context.Session.Mute.RemainingMs);
+        exchange.Response.ForEachError(ErrorReturned);
         ResponseFrame frame = context.Buffers.Responses.Rent();
         try
         {

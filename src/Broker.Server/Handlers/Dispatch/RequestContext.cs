@@ -2,6 +2,7 @@ using Broker.Protocol;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 using Broker.Server.Security;
+using Broker.Server.Services.Access;
 
 namespace Broker.Server.Handlers.Dispatch;
 
@@ -18,5 +19,15 @@ internal readonly record struct RequestContext(
     public CallContext Call =>
         new(Session.Client.Principal, Session.Client.Address, Header.ClientId ?? "", Listener, Session.Closed);
 
+    /// <summary>Null if no quota can apply to this request.</summary>
+    public QuotaLimiter? Quotas { get; init; }
+
     public CallContext CallWithin(int timeoutMs) => Call with { Timeout = Patience.Of(timeoutMs) };
+
+    /// <summary>Records usage, and mutes the connection if the client is now over its quota.</summary>
+    public void Charge(string quota, double amount)
+    {
+        if (Quotas is not null)
+            Session.Mute.Extend(Quotas.Charge(Call, quota, amount), Quotas.Time);
+    }
 }

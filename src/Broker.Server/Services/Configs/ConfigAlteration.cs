@@ -30,7 +30,7 @@ internal sealed class ConfigAlteration(
     public async Task<IReadOnlyList<(ErrorCode Code, string? Message)>> AlterAsync(
         CallContext call, IReadOnlyList<ConfigResource> resources, bool validateOnly)
     {
-        CancellationToken cancellation = call.Cancellation;
+        CancellationToken cancellation = AuditLog.Uncancelled;
 
         // Names and levels are judged by an image that has all that was written down before this request came.
         // Log levels are local, and are needed most when the metadata quorum is down.

@@ -95,14 +95,18 @@ internal sealed class FetchService(
         }
     }
 
-    /// <summary>Accounts for the records that the caller is about to return.</summary>
-    public void Complete(FetchRound round)
+    /// <summary>Accounts for the records that the caller is about to return, and returns their bytes.</summary>
+    public long Complete(FetchRound round)
     {
+        long bytes = 0;
         for (int i = 0; i < round.Count; i++)
         {
             if (round[i] is { Slices.Bytes: > 0, Topic: { } topic } part)
                 Fetched?.Invoke(topic.Name, part.Slices.Bytes);
+            bytes += round[i].Slices.Bytes;
         }
+
+        return bytes;
     }
 
     private void SendNear(FetchRound round, string rack, string listener)

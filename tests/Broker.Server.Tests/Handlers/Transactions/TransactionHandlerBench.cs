@@ -20,17 +20,20 @@ internal sealed class TransactionHandlerBench : IDisposable
 {
     public const string Id = "transfers";
 
-    private readonly HandlerBench _bench = new("--offset.metadata.max.bytes=10");
+    private readonly HandlerBench _bench;
     private readonly DiskReads _diskReads = new(new ThreadScheduler(), 1);
     private readonly ScriptedGroup[] _logs = [new(), new()];
 
-    public TransactionHandlerBench()
+    public TransactionHandlerBench(params string[] arguments)
     {
+        _bench = new(["--offset.metadata.max.bytes=10", .. arguments]);
         _bench.Cluster.AddTopic("accounts", 2);
         string[] topics = [InternalTopics.TransactionState, InternalTopics.ConsumerOffsets];
         for (int i = 0; i < topics.Length; i++)
             Serve(topics[i], _logs[i]);
     }
+
+    public HandlerBench Handlers => _bench;
 
     public FakeMarkers Markers => _bench.Markers;
 

@@ -1,0 +1,32 @@
+using System.CommandLine;
+using Broker.Model.Acls;
+
+namespace Broker.Cli.Commands.Access;
+
+/// <summary>The options that name resources in <c>broker acl</c>.</summary>
+internal sealed class AclResources
+{
+    private readonly Option<string[]> _topics = new("--topic") { Description = "A topic, or '*' (repeatable)" };
+    private readonly Option<string[]> _groups = new("--group") { Description = "A group, or '*' (repeatable)" };
+    private readonly Option<bool> _cluster = new("--cluster") { Description = "The cluster" };
+    private readonly Option<string[]> _transactionalIds =
+        new("--transactional-id") { Description = "A transactional id, or '*' (repeatable)" };
+
+    public Option[] Options => [_topics, _groups, _transactionalIds, _cluster];
+
+    public List<(AclResourceType Type, string Name)> Read(ParseResult parsed)
+    {
+        List<(AclResourceType, string)> resources =
+        [
+            .. Of(AclResourceType.Topic, _topics),
+            .. Of(AclResourceType.Group, _groups),
+            .. Of(AclResourceType.TransactionalId, _transactionalIds),
+        ];
+        if (parsed.GetValue(_cluster))
+            resources.Add((AclResourceType.Cluster, AclBinding.ClusterName));
+        return resources;
+
+        IEnumerable<(AclResourceType, string)> Of(AclResourceType type, Option<string[]> option) =>
+            (parsed.GetValue(option) ?? []).Select(name => (type, name));
+    }
+}

@@ -1,0 +1,92 @@
+using System.CommandLine;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Model.Acls;
+
+namespace Broker.Cli.Commands.Access;
+
+/// <summary><c>broker acl add</c> and <c>remove</c>, which take the same options.</summary>
+internal sealed class ChangeAclsCommand : ClientCommand
+{
+    private readonly bool _adds;
+    private readonly AclResources _resources = new();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<bool> _prefixed = new("--prefixed") { Description = "Treat the names as prefixes" };
+    private readonly Option<bool> _deny = new("--deny") { Description = "Deny instead of allow" };
+    private readonly Option<string> _host = new("--host") { Description = "Only for clients at this IP address" };
+    private readonly Option<bool> _consumer = new("--consumer") { Description = "Read on the topics and groups" };
+    private readonly Option<bool> _producer =
+        new("--producer") { Description = "Write on the topics and transactional ids" };
+    private readonly Option<string[]> _roles =
+        new("--role") { Description = "A role that the user is a member of (repeatable)" };
+    private readonly Option<string> _principal =
+        new("--principal") { Description = "User:NAME, Role:NAME or 'User:*'", Required = true };
+    private readonly Option<AclOperation[]> _operations =
+        new("--operation") { Description = "Read, Write, Describe, All, ... (repeatable)", HelpName = "name" };
+
+    public ChangeAclsCommand(bool adds)
+        : base(adds ? "add" : "remove", $"{(adds ? "Add" : "Remove")} ACLs or role memberships, and print them")
+    {
+        _adds = adds;
+        Option[] options =
+            [_principal, _operations, _producer, _consumer, .. _resources.Options, _prefixed, _deny, _host, _roles];
+        foreach (Option option in options.Append(_format))
+            Options.Add(option);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        IReadOnlyList<AclBinding> acls = Read(parsed);
+        if (_adds)
+            await client.Acls.CreateAsync(acls, token);
+        IReadOnlyList<AclBinding> changed =
+            _adds ? acls : await client.Acls.DeleteAsync([.. acls.Select(AclFilter.Of)], token);
+        ListAclsCommand.Print(changed, parsed.GetValue(_format));
+
+        // A typo must not look like a revocation.
+        foreach (AclBinding missing in acls.Where(acl => !changed.Any(AclFilter.Of(acl).Matches)))
+        {
+            await Console.Error.WriteLineAsync($"broker: there is no ACL '{missing}'; see 'broker acl list'");
+            ExitCode = 1;
+        }
+    }
+
+    private List<AclBinding> Read(ParseResult parsed)
+    {
+        string principal = parsed.GetRequiredValue(_principal);
+        List<AclBinding> acls = [.. (parsed.GetValue(_roles) ?? [])
+            .Select(role => AclBinding.RoleMember(role, "") with { Principal = principal })];
+        foreach ((AclResourceType type, string name) in _resources.Read(parsed))
+        {
+            bool isPrefix = parsed.GetValue(_prefixed) && type != AclResourceType.Cluster;
+            if (_adds && type == AclResourceType.Topic && name.Contains('*') && (isPrefix || name.Length > 1))
+                throw new UsageException($"'{name}' would match no topic. Use '*' alone, or --prefixed without '*'.");
+
+            acls.AddRange(OperationsOn(type, parsed).Select(each => new AclBinding(principal, each, type, name)
+            {
+                PatternType = isPrefix ? AclPatternType.Prefixed : AclPatternType.Literal,
+            }));
+        }
+
+        if (acls.Count == 0)
+            throw new UsageException("give --topic, --group, --transactional-id, --cluster or --role");
+
+        return acls.ConvertAll(acl => acl with
+        {
+            Host = parsed.GetValue(_host) ?? AclBinding.Wildcard,
+            Permission = parsed.GetValue(_deny) ? AclPermission.Deny : AclPermission.Allow,
+        });
+    }
+
+    private SortedSet<AclOperation> OperationsOn(AclResourceType type, ParseResult parsed)
+    {
+        SortedSet<AclOperation> operations = [.. parsed.GetValue(_operations) ?? []];
+        if (parsed.GetValue(_producer) && type is AclResourceType.Topic or AclResourceType.TransactionalId)
+            operations.Add(AclOperation.Write);
+        if (parsed.GetValue(_consumer) && type is AclResourceType.Topic or AclResourceType.Group)
+            operations.Add(AclOperation.Read);
+        return operations.Count > 0
+            ? operations
+            : throw new UsageException($"no operation for the {type}: give --operation, --producer or --consumer");
+    }
+}

@@ -1,0 +1,101 @@
+using Broker.Model.Acls;
+using Broker.Protocol.Messages;
+
+namespace Broker.Client.Access;
+
+/// <summary>
+/// Manages ACLs and role memberships. Listing needs Describe on the cluster, and changing needs Alter. A change is
+/// committed on return and reaches all brokers moments later. Every call is safe to repeat. Thread-safe.
+/// </summary>
+public sealed class AclClient
+{
+    private readonly AdminClient _admin;
+
+    internal AclClient(AdminClient admin) => _admin = admin;
+
+    /// <summary>Lists the ACLs that match the filter, or all of them.</summary>
+    /// <exception cref="RequestException">The caller is not authorized, or the broker has no authorizer.</exception>
+    public async Task<IReadOnlyList<AclBinding>> ListAsync(AclFilter? filter = null, CancellationToken token = default)
+    {
+        filter ??= new AclFilter();
+        DescribeAclsRequest request = new()
+        {
+            ResourceTypeFilter = (sbyte)filter.ResourceType,
+            ResourceNameFilter = filter.ResourceName,
+            PatternTypeFilter = (sbyte)filter.PatternType,
+            PrincipalFilter = filter.Principal,
+            HostFilter = filter.Host,
+            Operation = (sbyte)filter.Operation,
+            PermissionType = (sbyte)filter.Permission,
+        };
+        DescribeAclsResponse response = await _admin.AskAnyAsync(request, token).ConfigureAwait(false);
+        AdminClient.ThrowIfFailed(response.ErrorCode, "cannot list ACLs", response.ErrorMessage);
+        return [.. response.Resources.SelectMany(resource => resource.Acls, BindingOf)];
+    }
+
+    /// <summary>Creates ACLs. Those that exist already are kept.</summary>
+    /// <exception cref="RequestException">An ACL was rejected. The valid ones may have been created.</exception>
+    public async Task CreateAsync(IReadOnlyList<AclBinding> acls, CancellationToken token = default)
+    {
+        CreateAclsRequest request = new();
+        foreach (AclBinding acl in acls)
+        {
+            CreateAclsRequest.AclCreation entry = request.Creations.Add();
+            (entry.ResourceType, entry.ResourcePatternType) = ((sbyte)acl.ResourceType, (sbyte)acl.PatternType);
+            (entry.ResourceName, entry.Principal, entry.Host) = (acl.ResourceName, acl.Principal, acl.Host);
+            (entry.Operation, entry.PermissionType) = ((sbyte)acl.Operation, (sbyte)acl.Permission);
+        }
+
+        CreateAclsResponse response = await _admin.TellAsync(request, token).ConfigureAwait(false);
+        foreach ((AclBinding acl, CreateAclsResponse.AclCreationResult result) in acls.Zip(response.Results))
+            AdminClient.ThrowIfFailed(result.ErrorCode, $"cannot create ACL '{acl}'", result.ErrorMessage);
+    }
+
+    /// <summary>Deletes the ACLs that match any filter, and returns them. An empty filter matches all.</summary>
+    /// <exception cref="RequestException">A filter was rejected. The valid ones may have been applied.</exception>
+    public async Task<IReadOnlyList<AclBinding>> DeleteAsync(
+        IReadOnlyList<AclFilter> filters, CancellationToken token = default)
+    {
+        DeleteAclsRequest request = new();
+        foreach (AclFilter filter in filters)
+            request.Filters.Add(Encode(filter));
+        DeleteAclsResponse response = await _admin.TellAsync(request, token).ConfigureAwait(false);
+        foreach (DeleteAclsResponse.DeleteAclsFilterResult result in response.FilterResults)
+        {
+            AdminClient.ThrowIfFailed(result.ErrorCode, "cannot delete ACLs", result.ErrorMessage);
+            foreach (DeleteAclsResponse.DeleteAclsMatchingAcl acl in result.MatchingAcls)
+                AdminClient.ThrowIfFailed(acl.ErrorCode, "cannot delete an ACL", acl.ErrorMessage);
+        }
+
+        return [.. response.FilterResults.SelectMany(result => result.MatchingAcls).Select(BindingOf).Distinct()];
+    }
+
+    private static DeleteAclsRequest.DeleteAclsFilter Encode(AclFilter filter) =>
+        new()
+        {
+            ResourceTypeFilter = (sbyte)filter.ResourceType,
+            ResourceNameFilter = filter.ResourceName,
+            PatternTypeFilter = (sbyte)filter.PatternType,
+            PrincipalFilter = filter.Principal,
+            HostFilter = filter.Host,
+            Operation = (sbyte)filter.Operation,
+            PermissionType = (sbyte)filter.Permission,
+        };
+
+    private static AclBinding BindingOf(
+        DescribeAclsResponse.DescribeAclsResource resource, DescribeAclsResponse.AclDescription acl) =>
+        new(acl.Principal, (AclOperation)acl.Operation, (AclResourceType)resource.ResourceType, resource.ResourceName)
+        {
+            PatternType = (AclPatternType)resource.PatternType,
+            Host = acl.Host,
+            Permission = (AclPermission)acl.PermissionType,
+        };
+
+    private static AclBinding BindingOf(DeleteAclsResponse.DeleteAclsMatchingAcl acl) =>
+        new(acl.Principal, (AclOperation)acl.Operation, (AclResourceType)acl.ResourceType, acl.ResourceName)
+        {
+            PatternType = (AclPatternType)acl.PatternType,
+            Host = acl.Host,
+            Permission = (AclPermission)acl.PermissionType,
+        };
+}

@@ -1,0 +1,18 @@
+using System.Collections.Immutable;
+using Broker.Model.Acls;
+using Broker.Model.Quotas;
+using MessagePack;
+
+namespace Broker.Metadata;
+
+/// <summary>Adds and removes ACLs, and sets client quotas. Applying it twice changes nothing more.</summary>
+/// <param name="Quotas">A value of 0 removes the quota.</param>
+[MessagePackObject]
+public sealed record AccessChanged(
+    [property: Key(0)] ImmutableArray<AclBinding> Added,
+    [property: Key(1)] ImmutableArray<AclBinding> Removed,
+    [property: Key(2)] ImmutableArray<ClientQuota> Quotas) : MetadataRecord
+{
+    [IgnoreMember]
+    public override int RequiredLevel => FeatureLevel.AccessControl;
+}

@@ -1,0 +1,105 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services.Access;
+
+/// <summary>Lists, creates and deletes ACLs, on any broker. Thread-safe.</summary>
+internal sealed class AclService(IClusterView cluster, IController controller, Authorizer authorizer, AuditLog audit)
+{
+    private const int MaxTextLength = 1024;
+    private const int MaxPerRecord = 500;
+
+    /// <summary>Returns the matching ACLs for each filter. Linearizable.</summary>
+    public Task<AclMatches[]> DescribeAsync(CallContext call, IReadOnlyList<AclFilter> filters) =>
+        MatchAsync(call, AclOperation.Describe, filters);
+
+    /// <summary>Returns one result per ACL, in order. Creating an ACL that exists succeeds.</summary>
+    public async Task<(ErrorCode Code, string? Message)[]> CreateAsync(CallContext call, IReadOnlyList<AclBinding> acls)
+    {
+        if (Rejection(call, AclOperation.Alter) is { } rejection)
+            return [.. acls.Select(_ => rejection)];
+
+        string?[] problems = [.. acls.Select(Validate)];
+        (ErrorCode, string?) result = await CommitAsync(
+            call, "CreateAcl", acls.Where((_, i) => problems[i] is null), chunk => new([.. chunk], [], []));
+        return [.. problems.Select(problem => problem is null ? result : (ErrorCode.InvalidRequest, problem))];
+    }
+
+    /// <summary>Returns the deleted ACLs for each filter.</summary>
+    public async Task<AclMatches[]> DeleteAsync(CallContext call, IReadOnlyList<AclFilter> filters)
+    {
+        AclMatches[] matches = await MatchAsync(call, AclOperation.Alter, filters);
+        (ErrorCode Code, string? Message) result = await CommitAsync(
+            call, "DeleteAcl", matches.SelectMany(match => match.Acls), chunk => new([], [.. chunk], []));
+        return result.Code == ErrorCode.None
+            ? matches
+            : [.. matches.Select(match => match.Acls.Count == 0 ? match : new AclMatches(result, []))];
+    }
+
+    private static bool IsDefined(AclFilter filter) => Enum.IsDefined(filter.ResourceType)
+        && Enum.IsDefined(filter.PatternType) && Enum.IsDefined(filter.Operation) && Enum.IsDefined(filter.Permission);
+
+    private static string? Validate(AclBinding acl) => acl switch
+    {
+        _ when !IsDefined(AclFilter.Of(acl)) => "The resource type, pattern type, operation or permission is unknown.",
+        { ResourceType: AclResourceType.Any } or { Operation: AclOperation.Any } or { Permission: AclPermission.Any }
+            or { PatternType: AclPatternType.Any or AclPatternType.Match } => "Any and Match are for filters only.",
+        { ResourceName.Length: 0 or > MaxTextLength } or { Principal.Length: > MaxTextLength } =>
+            $"The resource name and the principal must have 1 to {MaxTextLength} characters.",
+        { ResourceType: AclResourceType.Cluster, ResourceName: not AclBinding.ClusterName } =>
+            $"The name of the cluster resource is '{AclBinding.ClusterName}'.",
+        _ when !AuthorizationSettings.IsPrincipal(acl.Principal) =>
+            $"The principal '{acl.Principal}' must have the form User:NAME or Role:NAME.",
+        _ when acl.Host != AclBinding.Wildcard && ClientAddress.Normalize(acl.Host) is null =>
+            "The host must be an IP address or *. Host names and ranges are not supported.",
+        _ when AclIndex.IsMembership(acl) && acl != AclBinding.RoleMember(acl.ResourceName[5..], acl.Principal[5..]) =>
+            "A role membership allows All to a user from every host, on a literal name. Roles cannot be nested.",
+        _ => null,
+    };
+
+    // MirrorMaker skips its ACL sync on SECURITY_DISABLED.
+    private (ErrorCode Code, string? Message)? Rejection(in CallContext call, AclOperation operation) =>
+        authorizer.IsEnabled
+            ? authorizer.Denial(call, operation, Resource.Cluster)
+            : (ErrorCode.SecurityDisabled,
+                "No authorizer is configured on the broker. Set authorizer.class.name to StandardAuthorizer.");
+
+    private async Task<AclMatches[]> MatchAsync(
+        CallContext call, AclOperation operation, IReadOnlyList<AclFilter> filters)
+    {
+        (ErrorCode, string?)? error = Rejection(call, operation);
+        if (error is null && !await cluster.BarrierAsync(call.Timeout, call.Cancellation))
+            error = RefusalCode.Of(ControllerFault.NoController, null);
+        if (error is not null)
+            return [.. filters.Select(_ => new AclMatches(error.Value, []))];
+
+        AclBinding[] all = [.. cluster.Image.Access.Acls];
+        return [.. filters.Select(filter => IsDefined(filter)
+            ? new AclMatches(default, Array.FindAll(all, filter.Matches))
+            : new AclMatches((ErrorCode.InvalidRequest, "The filter contains an unknown value."), []))];
+    }
+
+    /// <summary>Stops at the first failure. Earlier chunks stay committed, and repeating them is harmless.</summary>
+    private async Task<(ErrorCode Code, string? Message)> CommitAsync(
+        CallContext call, string action, IEnumerable<AclBinding> acls, Func<AclBinding[], AccessChanged> change)
+    {
+        foreach (AclBinding[] chunk in acls.Distinct().Chunk(MaxPerRecord))
+        {
+            (ControllerFault fault, Refusal? refusal) =
+                await controller.AlterAccessAsync(change(chunk), call.Timeout, AuditLog.Uncancelled);
+            (ErrorCode Code, string? Message) result = RefusalCode.Of(fault, refusal);
+            foreach (AclBinding acl in chunk)
+                audit.Changed(call, action, new(acl.ResourceType, acl.ResourceName), result.Code, acl.ToString());
+            if (result.Code != ErrorCode.None)
+                return result;
+        }
+
+        return default;
+    }
+}
+
+internal sealed record AclMatches((ErrorCode Code, string? Message) Error, IReadOnlyList<AclBinding> Acls);
