@@ -48,6 +48,14 @@ public static class ErrorText
         ErrorCode.OutOfOrderSequenceNumber => "A batch of this producer before this one is missing.",
         ErrorCode.DuplicateSequenceNumber => "A batch with this sequence was written before.",
         ErrorCode.InvalidProducerEpoch => "A newer instance of this producer has taken over.",
+        ErrorCode.TopicAuthorizationFailed =>
+            "This user is not authorized for the operation on the topic. Check the ACLs.",
+        ErrorCode.GroupAuthorizationFailed =>
+            "This user is not authorized for the operation on the group. Check the ACLs.",
+        ErrorCode.ClusterAuthorizationFailed =>
+            "This user is not authorized for the operation on the cluster. Check the ACLs.",
+        ErrorCode.TransactionalIdAuthorizationFailed =>
+            "This user is not authorized for the operation on the transactional id. Check the ACLs.",
         ErrorCode.KafkaStorageError => "The broker's disk refused the write; nothing was written.",
         ErrorCode.UnknownProducerId => "Nothing is known of this producer.",
         ErrorCode.FencedLeaderEpoch => "The leader epoch in the request is older than the partition's.",

@@ -107,12 +107,15 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         }
 
         directory.Messages?.SessionChanged(greeted.From);
+        var channel = new PeerChannel(connection, greeted.From, context, this);
+        context.Inbound[greeted.From.Broker] = channel.Activity;
         try
         {
-            await new PeerChannel(connection, greeted.From, context, this).RunAsync();
+            await channel.RunAsync();
         }
         finally
         {
+            context.Inbound.TryRemove(KeyValuePair.Create(greeted.From.Broker, channel.Activity));
             directory.Messages?.SessionChanged(greeted.From);
         }
     }

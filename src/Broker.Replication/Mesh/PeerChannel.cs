@@ -10,7 +10,6 @@ internal sealed class PeerChannel(
 {
     private readonly SendQueue _queue = new(context.Frames, context.Options);
     private int _calls;
-    private long _lastReceived = context.Time.GetTimestamp();
     private volatile PeerIdentity _remote = remote;
 
     /// <summary>The other end; its cluster id may become known later.</summary>
@@ -22,7 +21,9 @@ internal sealed class PeerChannel(
 
     public string Address => connection.Remote;
 
-    public TimeSpan Silence => context.Time.GetElapsedTime(Volatile.Read(ref _lastReceived));
+    public PeerActivity Activity { get; } = new(context.Time);
+
+    public TimeSpan Silence => Activity.Silence;
 
     /// <summary>Takes the frame over, whatever the outcome.</summary>
     public bool TrySend(PeerFrame frame, bool isData = false)
@@ -97,7 +98,7 @@ internal sealed class PeerChannel(
         {
             while (await connection.ReceiveAsync(context.Options.MaxFrameBytes, CancellationToken.None) is { } frame)
             {
-                Volatile.Write(ref _lastReceived, context.Time.GetTimestamp());
+                Activity.Received();
                 context.Metrics.CountReceived(frame.Length);
                 receiver.Received(this, frame);
             }

@@ -98,6 +98,9 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     /// <summary>The peer's identity, if there is a session with it.</summary>
     public PeerIdentity? SessionWith(BrokerId broker) => Find(broker)?.Main.Channel?.Remote;
 
+    /// <summary>Whether the peer is disconnected, or has been silent much longer than it recently was.</summary>
+    public bool IsOverdue(BrokerId broker) => _context.Inbound.GetValueOrDefault(broker)?.IsOverdue ?? true;
+
     /// <summary>
     /// Calls a peer and waits for its answer. How it ended is a value; only the token's cancellation throws.
     /// </summary>

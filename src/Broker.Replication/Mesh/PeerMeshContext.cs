@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Broker.Model;
 using Microsoft.Extensions.Logging;
 
@@ -20,6 +21,9 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
 
     /// <summary>Receives this broker's and the peer's cluster id at every handshake, refused or not.</summary>
     public Action<ClusterId, ClusterId>? ClusterObserver { get; set; }
+
+    /// <summary>Of the open connections on which peers send their replication traffic.</summary>
+    public ConcurrentDictionary<BrokerId, PeerActivity> Inbound { get; } = [];
 
     public ToldRefusals Refusals { get; } = new();
 

@@ -4,8 +4,9 @@ using Broker.Model;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// Keeps clients from being sent to a dead leader. For a second after a peer session ends, leaders are pinged before
-/// they are named, and a partition without one gets the time of an election. Otherwise nothing waits. Thread-safe.
+/// Keeps clients from being sent to a dead leader. A leader that has stopped sending is pinged before it is named. For
+/// a second after a peer session ends all leaders are, and a partition without one gets the time of an election.
+/// In steady state nothing waits. Thread-safe.
 /// </summary>
 /// <param name="hasSession">Whether this broker has a session with that one now.</param>
 /// <param name="signOfLife">Done when the broker has answered, its session has ended, or the time is over.</param>
@@ -27,6 +28,9 @@ internal sealed class LeaderSettling(
     private readonly Pulse _changes = new();
     private long _lastLoss = long.MinValue;
 
+    /// <summary>Whether a broker has unexpectedly stopped sending.</summary>
+    public Func<BrokerId, bool> IsOverdue { get; init; } = _ => false;
+
     private bool HasLostRecently => Volatile.Read(ref _lastLoss) is var last
         && last != long.MinValue
         && time.GetElapsedTime(last) < Recent;
@@ -41,13 +45,11 @@ internal sealed class LeaderSettling(
     public async ValueTask SettleAsync(
         IClusterView view, IReadOnlyCollection<TopicImage> topics, CancellationToken cancellation)
     {
-        if (!HasLostRecently)
-            return;
-
         try
         {
             await HearFromLeadersAsync(view, topics, cancellation);
-            await UntilLedAsync(view, topics, cancellation);
+            if (HasLostRecently)
+                await UntilLedAsync(view, topics, cancellation);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -64,6 +66,8 @@ internal sealed class LeaderSettling(
 
         leaders.Remove(self);
         leaders.Remove(BrokerId.None);
+        if (!HasLostRecently)
+            leaders.RemoveWhere(leader => !IsOverdue(leader));
         Task[] signs = [.. leaders.Select(leader => signOfLife(leader, Answer, cancellation))];
         foreach (Task sign in signs)
             await sign;

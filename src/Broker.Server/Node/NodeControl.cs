@@ -41,7 +41,10 @@ internal sealed class NodeControl
         var producerIds = new ProducerIdBlock(
             Route, () => new AllocateProducerIds(identity.Broker, identity.Process), timings.Failover);
         Client = new ControllerClient(Route, Watch, producerIds, timings, time);
-        Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time);
+        Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time)
+        {
+            IsOverdue = peers.Mesh.IsOverdue,
+        };
         Watch.Changed += Settling.Changed;
         peers.Gone.Lost += Settling.Lost;
         View = new ClusterView(

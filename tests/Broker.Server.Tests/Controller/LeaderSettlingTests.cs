@@ -13,6 +13,7 @@ public sealed class LeaderSettlingTests
     private readonly FakeTimeProvider _time = new();
     private readonly FakeCluster _cluster = new();
     private readonly HashSet<BrokerId> _sessions = [new(2), new(3)];
+    private readonly HashSet<BrokerId> _overdue = [];
     private readonly List<BrokerId> _asked = [];
     private readonly LeaderSettling _settling;
     private readonly TopicImage _topic;
@@ -20,7 +21,10 @@ public sealed class LeaderSettlingTests
 
     public LeaderSettlingTests()
     {
-        _settling = new LeaderSettling(new BrokerId(1), _sessions.Contains, SignOfLifeAsync, _time);
+        _settling = new LeaderSettling(new BrokerId(1), _sessions.Contains, SignOfLifeAsync, _time)
+        {
+            IsOverdue = _overdue.Contains,
+        };
         _topic = _cluster.AddTopic("orders", 2);
         _cluster.Overlay(_topic, 0, leader: 2, epoch: 6);
         _cluster.Overlay(_topic, 1, leader: 2, epoch: 6);
@@ -55,7 +59,7 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task A_leader_that_is_found_gone_by_the_question_is_replaced_before_the_answer()
     {
-        _settling.Lost();
+        _overdue.Add(new BrokerId(2));
         _answer = Lose;
         Task settled = SettleAsync();
         Assert.False(settled.IsCompleted);
@@ -76,7 +80,7 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task Without_an_election_the_wait_ends_by_itself()
     {
-        _settling.Lost();
+        _overdue.Add(new BrokerId(2));
         _answer = Lose;
         Task settled = SettleAsync();
         _time.Advance(LeaderSettling.Election - TimeSpan.FromMilliseconds(1));
@@ -98,7 +102,7 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task A_client_that_went_away_waits_no_longer()
     {
-        _settling.Lost();
+        _overdue.Add(new BrokerId(2));
         _answer = Lose;
         using var closed = new CancellationTokenSource();
         Task settled = _settling.SettleAsync(_cluster, [_topic], closed.Token).AsTask();

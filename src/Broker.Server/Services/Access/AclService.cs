@@ -24,8 +24,8 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
             return [.. acls.Select(_ => rejection)];
 
         string?[] problems = [.. acls.Select(Validate)];
-        (ErrorCode, string?) result = await CommitAsync(
-            call, "CreateAcl", acls.Where((_, i) => problems[i] is null), chunk => new([.. chunk], [], []));
+        IEnumerable<AclBinding> valid = acls.Where((_, i) => problems[i] is null).OrderBy(IsAllow);
+        (ErrorCode, string?) result = await CommitAsync(call, "CreateAcl", valid, chunk => new([.. chunk], [], []));
         return [.. problems.Select(problem => problem is null ? result : (ErrorCode.InvalidRequest, problem))];
     }
 
@@ -33,12 +33,16 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
     public async Task<AclMatches[]> DeleteAsync(CallContext call, IReadOnlyList<AclFilter> filters)
     {
         AclMatches[] matches = await MatchAsync(call, AclOperation.Alter, filters);
-        (ErrorCode Code, string? Message) result = await CommitAsync(
-            call, "DeleteAcl", matches.SelectMany(match => match.Acls), chunk => new([], [.. chunk], []));
+        IEnumerable<AclBinding> found = matches.SelectMany(match => match.Acls).OrderByDescending(IsAllow);
+        (ErrorCode Code, string? Message) result =
+            await CommitAsync(call, "DeleteAcl", found, chunk => new([], [.. chunk], []));
         return result.Code == ErrorCode.None
             ? matches
             : [.. matches.Select(match => match.Acls.Count == 0 ? match : new AclMatches(result, []))];
     }
+
+    // Deny ACLs are created first and deleted last, so that a partly committed change grants nothing extra.
+    private static bool IsAllow(AclBinding acl) => acl.Permission == AclPermission.Allow;
 
     private static bool IsDefined(AclFilter filter) => Enum.IsDefined(filter.ResourceType)
         && Enum.IsDefined(filter.PatternType) && Enum.IsDefined(filter.Operation) && Enum.IsDefined(filter.Permission);
@@ -78,9 +82,13 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
             return [.. filters.Select(_ => new AclMatches(error.Value, []))];
 
         AclBinding[] all = [.. cluster.Image.Access.Acls];
+        ILookup<string, AclBinding> byName = all.ToLookup(acl => acl.ResourceName);
         return [.. filters.Select(filter => IsDefined(filter)
-            ? new AclMatches(default, Array.FindAll(all, filter.Matches))
+            ? new AclMatches(default, [.. CandidatesOf(filter).Where(filter.Matches)])
             : new AclMatches((ErrorCode.InvalidRequest, "The filter contains an unknown value."), []))];
+
+        IEnumerable<AclBinding> CandidatesOf(AclFilter filter) =>
+            filter is { ResourceName: { } name, PatternType: not AclPatternType.Match } ? byName[name] : all;
     }
 
     /// <summary>Stops at the first failure. Earlier chunks stay committed, and repeating them is harmless.</summary>

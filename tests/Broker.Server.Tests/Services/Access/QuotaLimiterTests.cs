@@ -7,6 +7,7 @@ using Broker.Server.Security;
 using Broker.Server.Services.Access;
 using Broker.Server.Tests.Compatibility;
 using Broker.Server.Tests.Handlers;
+using Broker.Server.Tests.Handlers.Departing;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -96,6 +97,19 @@ public sealed class QuotaLimiterTests : IDisposable
         await Eventually.HoldsAsync(() => partition.Produced.Count == 2);
         _bench.Session.End();
         await begun;
+    }
+
+    [Fact]
+    public async Task A_consumer_gets_about_a_seconds_worth_per_fetch_and_a_throttle_time()
+    {
+        FakePartition partition = _bench.Partitions.Host(_bench.Cluster.AddTopic("orders", 1), 0);
+        for (int i = 0; i < 3; i++)
+            partition.Append(1500);
+        Set(new(Default), ClientQuota.ConsumerByteRate, 1000);
+
+        FetchResponse response = await _bench.AskAsync(DepartureTests.Fetching(0), 11);
+
+        Assert.Equal((1500, 500), (response.Responses[0].Partitions[0].Records.Length, response.ThrottleTimeMs));
     }
 
     [Fact]

@@ -1,0 +1,27 @@
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace Broker.Replication.Tests.Mesh;
+
+public sealed class PeerActivityTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100)]
+    [InlineData(1000)]
+    public void A_peer_is_overdue_only_once_its_regular_frames_stop(int intervalMs)
+    {
+        var time = new FakeTimeProvider();
+        var activity = new PeerActivity(time);
+        for (int i = 0; i < 100; i++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(intervalMs));
+            Assert.False(activity.IsOverdue);
+            for (int frame = 0; frame < 3; frame++)
+                activity.Received();
+        }
+
+        time.Advance(TimeSpan.FromMilliseconds(5 * intervalMs));
+        Assert.True(activity.IsOverdue);
+    }
+}
