@@ -65,7 +65,7 @@ public static class Judge
 
     private static string? Allowance(IChecker checker, Promises promises) => checker switch
     {
-        G0 or IntSendSkip => "Kafka's writers are not kept apart, not even in transactions",
+        G0 or IntSendSkip => "Kafka does not isolate producers, even in transactions",
         Duplicate when !promises.Idempotent => "the producers of this run were not idempotent",
         FaultNotFired => "the broker is not at fault, but it was not tested; increase --time",
         _ => null,

@@ -27,7 +27,7 @@ internal sealed class SdkReader(BrokerClient client, Consumer consumer) : IRecor
 
                 if (!await _next)
                 {
-                    throw new InDoubtException("the consumer has ended");
+                    throw new InDoubtException("the consumer has stopped");
                 }
 
                 _next = null;

@@ -15,7 +15,7 @@ public static class Deadline
         {
             if (Stopwatch.GetElapsedTime(started) > limit)
             {
-                throw new ClusterException($"waited {limit.TotalSeconds:0} s in vain for {what}");
+                throw new ClusterException($"timed out after {limit.TotalSeconds:0} s waiting for {what}");
             }
 
             await Task.Delay(Pause, token);

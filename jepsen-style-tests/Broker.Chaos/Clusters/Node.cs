@@ -111,7 +111,7 @@ public sealed partial class Node(int id, string folder, INetwork network, string
         catch (OperationCanceledException)
         {
             _process.Kill();
-            throw new ClusterException($"broker {id} did not end within {StopLimit.TotalSeconds} s of SIGTERM");
+            throw new ClusterException($"broker {id} did not exit within {StopLimit.TotalSeconds} s of SIGTERM");
         }
     });
 

@@ -12,7 +12,8 @@ public static class Tool
         (int code, string output) = await TryAsync(program, arguments, input);
         return code == 0
             ? output
-            : throw new ClusterException($"{program} {string.Join(' ', arguments)} ended with {code}: {output.Trim()}");
+            : throw new ClusterException(
+                $"{program} {string.Join(' ', arguments)} exited with code {code}: {output.Trim()}");
     }
 
     /// <returns>Its exit code, and what it printed to both outputs.</returns>

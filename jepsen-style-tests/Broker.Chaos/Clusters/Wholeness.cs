@@ -22,7 +22,7 @@ internal static class Wholeness
             return cluster.Brokers.Count < brokers
                 ? $"{brokers - cluster.Brokers.Count} brokers"
                 : quorum.Voters.Any(voter => voter.LogEnd == Lost)
-                    ? "a voter of the metadata group"
+                    ? "a metadata voter"
                     : await FindReplicaAsync(client, cluster, topics, token);
         }
         catch (Exception failure) when (failure is RequestException or UnreachableException)
@@ -51,7 +51,7 @@ internal static class Wholeness
 
             if (survey.Of(name).Count(replica => !replica.IsQuarantined) < partition.Replicas.Count)
             {
-                return $"a replica of {name} that counts";
+                return $"a voting replica of {name}";
             }
         }
 

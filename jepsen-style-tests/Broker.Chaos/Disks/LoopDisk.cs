@@ -54,7 +54,8 @@ public sealed partial class LoopDisk
             if (Control(any, Shutdown, ref how) != 0)
             {
                 throw new ClusterException(
-                    $"{_image} can't lose its power: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
+                    $"cannot simulate power loss on {_image}: "
+                    + $"{new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
             }
         }
 
@@ -66,14 +67,14 @@ public sealed partial class LoopDisk
     {
         // The kernel may close the files of a process that was killed a moment after it is gone.
         await Deadline.UntilAsync(
-            $"{_path} to be used by nobody and unmounted",
+            $"{_path} to be unmounted",
             ReleaseLimit,
             async () => (await Tool.TryAsync("umount", [_path])).Code == 0,
             CancellationToken.None);
 
         // Mount namespaces of processes that were killed end a moment after them, and have it mounted until then.
         await Deadline.UntilAsync(
-            $"{_image} to be let go of",
+            $"{_image} to be detached",
             ReleaseLimit,
             async () => (await Tool.RunAsync("losetup", ["--associated", _image])).Trim().Length == 0,
             CancellationToken.None);

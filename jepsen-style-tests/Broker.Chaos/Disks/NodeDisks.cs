@@ -22,7 +22,7 @@ public sealed class NodeDisks(NodeCluster cluster)
 
         if (!Sandbox.IsThere)
         {
-            throw new ClusterException($"faults of disks need mounts of their own, and {Sandbox.Missing}");
+            throw new ClusterException($"disk faults need a mount namespace, but {Sandbox.Missing}");
         }
 
         // What is unmounted here has to be unmounted in the brokers' namespaces too.

@@ -23,7 +23,7 @@ internal static class Gauges
         ],
         Aim.MetadataLeader => [Configuring(bootstrap)],
         Aim.Coordinator => [Committing(new RdkafkaLibrary(bootstrap))],
-        _ => throw new ArgumentOutOfRangeException(nameof(aim), aim, "nobody in particular is missed"),
+        _ => throw new ArgumentOutOfRangeException(nameof(aim), aim, "unknown failover target"),
     };
 
     private static async Task<Gauge> WritingAsync(IClientLibrary library)

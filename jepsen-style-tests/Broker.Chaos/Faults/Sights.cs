@@ -24,7 +24,7 @@ public sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isPla
             Aim.Majority => new Victims(shuffled[..(minority + 1)], "a majority"),
             Aim.All => new Victims(cluster.Nodes, "all"),
             Aim.Clients => new Victims([], "clients"),
-            _ => await AskAsync(aim, dice) ?? new Victims([shuffled[0]], "any, because nobody was found who is meant"),
+            _ => await AskAsync(aim, dice) ?? new Victims([shuffled[0]], "random: no broker matched"),
         };
     }
 
@@ -42,7 +42,7 @@ public sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isPla
             await using BrokerClient client = await BrokerClient.ConnectAsync(options);
             if (aim == Aim.MetadataLeader)
             {
-                return Named((await client.Admin.DescribeClusterAsync()).Controller, "leads the metadata");
+                return Named((await client.Admin.DescribeClusterAsync()).Controller, "metadata leader");
             }
 
             IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync();

@@ -47,8 +47,8 @@ public sealed class OperationPairs
             if (!open.TryAdd(operation.Process, at))
             {
                 throw new InvalidDataException(
-                    $"operation {at}: process {operation.Process} has not yet ended operation " +
-                    $"{open[operation.Process]}");
+                    $"operation {at}: process {operation.Process} has not yet completed operation "
+                    + $"{open[operation.Process]}");
             }
         }
         else if (open.Remove(operation.Process, out int invocation))
@@ -57,7 +57,8 @@ public sealed class OperationPairs
         }
         else
         {
-            throw new InvalidDataException($"operation {at}: process {operation.Process} ends what it never began");
+            throw new InvalidDataException(
+                $"operation {at}: process {operation.Process} completes an operation that it never invoked");
         }
     }
 }

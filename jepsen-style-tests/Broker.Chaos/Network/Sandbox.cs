@@ -7,7 +7,7 @@ namespace Broker.Chaos.Network;
 public static class Sandbox
 {
     public const string Missing =
-        "this machine gives no namespaces to scripts/chaos (they need root, or user namespaces that are allowed)";
+        "scripts/chaos cannot create namespaces on this machine (run as root, or enable user namespaces)";
 
     public static bool IsThere { get; } = Environment.GetEnvironmentVariable("CHAOS_SANDBOX") == "1";
 }

@@ -29,7 +29,7 @@ internal static class Page
         {Heading.Write(report)}
         {Anomalies.Write(report.Verdict)}
         <section>
-        <h2>The run</h2>
+        <h2>Timeline</h2>
         <div class="chart">{Timeline.Draw(report)}</div>
         </section>
         {FaultTable.Write(report)}

@@ -21,6 +21,6 @@ internal sealed class LostTopic : IChecker
             from key in TopicLooks.KeysOf(made)
             where !found.Seen.Contains(key) && !deletions[key].Any(deletion => deletion < found.Look.Index)
             select new Anomaly(
-                Name, $"key {key}: its partition was created, and is not there", [made, found.Look]);
+                Name, $"key {key}: its partition was created but does not exist", [made, found.Look]);
     }
 }

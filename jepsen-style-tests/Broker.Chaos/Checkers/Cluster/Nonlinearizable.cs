@@ -67,7 +67,7 @@ internal sealed class Nonlinearizable : IChecker
     }
 
     private Anomaly Undecided(int key, Operation operation, string why) => new(
-        Name, $"register {key}: not decided from operation {operation.Index} on, because {why}", [operation]);
+        Name, $"register {key}: undecided from operation {operation.Index} on, because {why}", [operation]);
 
     private static string Describe(int key, Operation operation) =>
         $"register {key}: process {operation.Process} {(operation.Function == Functions.Read ? "read" : "wrote")} " +

@@ -13,7 +13,7 @@ internal sealed class Unavailable(TimeSpan? promised) : IChecker
         orderby outage.Length descending
         select new Anomaly(
             Name,
-            $"key {outage.Key}: nothing was acknowledged for {outage.Length.TotalSeconds:0.0} s, from second " +
-            $"{outage.From / 1e9:0.0} on; promised are {promised!.Value.TotalSeconds:0.0} s at most",
+            $"key {outage.Key}: nothing was acknowledged for {outage.Length.TotalSeconds:0.0} s, starting at second "
+            + $"{outage.From / 1e9:0.0}; the limit is {promised!.Value.TotalSeconds:0.0} s",
             outage.EndedBy is { } end ? [outage.FirstTried, end] : [outage.FirstTried]);
 }

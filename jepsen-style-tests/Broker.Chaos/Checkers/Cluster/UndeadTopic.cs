@@ -13,5 +13,5 @@ internal sealed class UndeadTopic : IChecker
         where deleted is { Function: Functions.Delete, Type: OperationType.Ok } && deleted.Index < found.Begun.Index
         from key in TopicLooks.KeysOf(deleted)
         where found.Seen.Contains(key)
-        select new Anomaly(Name, $"key {key}: its partition was deleted, and is there", [deleted, found.Look]);
+        select new Anomaly(Name, $"key {key}: its partition was deleted but still exists", [deleted, found.Look]);
 }

@@ -43,8 +43,8 @@ internal sealed class GroupSkip : IChecker
             where !polled.Contains((key.Key, place.Offset))
             select new Anomaly(
                 Name,
-                $"key {key.Key}: the group went on at offset {key.Value.Offset}, and nobody in it ever had value " +
-                $"{place.Entry.Value} at offset {place.Offset}",
+                $"key {key.Key}: the group resumed at offset {key.Value.Offset}, but no member polled value "
+                + $"{place.Entry.Value} at offset {place.Offset}",
                 [place.Teller.Around(key.Key, place.Offset), key.Value.By]);
     }
 

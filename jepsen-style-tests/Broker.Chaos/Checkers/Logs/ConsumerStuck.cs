@@ -34,8 +34,7 @@ internal sealed class ConsumerStuck : IChecker
             where last.Entry is not null && last.Offset > key.Value.Offset
             select new Anomaly(
                 Name,
-                $"key {key.Key}: {Describe(key.Value.Offset)}, though {last.Entry.Value} stands at offset " +
-                $"{last.Offset}",
+                $"key {key.Key}: {Describe(key.Value.Offset)}, but {last.Entry.Value} is at offset {last.Offset}",
                 [last.Teller.Around(key.Key, last.Offset), key.Value.By.Around(key.Key, key.Value.Offset)]);
     }
 

@@ -13,7 +13,7 @@ internal sealed class Duplicate : IChecker
         where entry.Places.Length > 1
         select new Anomaly(
             Name,
-            $"key {log.Key}: value {entry.Value} stands at offsets " +
+            $"key {log.Key}: value {entry.Value} is at offsets " +
             string.Join(" and ", entry.Places.Select(place => place.Offset)),
             [.. entry.Places.Select(place => place.Teller.Around(log.Key, place.Offset))]);
 }

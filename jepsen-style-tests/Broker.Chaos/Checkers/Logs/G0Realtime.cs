@@ -29,8 +29,8 @@ internal sealed class G0Realtime : IChecker
                 {
                     yield return new Anomaly(
                         Name,
-                        $"key {send.Key}: {last.Entry.Value} was acknowledged at offset {last.Offset} before " +
-                        $"{entry.Value} was sent, which stands at offset {entry.Offset}",
+                        $"key {send.Key}: {last.Entry.Value} was acknowledged at offset {last.Offset} before "
+                        + $"{entry.Value} was sent, which is at offset {entry.Offset}",
                         [last.Entry.Writer!.Around(send.Key, last.Offset), operation, entry.Places[0].Teller]);
                 }
                 else if (operation.Type == OperationType.Ok && !isBehind)

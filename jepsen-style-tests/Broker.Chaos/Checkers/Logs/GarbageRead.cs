@@ -17,6 +17,6 @@ internal sealed class GarbageRead : IChecker
         where entry is { IsSent: false, Witness: not null }
         select new Anomaly(
             Name,
-            $"key {log.Key}: value {entry.Value} was polled at offset {entry.Offset}, and nobody had sent it there",
+            $"key {log.Key}: value {entry.Value} was polled at offset {entry.Offset}, but was never sent to that key",
             [entry.Witness!.Around(log.Key, entry.Offset)]);
 }

@@ -15,7 +15,6 @@ internal sealed class InconsistentOffsets : IChecker
         where first.Offset == second.Offset
         select new Anomaly(
             Name,
-            $"key {log.Key}: at offset {first.Offset} there are the values {first.Entry.Value} and " +
-            $"{second.Entry.Value}",
+            $"key {log.Key}: offset {first.Offset} has both values {first.Entry.Value} and {second.Entry.Value}",
             [first.Teller.Around(log.Key, first.Offset), second.Teller.Around(log.Key, second.Offset)]);
 }

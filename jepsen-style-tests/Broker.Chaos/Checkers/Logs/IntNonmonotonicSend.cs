@@ -12,7 +12,7 @@ internal sealed class IntNonmonotonicSend : IChecker
         where pair.Second.Offset <= pair.First.Offset
         select new Anomaly(
             Name,
-            $"key {pair.Key}: {pair.First.Entry.Value} was sent before {pair.Second.Entry.Value}; " +
-            $"they stand at offsets {pair.First.Offset} and {pair.Second.Offset}",
+            $"key {pair.Key}: {pair.First.Entry.Value} was sent before {pair.Second.Entry.Value}; they are at offsets "
+            + $"{pair.First.Offset} and {pair.Second.Offset}",
             [pair.By]);
 }

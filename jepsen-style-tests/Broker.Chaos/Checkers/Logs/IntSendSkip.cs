@@ -16,7 +16,7 @@ internal sealed class IntSendSkip : IChecker
         where between.Length > 0
         select new Anomaly(
             Name,
-            $"key {pair.Key}: value {between[0].Entry.Value} at offset {between[0].Offset} stands between " +
-            $"{pair.First.Entry.Value} and {pair.Second.Entry.Value}",
+            $"key {pair.Key}: value {between[0].Entry.Value} at offset {between[0].Offset} is between "
+            + $"{pair.First.Entry.Value} and {pair.Second.Entry.Value}",
             [pair.By, between[0].Teller.Around(pair.Key, between[0].Offset)]);
 }

@@ -26,8 +26,8 @@ internal sealed class LostWrite : IChecker
             where place.Entry.Reader is null && place.Offset <= last.Offset
             select new Anomaly(
                 Name,
-                $"key {log.Key}: value {place.Entry.Value} was written at offset {place.Offset}; " +
-                $"offset {last.Offset} was polled, and this never",
+                $"key {log.Key}: value {place.Entry.Value} was written at offset {place.Offset} and never polled, "
+                + $"although offset {last.Offset} was",
                 [place.Teller.Around(log.Key, place.Offset), last.Entry.Reader!.Around(log.Key, last.Offset)]);
     }
 }

@@ -27,8 +27,8 @@ internal sealed class NonmonotonicSend : IChecker
                 {
                     yield return new Anomaly(
                         Name,
-                        $"key {log.Key}: process {operation.Process} sent {before.Entry.Value}, then " +
-                        $"{places[0].Entry.Value}; they stand at offsets {before.Offset} and {places[0].Offset}",
+                        $"key {log.Key}: process {operation.Process} sent {before.Entry.Value}, then "
+                        + $"{places[0].Entry.Value}; they are at offsets {before.Offset} and {places[0].Offset}",
                         [
                             before.Entry.Writer!.Around(log.Key, before.Offset),
                             operation.Around(log.Key, places[0].Offset),

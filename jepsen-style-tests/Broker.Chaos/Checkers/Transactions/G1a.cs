@@ -13,7 +13,6 @@ internal sealed class G1a : IChecker
         where entry is { Writer.Type: OperationType.Fail, Witness: not null }
         select new Anomaly(
             Name,
-            $"key {log.Key}: value {entry.Value} was not written, or taken back, and was polled at offset " +
-            $"{entry.Offset}",
+            $"key {log.Key}: value {entry.Value} failed or was aborted, but was polled at offset {entry.Offset}",
             [entry.Writer!.Around(log.Key, entry.Offset), entry.Witness!.Around(log.Key, entry.Offset)]);
 }

@@ -22,8 +22,8 @@ internal sealed class G1b : IChecker
         where polled is not null
         select new Anomaly(
             Name,
-            $"key {stride.Key}: process {stride.After.Process} polled {polled.Value} and went on to offset " +
-            $"{stride.To}, past {place.Entry.Value} at offset {place.Offset} of the same transaction",
+            $"key {stride.Key}: process {stride.After.Process} polled {polled.Value} and skipped to offset "
+            + $"{stride.To}, past {place.Entry.Value} at offset {place.Offset} of the same transaction",
             [writer, .. stride.Proof]);
 
     private static bool IsPolled(Send send, Stride stride) =>

@@ -26,8 +26,8 @@ internal sealed class TornTransaction : IChecker
             where missing.Entry.Witness is null && ends[missing.Key].IsBeyond(missing.Entry, seen.Entry.Witness!)
             select new Anomaly(
                 Name,
-                $"value {seen.Entry.Value} of key {seen.Key} was polled, and never value {missing.Entry.Value} " +
-                $"of key {missing.Key}, which the same transaction sent",
+                $"value {seen.Entry.Value} of key {seen.Key} was polled, but value {missing.Entry.Value} of key "
+                + $"{missing.Key} from the same transaction was not",
                 [operation, seen.Entry.Witness!.Around(seen.Key, seen.Entry.Offset)]);
     }
 

@@ -6,7 +6,7 @@ internal sealed class Bridge : Partition
 {
     public override string Name => "bridge";
 
-    public override string Description => "two halves do not hear each other; one broker hears both";
+    public override string Description => "a network partition into two halves; one broker reaches both";
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Leader, Aim.MetadataLeader, Aim.Coordinator, Aim.One];
 

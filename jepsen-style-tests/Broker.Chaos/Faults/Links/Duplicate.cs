@@ -20,5 +20,5 @@ internal sealed class Duplicate : Disturb
     }
 
     protected internal override string Tell(PacketCounts counts) =>
-        $"{counts.Copies} of {counts.Sent} packets came twice";
+        $"{counts.Copies} of {counts.Sent} packets were duplicated";
 }

@@ -6,7 +6,7 @@ internal sealed class Halves : Partition
 {
     public override string Name => "halves";
 
-    public override string Description => "a minority and a majority do not hear each other";
+    public override string Description => "a network partition between a minority and a majority";
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.All];
 

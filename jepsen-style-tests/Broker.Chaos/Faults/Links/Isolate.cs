@@ -6,7 +6,7 @@ internal sealed class Isolate : Partition
 {
     public override string Name => "isolate";
 
-    public override string Description => "one broker and the others do not hear each other";
+    public override string Description => "one broker is isolated from the other brokers";
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Leader, Aim.MetadataLeader, Aim.Coordinator, Aim.One];
 

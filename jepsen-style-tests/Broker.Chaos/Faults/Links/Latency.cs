@@ -9,12 +9,12 @@ internal sealed class Latency : Disturb
 
     public override string Name => "latency";
 
-    public override string Description => "packets between brokers take 5 to 150 ms, and up to half as long again";
+    public override string Description => "packets between brokers are delayed by 5 to 150 ms, plus up to 50% jitter";
 
     protected internal override Func<TimeSpan, IEnumerable<TimeSpan>> Choose(Random dice, out string told)
     {
         int delay = dice.Next(LeastMs, MostMs + 1);
-        told = $"{delay} ms and up to {delay / 2} ms more";
+        told = $"{delay} ms plus up to {delay / 2} ms of jitter";
         TimeSpan last = TimeSpan.Zero;
         return sent =>
         {
@@ -28,6 +28,6 @@ internal sealed class Latency : Disturb
     protected internal override string Tell(PacketCounts counts)
     {
         double each = counts.Delay.TotalMilliseconds / Math.Max(1, counts.Sent);
-        return $"{counts.Sent} packets were late, on average by {each:0} ms";
+        return $"{counts.Sent} packets were delayed, on average by {each:0} ms";
     }
 }

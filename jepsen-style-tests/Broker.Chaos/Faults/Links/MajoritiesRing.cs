@@ -6,7 +6,7 @@ internal sealed class MajoritiesRing : Partition
 {
     public override string Name => "ring";
 
-    public override string Description => "every broker hears a majority, and no two the same one";
+    public override string Description => "every broker reaches a different majority";
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.All];
 

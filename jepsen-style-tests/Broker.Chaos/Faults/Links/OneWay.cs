@@ -6,7 +6,7 @@ internal sealed class OneWay : Partition
 {
     public override string Name => "one-way";
 
-    public override string Description => "one broker does not hear the others, or is not heard by them";
+    public override string Description => "one broker's inbound or outbound peer traffic is dropped";
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Leader, Aim.MetadataLeader, Aim.Coordinator, Aim.One];
 
@@ -15,7 +15,7 @@ internal sealed class OneWay : Partition
         int one = victims[0];
         IEnumerable<int> others = all.Where(node => node != one);
         return all[0] < all[1]
-            ? (others.Select(other => new Link(other, one)), "hears nobody")
-            : (others.Select(other => new Link(one, other)), "is not heard");
+            ? (others.Select(other => new Link(other, one)), "cannot receive")
+            : (others.Select(other => new Link(one, other)), "cannot send");
     }
 }

@@ -9,7 +9,7 @@ internal sealed class Reorder : Disturb
 
     public override string Name => "reorder";
 
-    public override string Description => "every fifth packet between brokers is overtaken by those behind it";
+    public override string Description => "every fifth packet between brokers is reordered";
 
     protected internal override Func<TimeSpan, IEnumerable<TimeSpan>> Choose(Random dice, out string told)
     {
@@ -20,5 +20,5 @@ internal sealed class Reorder : Disturb
     }
 
     protected internal override string Tell(PacketCounts counts) =>
-        $"{counts.Overtaken} of {counts.Sent} packets were overtaken";
+        $"{counts.Overtaken} of {counts.Sent} packets were reordered";
 }

@@ -6,7 +6,7 @@ internal sealed class Reset : Traffic
 {
     public override string Name => "reset";
 
-    public override string Description => "all connections of a broker are reset, those of clients too";
+    public override string Description => "all of a broker's peer and client connections are reset";
 
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {

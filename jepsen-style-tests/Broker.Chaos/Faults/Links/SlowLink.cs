@@ -8,7 +8,7 @@ internal sealed class SlowLink : Traffic
 
     public override string Name => "slow-link";
 
-    public override string Description => "a line of 4 Mbit/s, with a queue of half a second";
+    public override string Description => "bandwidth is limited to 4 Mbit/s, with a 500 ms queue";
 
     public override bool IsBearable => true;
 

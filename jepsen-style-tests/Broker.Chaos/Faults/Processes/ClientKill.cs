@@ -7,7 +7,7 @@ internal sealed class ClientKill : Fault
 {
     public override string Name => "client-kill";
 
-    public override string Description => "half of all producers and consumers end in the midst of what they do";
+    public override string Description => "half of the producers and consumers are killed mid-operation";
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Clients];
 

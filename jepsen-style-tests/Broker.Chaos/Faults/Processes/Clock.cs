@@ -16,7 +16,7 @@ internal sealed class Clock : Fault
 
     public override string Name => "clock";
 
-    public override string Description => "the wall clock jumps by up to days, back or forth, or runs too fast";
+    public override string Description => "the wall clock jumps forward or backward by up to days, or runs too fast";
 
     public override Task PrepareAsync(Rig rig)
     {

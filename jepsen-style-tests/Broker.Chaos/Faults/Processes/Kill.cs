@@ -8,7 +8,7 @@ internal sealed class Kill : Fault
 
     public override string Name => "kill";
 
-    public override string Description => "SIGKILL, and a new start later";
+    public override string Description => "SIGKILL, then a restart";
 
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {

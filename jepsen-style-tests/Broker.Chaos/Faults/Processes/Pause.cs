@@ -8,7 +8,7 @@ internal sealed class Pause : Fault
 
     public override string Name => "pause";
 
-    public override string Description => "SIGSTOP, and SIGCONT later: sockets stay open, nobody answers";
+    public override string Description => "SIGSTOP, then SIGCONT: sockets stay open but unresponsive";
 
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {

@@ -8,7 +8,7 @@ internal sealed class Restart : Fault
 
     public override string Name => "restart";
 
-    public override string Description => "SIGTERM, and a new start later";
+    public override string Description => "SIGTERM, then a restart";
 
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {

@@ -6,7 +6,7 @@ internal sealed class RollingRestart : Fault
 {
     public override string Name => "rolling";
 
-    public override string Description => "all brokers are stopped in order and started again, one after another";
+    public override string Description => "a controlled shutdown and restart of each broker in turn";
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.All];
 

@@ -7,7 +7,7 @@ internal sealed class CutOff : Loss
 {
     public override string Name => "truncate";
 
-    public override string Description => "the log of one replica loses its end while its broker is down";
+    public override string Description => "one replica's log is truncated while its broker is down";
 
     protected override string Lose(Node node, Random dice) =>
         ReplicaFiles.AnySegment(node.Data, dice) is { } segment

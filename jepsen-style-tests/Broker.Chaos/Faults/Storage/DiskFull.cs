@@ -8,7 +8,7 @@ internal sealed class DiskFull : Fault
 
     public override string Name => "disk-full";
 
-    public override string Description => "no room on the disk";
+    public override string Description => "the broker runs out of disk space";
 
     public override Task PrepareAsync(Rig rig) => rig.Disks.PrepareAsync();
 

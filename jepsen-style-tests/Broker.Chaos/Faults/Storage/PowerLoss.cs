@@ -8,7 +8,7 @@ internal sealed class PowerLoss : Fault
 
     public override string Name => "power";
 
-    public override string Description => "power loss: what was not flushed is gone";
+    public override string Description => "power loss: unflushed writes are lost";
 
     public override Task PrepareAsync(Rig rig) => rig.Disks.PrepareAsync();
 

@@ -20,7 +20,8 @@ internal sealed class SlowDisk : Fault
     public override bool IsBearable => true;
 
     public override string Outcome => string.Create(
-        CultureInfo.InvariantCulture, $"{_delays.Values.Sum(delay => delay.Delayed) - _delayedBefore} flushes waited");
+        CultureInfo.InvariantCulture,
+        $"{_delays.Values.Sum(delay => delay.Delayed) - _delayedBefore} flushes were delayed");
 
     public override async Task PrepareAsync(Rig rig)
     {

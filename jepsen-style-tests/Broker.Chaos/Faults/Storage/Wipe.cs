@@ -14,6 +14,7 @@ internal sealed class Wipe : Loss
         FileInfo[] lost = new DirectoryInfo(node.Data).GetFiles("*", SearchOption.AllDirectories);
         Directory.Delete(node.Data, recursive: true);
         return string.Create(
-            CultureInfo.InvariantCulture, $"{lost.Length} files with {lost.Sum(file => file.Length)} bytes are gone");
+            CultureInfo.InvariantCulture,
+            $"{lost.Length} files with {lost.Sum(file => file.Length)} bytes were deleted");
     }
 }

@@ -51,7 +51,7 @@ public static class HistoryFile
                                           or FormatException or KeyNotFoundException or ArgumentException)
         {
             throw new InvalidDataException(
-                $"{path}, line {at + 1} is no operation of a history: {wrong.Message}", wrong);
+                $"{path}, line {at + 1} is not a valid history operation: {wrong.Message}", wrong);
         }
     }
 }

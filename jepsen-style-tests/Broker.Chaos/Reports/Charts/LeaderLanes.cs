@@ -49,7 +49,7 @@ internal static class LeaderLanes
 
         if (history.Logs.Count > MostKeys)
         {
-            drawing.Label("key", Drawing.Left, drawing.Top + 10, $"and {history.Logs.Count - MostKeys} keys more");
+            drawing.Label("key", Drawing.Left, drawing.Top + 10, $"and {history.Logs.Count - MostKeys} more keys");
             drawing.Top += Lane;
         }
     }

@@ -40,7 +40,7 @@ internal static class RatePanel
 
     private static void Legend(Drawing drawing, double top)
     {
-        (string Style, string Text)[] lines = [("writes", "written"), ("reads", "read"), ("undone", "not done")];
+        (string Style, string Text)[] lines = [("writes", "written"), ("reads", "read"), ("undone", "errors")];
         for (int at = 0; at < lines.Length; at++)
         {
             double y = top + 18 * at;

@@ -75,7 +75,7 @@ internal static class Timeline
                 top,
                 bottom - top,
                 $"{Text.Clock(from)}\n" +
-                $"{slice.Writes:0} writes/s, {slice.Reads:0} reads/s, {slice.Undone:0} not done/s\n" +
+                $"{slice.Writes:0} writes/s, {slice.Reads:0} reads/s, {slice.Undone:0} errors/s\n" +
                 $"p50 {Text.Of(slice.Median)}, p99 {Text.Of(slice.Slowest)}, max {Text.Of(slice.Longest)}");
         }
     }

@@ -9,7 +9,7 @@ internal static class Anomalies
 {
     public static string Write(Verdict verdict) => verdict.Findings.IsEmpty ? "" : $"""
         <section>
-        <h2>{(verdict.IsValid ? "Seen, and allowed" : "What was found")}</h2>
+        <h2>{(verdict.IsValid ? "Allowed anomalies" : "Anomalies")}</h2>
         {string.Join('\n', verdict.Findings.Select(Write))}
         </section>
         """;
@@ -18,7 +18,7 @@ internal static class Anomalies
         <details id="{finding.Name}" {(finding.Allowed is null ? "class=\"failure\" open" : "class=\"allowed\"")}>
         <summary><b>{finding.Name}</b> <span class="count">{Text.Count(finding)}</span>
         <span class="meaning">{Text.Html(Glossary.MeaningOf(finding.Name))}</span></summary>
-        {(finding.Allowed is { } why ? $"<p class=\"note\">No failure: {Text.Html(why)}.</p>" : "")}
+        {(finding.Allowed is { } why ? $"<p class=\"note\">Allowed: {Text.Html(why)}.</p>" : "")}
         {string.Join('\n', finding.Examples.Select(Write))}
         {(finding.Count > finding.Examples.Length
             ? $"<p class=\"note\">The first {finding.Examples.Length} of {Text.Count(finding)} are shown.</p>"

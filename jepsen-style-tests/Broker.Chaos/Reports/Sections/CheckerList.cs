@@ -10,8 +10,8 @@ internal static class CheckerList
         var found = verdict.Findings.ToDictionary(finding => finding.Name);
         return $"""
             <section>
-            <h2>What was looked for</h2>
-            <p class="note">With a tick: looked for, and not found.</p>
+            <h2>Checkers</h2>
+            <p class="note">A tick means that the checker found no anomaly.</p>
             <ul class="checkers">
             {string.Join('\n', verdict.Checked.Select(name => Write(name, found.GetValueOrDefault(name))))}
             </ul>

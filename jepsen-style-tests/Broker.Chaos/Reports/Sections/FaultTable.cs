@@ -9,16 +9,17 @@ internal static class FaultTable
         return faults.IsEmpty ? "" : $"""
             <section>
             <h2>Unavailability</h2>
-            <p class="note">The longest time in a fault in which somebody tried to write to a key, and nothing was
+            <p class="note">The longest time during a fault in which writes to a key were attempted and none was
             acknowledged.</p>
             <div class="scroll"><table>
             <tr><th>fault<th class="number">times<th class="number">median<th class="number">longest
-            <th>longest of all</tr>
+            <th>worst case</tr>
             {string.Join('\n', faults.GroupBy(fault => fault.Name).Select(Write))}
             </table></div>
             <details><summary>Each fault</summary>
             <div class="scroll"><table>
-            <tr><th class="number">from<th class="number">to<th>fault<th>who<th>what<th class="number">unavailable</tr>
+            <tr><th class="number">from<th class="number">to<th>fault<th>target<th>effect
+            <th class="number">unavailable</tr>
             {string.Join('\n', faults.Select(Write))}
             </table></div>
             </details>

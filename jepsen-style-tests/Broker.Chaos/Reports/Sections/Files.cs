@@ -11,9 +11,9 @@ internal static class Files
 
     public static string Write(RunFacts facts, IReadOnlyList<string> logs) => $"""
         <section>
-        <h2>Once more</h2>
+        <h2>Reproduce</h2>
         {(facts.Command is { } command ? Command("The same faults at the same times", command) : "")}
-        {Command("Only judge the history again", $"scripts/chaos check {HistoryFile.JsonName}")}
+        {Command("Check the recorded history again", $"scripts/chaos check {HistoryFile.JsonName}")}
         <p class="files">
         {string.Join('\n', Beside.Concat(logs).Select(Link))}
         </p>

@@ -13,7 +13,7 @@ internal static class FunctionTable
         <th class="number">p50<th class="number">p99<th class="number">max</tr>
         {string.Join('\n', FunctionSummary.Of(history).Select(Write))}
         </table></div>
-        <p class="note">fail: certainly not done; info: nobody knows.</p>
+        <p class="note">fail: definitely not applied; info: outcome unknown.</p>
         </section>
         """;
 

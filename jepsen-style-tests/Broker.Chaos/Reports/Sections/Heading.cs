@@ -53,7 +53,7 @@ internal static class Heading
     }
 
     private static string Explain(Verdict verdict) => verdict.IsValid
-        ? $"{verdict.Checked.Length} checkers looked at everything that clients did and were told."
+        ? $"{verdict.Checked.Length} checkers verified the history of client operations."
         : string.Join(" · ", verdict.Failures.Select(
             finding => $"<a href=\"#{finding.Name}\">{finding.Name}</a> {Text.Count(finding)}"));
 

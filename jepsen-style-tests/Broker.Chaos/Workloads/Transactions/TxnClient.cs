@@ -69,7 +69,7 @@ internal sealed class TxnClient(Stage stage, string id, ValueCounter values, Kno
 
         if (!commit)
         {
-            throw new RefusedException("it was taken back on purpose");
+            throw new RefusedException("aborted on purpose");
         }
     }
 }
