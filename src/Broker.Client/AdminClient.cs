@@ -101,7 +101,7 @@ public sealed class AdminClient
             )
             .ConfigureAwait(false);
         CreatePartitionsResponse.CreatePartitionsTopicResult result = response.Results.Single();
-        ThrowIfFailed(result.ErrorCode, $"topic '{name}' has not got {count} partitions", result.ErrorMessage);
+        ThrowIfFailed(result.ErrorCode, $"topic '{name}' was not expanded to {count} partitions", result.ErrorMessage);
     }
 
     /// <exception cref="RequestException">It was refused; nothing was deleted.</exception>
@@ -239,10 +239,10 @@ public sealed class AdminClient
         AlterPartitionReassignmentsResponse response = await SendToControllerAsync(
                 request, answer => answer.ErrorCode, token)
             .ConfigureAwait(false);
-        ThrowIfFailed(response.ErrorCode, $"{topic}/{partition} was not moved", response.ErrorMessage);
+        ThrowIfFailed(response.ErrorCode, $"{topic}/{partition} was not reassigned", response.ErrorMessage);
         AlterPartitionReassignmentsResponse.ReassignablePartitionResponse result =
             response.Responses.Single().Partitions.Single();
-        ThrowIfFailed(result.ErrorCode, $"{topic}/{partition} was not moved", result.ErrorMessage);
+        ThrowIfFailed(result.ErrorCode, $"{topic}/{partition} was not reassigned", result.ErrorMessage);
     }
 
     /// <summary>All partitions whose replicas are being moved, by topic and index.</summary>
@@ -343,7 +343,7 @@ public sealed class AdminClient
             }
         }
 
-        throw last ?? new UnreachableException("no broker's address is known");
+        throw last ?? new UnreachableException("no broker address is known; check the bootstrap servers");
     }
 
     private static TopicDescription Describe(MetadataResponse.MetadataResponseTopic topic) =>

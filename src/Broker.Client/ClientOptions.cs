@@ -68,7 +68,7 @@ public sealed record ClientOptions
                 HostAndPort.TryParse(part, out HostAndPort address)
                     ? address
                     : throw new FormatException(
-                        $"'{part}' is not an address; write host:port, for example 127.0.0.1:9092"
+                        $"'{part}' is not an address; use host:port, for example 127.0.0.1:9092"
                     )
             );
         }
@@ -80,7 +80,7 @@ public sealed record ClientOptions
     {
         if (BootstrapServers is not { Count: > 0 })
         {
-            throw new FormatException("no bootstrap server was given; write at least one host:port");
+            throw new FormatException("no bootstrap server was given; specify at least one host:port");
         }
 
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(ConnectTimeout, TimeSpan.Zero);

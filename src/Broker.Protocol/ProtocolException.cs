@@ -20,7 +20,7 @@ public sealed class ProtocolException : Exception
         new($"{message} has no version {version}.");
 
     internal static ProtocolException NoRoomFor(string field, short version) =>
-        new($"Version {version} has no room for {field}, which is set.");
+        new($"Version {version} does not support {field}, which is set.");
 
     internal static ProtocolException NullNotAllowed(string field, short version) =>
         new($"{field} can't be null in version {version}.");

@@ -46,7 +46,7 @@ public ref partial struct ProtocolReader
     public readonly void ExpectEnd()
     {
         if (Remaining != 0)
-            Fail($"{Remaining} bytes are left behind the message");
+            Fail($"{Remaining} extra bytes after the message");
     }
 
     public bool ReadBoolean() => Take(1)[0] != 0;
@@ -159,7 +159,7 @@ public ref partial struct ProtocolReader
     [DoesNotReturn]
     private readonly T FailNull<T>(string what)
     {
-        Fail($"null where a {what} must stand");
+        Fail($"a required {what} is null");
         return default;
     }
 }

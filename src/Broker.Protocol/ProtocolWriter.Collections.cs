@@ -25,7 +25,7 @@ public sealed partial class ProtocolWriter
     {
         long length = Length - _lengthAtFrame;
         if (_frameChunk is null)
-            throw new InvalidOperationException("No frame was begun.");
+            throw new InvalidOperationException("No frame was started.");
         if (length > int.MaxValue)
             throw new ProtocolException("A frame can't be larger than 2 GiB.");
         BinaryPrimitives.WriteInt32BigEndian(_frameChunk.AsSpan(_frameStart), (int)length);
@@ -49,7 +49,7 @@ public sealed partial class ProtocolWriter
     public void WriteRecords(RecordBytes value, bool flexible)
     {
         if (value.IsNull)
-            throw new ProtocolException("Null where records must stand.");
+            throw new ProtocolException("A required records field is null.");
         WriteNullableRecords(value, flexible);
     }
 

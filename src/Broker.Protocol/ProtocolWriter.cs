@@ -120,7 +120,7 @@ public sealed partial class ProtocolWriter : IDisposable
     }
 
     public void WriteString(string value, bool flexible) =>
-        WriteNullableString(value ?? throw new ProtocolException("Null where a string must stand."), flexible);
+        WriteNullableString(value ?? throw new ProtocolException("A required string is null."), flexible);
 
     public void WriteNullableString(string? value, bool flexible)
     {

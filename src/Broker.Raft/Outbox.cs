@@ -30,7 +30,7 @@ internal sealed class Outbox
     {
         bool revoted = Hard.VotedFor != BrokerId.None && hard.VotedFor != Hard.VotedFor;
         if (hard.Term < Hard.Term || (hard.Term == Hard.Term && revoted))
-            throw new RaftInvariantException($"Term and vote {Hard} may not become {hard}.");
+            throw new RaftInvariantException($"Term and vote cannot change from {Hard} to {hard}.");
 
         // What still waits was said in a term that is over: nobody needs it, and it must not leave under the new one.
         if (hard.Term > Hard.Term)

@@ -181,7 +181,7 @@ public sealed partial class RaftCore
     public ChangeAnswer ChangeConfiguration(Configuration target)
     {
         if (target.IsJoint)
-            throw new ArgumentException("A change ends in a configuration that is not joint.", nameof(target));
+            throw new ArgumentException("The target configuration must not be joint.", nameof(target));
 
         if (_role is not Leader leader)
             return ChangeAnswer.NotLeader;
@@ -330,7 +330,7 @@ public sealed partial class RaftCore
     internal void Truncating(LogIndex from)
     {
         if (from <= CommitIndex)
-            throw new RaftInvariantException($"Truncation from {from}; committed is up to {CommitIndex}.");
+            throw new RaftInvariantException($"Cannot truncate from {from}: the commit index is {CommitIndex}.");
 
         PersistedIndex = LogIndex.Min(PersistedIndex, from - 1);
         Configurations.TruncateFrom(from);

@@ -68,7 +68,7 @@ public sealed class DrainTests
         await RefusesAsync(cluster, 9, "Broker 9 is not registered; the brokers are 1, 2, 3");
         await cluster.RunAsync("cluster", "decommission", "3");
         await cluster.RunAsync("cluster", "decommission", "2");
-        await RefusesAsync(cluster, 1, "no broker would be left that lives and takes replicas");
+        await RefusesAsync(cluster, 1, "is the last live broker that accepts replicas");
     }
 
     private static async Task RefusesAsync(ProcessCluster cluster, int broker, string reason)

@@ -45,7 +45,7 @@ public sealed class HealthTests
         StockClientException warned = await Assert.ThrowsAsync<StockClientException>(() => WatchAsync(cluster));
         Assert.Contains("ended with 3\n", warned.Message, StringComparison.Ordinal);
         Assert.Contains("broker cluster voters remove 3", warned.Message, StringComparison.Ordinal);
-        Assert.Contains("see to the warning", warned.Message, StringComparison.Ordinal);
+        Assert.Contains("see the warning", warned.Message, StringComparison.Ordinal);
         warned = await Assert.ThrowsAsync<StockClientException>(
             () => cluster.RunAsync("cluster", "health", "--format", "json"));
         JsonNode told = JsonNode.Parse(warned.Message[warned.Message.IndexOf('{', StringComparison.Ordinal)..])!;

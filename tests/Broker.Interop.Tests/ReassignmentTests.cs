@@ -36,7 +36,7 @@ public sealed class ReassignmentTests
         Assert.Equal(targets, described.Select(partition => partition.Replicas));
 
         string drained = await cluster.RunAsync("cluster", "decommission", "3");
-        Assert.Contains("broker 3 has no replicas any more", drained, StringComparison.Ordinal);
+        Assert.Contains("broker 3 has no replicas left", drained, StringComparison.Ordinal);
         described = await load.DescribeAsync();
         Assert.All(described, partition => Assert.Equal([1, 2, 4], partition.Replicas.Order()));
         string status = await cluster.RunAsync("cluster", "status");
@@ -77,12 +77,12 @@ public sealed class ReassignmentTests
         await ChildProcess.RunAsync("kill", ["-STOP", $"{cluster.Broker(3).ProcessId}"]);
         await cluster.RunAsync("cluster", "reassign", $"{Topic}/0", "-r", "1,3");
 
-        await RefusesAsync(cluster, $"{Topic}/0 is moving to 1,3 already", "-r", "2,1");
+        await RefusesAsync(cluster, $"{Topic}/0 is already being reassigned to 1,3", "-r", "2,1");
         string replaced = await cluster.RunAsync("cluster", "reassign", $"{Topic}/0", "-r", "2,1", "--replace");
         string watched = await cluster.RunAsync("cluster", "reassignments", "--watch");
 
-        Assert.StartsWith("instead of the move to 1,3", replaced, StringComparison.Ordinal);
-        Assert.EndsWith("no replica is being moved", watched.TrimEnd(), StringComparison.Ordinal);
+        Assert.StartsWith("replacing the reassignment to 1,3", replaced, StringComparison.Ordinal);
+        Assert.EndsWith("no reassignments in progress", watched.TrimEnd(), StringComparison.Ordinal);
         var witness = new ConfluentClient(cluster.Bootstrap);
         Assert.Equal([2, 1], Assert.Single(await witness.DescribeAsync(Topic)).Replicas);
     }

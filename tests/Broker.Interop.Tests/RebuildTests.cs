@@ -84,7 +84,7 @@ public sealed class RebuildTests
 
         StockClientException refusal = await Assert.ThrowsAsync<StockClientException>(
             () => cluster.RunAsync("cluster", "decommission", "3"));
-        Assert.Contains("no other broker has that much room on its disk", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("no other broker has enough disk space", refusal.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("drained", await cluster.RunAsync("cluster", "status"), StringComparison.Ordinal);
 
         await cluster.Broker(3).KillAsync();
@@ -93,7 +93,7 @@ public sealed class RebuildTests
                 "no broker that could take a replica has that much room", StringComparison.Ordinal))));
         StockClientException health = await Assert.ThrowsAsync<StockClientException>(
             () => cluster.RunAsync("cluster", "health"));
-        Assert.Contains("no other broker has room for 5", health.Message, StringComparison.Ordinal);
+        Assert.Contains("no other broker has disk space for 5", health.Message, StringComparison.Ordinal);
         Assert.Equal([1, 2, 3], (await client.DescribeAsync(Topic)).Single().Replicas.Order());
 
         cluster.Broker(3).Start();

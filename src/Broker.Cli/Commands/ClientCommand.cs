@@ -11,7 +11,7 @@ internal abstract class ClientCommand : Command
 
     private readonly Option<string> _bootstrap = new("--bootstrap-server", "-b")
     {
-        Description = $"Brokers to ask first, host:port,…  (or the variable {BootstrapVariable})",
+        Description = $"Bootstrap servers, host:port,… (or set {BootstrapVariable})",
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable(BootstrapVariable) ?? DefaultBootstrap,
     };
 

@@ -9,13 +9,13 @@ internal static class CommonOptions
     public static Option<OutputFormat> Format() =>
         new("--format")
         {
-            Description = "text for people, json for machines",
+            Description = "The output format",
             DefaultValueFactory = _ => OutputFormat.Text,
         };
 
-    public static Argument<string> Topic() => new("topic") { Description = "The topic's name" };
+    public static Argument<string> Topic() => new("topic") { Description = "The topic name" };
 
-    public static Argument<string> Group() => new("group") { Description = "The group's id" };
+    public static Argument<string> Group() => new("group") { Description = "The group id" };
 
     /// <summary>Reads <c>name=value</c> pairs.</summary>
     public static Dictionary<string, string?> Pairs(IEnumerable<string> texts, string option)
@@ -26,7 +26,7 @@ internal static class CommonOptions
             int equals = text.IndexOf('=', StringComparison.Ordinal);
             if (equals <= 0)
             {
-                throw new UsageException($"{option} {text}: write name=value");
+                throw new UsageException($"{option} {text}: expected name=value");
             }
 
             pairs[text[..equals]] = text[(equals + 1)..];

@@ -17,7 +17,7 @@ internal abstract class WatchableCommand : ClientCommand
     protected WatchableCommand(string name, string description, string until)
         : base(name, description)
     {
-        _watch = Watching.Option($"Show it again every second, {until}");
+        _watch = Watching.Option($"Refresh every second, {until}");
         Options.Add(_watch);
         Options.Add(_format);
     }

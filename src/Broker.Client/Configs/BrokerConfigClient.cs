@@ -74,7 +74,7 @@ public sealed class BrokerConfigClient
     {
         ClusterDescription cluster = await _admin.DescribeClusterAsync(token).ConfigureAwait(false);
         BrokerDescription found = cluster.Brokers.FirstOrDefault(one => one.Id == broker)
-            ?? throw new UnreachableException($"broker {broker} does not run, or is none of this cluster's");
+            ?? throw new UnreachableException($"broker {broker} is not running, or is not in this cluster");
         BrokerConnection connection = await _pool.GetAsync(found.Address, token).ConfigureAwait(false);
         return await connection.SendAsync(request, _options.RequestTimeout, token).ConfigureAwait(false);
     }

@@ -75,7 +75,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
             string cause = e switch
             {
                 OperationCanceledException when closing.IsCancellationRequested => "the client was closed",
-                OperationCanceledException => $"no answer within {options.ConnectTimeout.TotalSeconds:0.#} s",
+                OperationCanceledException => $"no response within {options.ConnectTimeout.TotalSeconds:0.#} s",
                 _ => e.Message,
             };
             throw new UnreachableException($"no connection to {address}: {cause}", e);
@@ -145,7 +145,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
             // Answers come in order: one that is missing holds up all that follow.
             Close(
                 new UnreachableException(
-                    $"{Address} did not answer {request.ApiKey} within {timeout.TotalSeconds:0.#} s"
+                    $"{Address} did not respond to {request.ApiKey} within {timeout.TotalSeconds:0.#} s"
                 )
             );
             frame = await answer.ConfigureAwait(false);
@@ -212,7 +212,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
         {
-            UnreachableException broken = new($"the connection to {Address} broke: {e.Message}", e);
+            UnreachableException broken = new($"the connection to {Address} was lost: {e.Message}", e);
             Close(broken);
             throw broken;
         }
@@ -265,7 +265,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
                 int size = BinaryPrimitives.ReadInt32BigEndian(length);
                 if (size is < sizeof(int) or > MaxResponseBytes)
                 {
-                    throw new ProtocolException($"a response of {size} bytes can't be one");
+                    throw new ProtocolException(
+                        $"invalid response size of {size} bytes; check the port and the security protocol");
                 }
 
                 byte[]? rented = _poolsResponses ? ArrayPool<byte>.Shared.Rent(size) : null;
@@ -285,7 +286,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         {
             Close(
                 e as UnreachableException
-                    ?? new UnreachableException($"the connection to {Address} broke: {e.Message}", e)
+                    ?? new UnreachableException($"the connection to {Address} was lost: {e.Message}", e)
             );
         }
     }
@@ -326,7 +327,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
         catch (ProtocolException e)
         {
-            UnreachableException broken = new($"{Address} answered {key} with something else: {e.Message}", e);
+            UnreachableException broken = new($"{Address} sent a malformed {key} response: {e.Message}", e);
             Close(broken);
             throw broken;
         }

@@ -43,7 +43,7 @@ internal sealed class FirstAnswer(ClientOptions options, ConnectionPool pool)
             }
         }
 
-        throw last ?? new UnreachableException("no broker's address is known");
+        throw last ?? new UnreachableException("no broker address is known; check the bootstrap servers");
     }
 
     private async Task<TResponse> AskAsync<TResponse>(

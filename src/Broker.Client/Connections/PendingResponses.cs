@@ -35,7 +35,7 @@ internal sealed class PendingResponses
         {
             if (!_waiting.TryPeek(out var next) || next.CorrelationId != correlationId)
             {
-                throw new ProtocolException($"an answer to request {correlationId} came, which is not the next one");
+                throw new ProtocolException($"received an out-of-order response with correlation id {correlationId}");
             }
 
             answer = _waiting.Dequeue().Answer;

@@ -32,7 +32,7 @@ internal sealed class VersionTable
             ? version
             : throw new RequestException(
                 ErrorCode.UnsupportedVersion,
-                $"{_broker} serves no version of {key} that this client knows"
+                $"{_broker} and this client have no version of {key} in common; upgrade the older one"
             );
 
     // The schemas also cover versions in which requests or responses have another shape or meaning.

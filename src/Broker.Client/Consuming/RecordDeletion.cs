@@ -37,7 +37,7 @@ internal sealed class RecordDeletion(ClientOptions options, ConnectionPool pool,
             if (!MayRepeat(code, before) || Deadlines.HasPassed(options, giveUp))
             {
                 throw new RequestException(code, code == ErrorCode.RequestTimedOut
-                    ? $"it is not known whether records of {partition} are deleted"
+                    ? $"records of {partition} may or may not have been deleted"
                     : refused);
             }
 

@@ -25,7 +25,7 @@ public sealed class DiskClient
         DescribeLogDirsResponse response = await connection
             .SendAsync(new DescribeLogDirsRequest { Topics = null }, _options.RequestTimeout, token)
             .ConfigureAwait(false);
-        string what = $"broker {broker.Id} does not describe its disk";
+        string what = $"cannot describe the log directory of broker {broker.Id}";
         AdminClient.ThrowIfFailed(response.ErrorCode, what, null);
         long total = 0;
         long usable = 0;

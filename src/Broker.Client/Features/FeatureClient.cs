@@ -71,7 +71,7 @@ public sealed class FeatureClient
         ApiVersionsResponse response = await connection
             .SendAsync(request, _options.RequestTimeout, token)
             .ConfigureAwait(false);
-        AdminClient.ThrowIfFailed(response.ErrorCode, $"{address} does not tell its feature levels", null);
+        AdminClient.ThrowIfFailed(response.ErrorCode, $"{address} did not report its feature levels", null);
         return response;
     }
 }

@@ -55,7 +55,7 @@ internal sealed class CoordinatorCalls(ClientOptions options, ConnectionPool poo
         if (coordinator.ErrorCode != ErrorCode.None)
         {
             string? why = coordinator.ErrorMessage is { } message
-                ? $"no broker can coordinate groups like this one at the moment: {message}"
+                ? $"the group coordinator is not available: {message}"
                 : null;
             return new CoordinatorAnswer<TResponse>(coordinator.ErrorCode, why, node, null);
         }
@@ -91,7 +91,7 @@ internal sealed class CoordinatorCalls(ClientOptions options, ConnectionPool poo
         where TResponse : class =>
         new(
             ErrorCode.CoordinatorNotAvailable,
-            $"its coordinator, broker {node}, does not answer: {cause.Message}",
+            $"its coordinator, broker {node}, is not responding: {cause.Message}",
             node,
             null,
             mayHaveActed);

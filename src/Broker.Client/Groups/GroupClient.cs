@@ -57,7 +57,7 @@ public sealed class GroupClient
         if (told.GroupState == NothingIsKnown)
         {
             throw new RequestException(
-                ErrorCode.GroupIdNotFound, failed, "there is no such group: it has neither members nor offsets");
+                ErrorCode.GroupIdNotFound, failed, "the group does not exist: it has no members or committed offsets");
         }
 
         MemberDescription[] members =
@@ -101,7 +101,7 @@ public sealed class GroupClient
                 throw new RequestException(answer.Error, $"group '{group}' was not deleted", Remedy.ForMembers);
             default:
                 answer.OrThrow(CoordinatorCalls.Passes(answer.Error) && answer.IsUncertain
-                    ? $"it is not known whether group '{group}' is deleted"
+                    ? $"group '{group}' may or may not have been deleted"
                     : $"group '{group}' was not deleted");
                 return;
         }

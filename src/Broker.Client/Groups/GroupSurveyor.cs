@@ -45,7 +45,7 @@ internal sealed class GroupSurveyor(ClientOptions options, ConnectionPool pool)
                 .ConfigureAwait(false);
             if (!CoordinatorCalls.Passes(response.ErrorCode) || Deadlines.HasPassed(options, giveUp))
             {
-                AdminClient.ThrowIfFailed(response.ErrorCode, $"broker {broker.Id} does not list its groups", null);
+                AdminClient.ThrowIfFailed(response.ErrorCode, $"cannot list the groups of broker {broker.Id}", null);
                 return response;
             }
 

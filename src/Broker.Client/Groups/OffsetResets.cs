@@ -16,7 +16,7 @@ internal sealed class OffsetResets(AdminClient admin, CoordinatorCalls coordinat
         if (to.Offset is null && to.Timestamp >= 0)
         {
             throw new ArgumentException(
-                "a time is not supported; give an offset, the earliest or the latest", nameof(to));
+                "a timestamp is not supported; use an offset, earliest or latest", nameof(to));
         }
 
         if (group.Members.Count > 0)
@@ -74,7 +74,7 @@ internal sealed class OffsetResets(AdminClient admin, CoordinatorCalls coordinat
             .AskAsync(group, request, FirstError, token)
             .ConfigureAwait(false);
         string failed = CoordinatorCalls.Passes(answer.Error) && answer.IsUncertain
-            ? $"it is not known whether offsets of group '{group}' are reset"
+            ? $"offsets of group '{group}' may or may not have been reset"
             : $"offsets of group '{group}' were not reset";
 
         // Only members may commit while there are any.

@@ -4,5 +4,5 @@ namespace Broker.Client.Groups;
 internal static class Remedy
 {
     public const string ForMembers =
-        "it has members; stop them first, or wait until the coordinator has given up those that are gone";
+        "it has members; stop them first, or wait for their sessions to time out";
 }

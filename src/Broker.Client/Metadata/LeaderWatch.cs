@@ -91,7 +91,7 @@ internal sealed class LeaderWatch(ClientOptions options, ConnectionPool pool, Me
     private async Task<TResponse> GiveUpAsync<TResponse>(
         HostAndPort leader, Task<TResponse> answer, CancellationTokenSource givingUp, CancellationToken token)
     {
-        UnreachableException silent = new($"{leader} does not answer, and others lead what it led");
+        UnreachableException silent = new($"{leader} is not responding, and its partitions have new leaders");
         pool.GiveUp(leader, silent);
         await givingUp.CancelAsync().ConfigureAwait(false);
         try

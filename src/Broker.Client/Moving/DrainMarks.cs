@@ -36,7 +36,7 @@ public sealed class DrainMarks
         config.Value = isDraining ? "true" : null;
         IncrementalAlterConfigsResponse response = await _admin.TellAsync(request, token).ConfigureAwait(false);
         IncrementalAlterConfigsResponse.AlterConfigsResourceResponse result = response.Responses.Single();
-        string what = isDraining ? $"broker {broker} is not drained" : $"broker {broker} was not taken back";
+        string what = isDraining ? $"cannot drain broker {broker}" : $"cannot cancel the drain of broker {broker}";
         AdminClient.ThrowIfFailed(result.ErrorCode, what, result.ErrorMessage);
     }
 

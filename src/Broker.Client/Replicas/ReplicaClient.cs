@@ -39,7 +39,7 @@ public sealed class ReplicaClient
                 .SendAsync(AskingFor(some), _options.RequestTimeout, token)
                 .ConfigureAwait(false);
             AdminClient.ThrowIfFailed(
-                response.ErrorCode, $"broker {broker.Id} does not describe its replicas", response.ErrorMessage);
+                response.ErrorCode, $"cannot describe the replicas of broker {broker.Id}", response.ErrorMessage);
             foreach (DescribeQuorumResponse.TopicData topic in response.Topics)
             {
                 foreach (DescribeQuorumResponse.PartitionData partition in topic.Partitions)

@@ -8,7 +8,7 @@ public static class BrokerConfigPlanner
 {
     /// <summary>Null where the cluster is at the level that knows the record.</summary>
     public static Refusal? Require(ClusterImage image) => FeatureLevelPlanner.Require(
-        image, FeatureLevel.BrokerConfigs, "Changing the configs of brokers that run");
+        image, FeatureLevel.BrokerConfigs, "Changing dynamic broker configs");
 
     /// <summary>The records that make it so, nothing where it is so already, or why not.</summary>
     /// <param name="disks">For <see cref="DrainPlanner"/>, if the broker is to leave.</param>

@@ -85,7 +85,7 @@ public static class TopicConfigPlanner
         {
             if (definition.Type != TopicConfigType.List)
             {
-                return Invalid($"Topic config '{change.Name}' is no list: it can be set and deleted only.");
+                return Invalid($"Topic config '{change.Name}' is not a list: it can only be set or deleted.");
             }
 
             string list = configs.GetValueOrDefault(change.Name) ?? definition.Default;
@@ -111,9 +111,9 @@ public static class TopicConfigPlanner
         if (Differs(topic, configs, TopicConfigTable.Durability, out string durability))
         {
             return Invalid(
-                $"Topic '{topic.Name}' is '{durability}' for as long as it lives, and "
-                + $"'{TopicConfigTable.Durability}' can't be changed: what its replicas have acknowledged so far was "
-                + "promised under it. Leave it as it is, or create another topic and copy the records.");
+                $"Topic '{topic.Name}' was created as '{durability}', and '{TopicConfigTable.Durability}' can't be "
+                + "changed because existing records were acknowledged under it. Create another topic and copy the "
+                + "records.");
         }
 
         return null;
@@ -139,8 +139,8 @@ public static class TopicConfigPlanner
         if (Differs(topic, configs, TopicConfigTable.CleanupPolicy, out string policy))
         {
             return Invalid(
-                $"'{TopicConfigTable.CleanupPolicy}' of the internal topic '{topic.Name}' stays '{policy}': under "
-                + "another one what its coordinators have written would be lost, or never end.");
+                $"'{TopicConfigTable.CleanupPolicy}' of the internal topic '{topic.Name}' must remain '{policy}': "
+                + "another policy would lose coordinator state or let the log grow without limit.");
         }
 
         int replicas = InternalTopics.FewestReplicas(topic);
@@ -148,9 +148,9 @@ public static class TopicConfigPlanner
         if (inSync > replicas)
         {
             return Invalid(
-                $"'{TopicConfigTable.MinInSyncReplicas}' of the internal topic '{topic.Name}' would be {inSync}, and "
-                + $"a partition of it has {replicas} replicas: it could not be written any more. Set {replicas} or "
-                + "fewer, or give it more replicas first.");
+                $"'{TopicConfigTable.MinInSyncReplicas}' of the internal topic '{topic.Name}' would be {inSync}, but "
+                + $"one of its partitions has {replicas} replicas, so writes would fail. Set {replicas} or fewer, or "
+                + "add replicas first.");
         }
 
         int least = int.Parse(
@@ -158,7 +158,7 @@ public static class TopicConfigPlanner
         return Whole(configs, TopicConfigTable.MaxMessageBytes) is { } most && most < least
             ? Invalid(
                 $"'{TopicConfigTable.MaxMessageBytes}' of the internal topic '{topic.Name}' can't be less than "
-                + $"{least}: what a coordinator writes of a large group could not be written any more.")
+                + $"{least}: the coordinator could not store the metadata of a large group.")
             : null;
     }
 

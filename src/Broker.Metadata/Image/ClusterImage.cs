@@ -129,7 +129,7 @@ public sealed record ClusterImage
     {
         if (index <= Index)
         {
-            throw new MetadataRecordException($"Entry {index} comes after entry {Index} was applied.");
+            throw new MetadataRecordException($"Entry {index} is out of order: entry {Index} was already applied.");
         }
 
         ClusterImage image = this;
@@ -162,7 +162,7 @@ public sealed record ClusterImage
             return Create(created);
         }
 
-        Require(!ClusterId.IsEmpty, record, "no cluster was created yet");
+        Require(!ClusterId.IsEmpty, record, "the cluster has not been bootstrapped");
         Require(record.RequiredLevel <= Level, record, $"it needs feature level {record.RequiredLevel}, not {Level}");
         return record switch
         {
@@ -184,7 +184,7 @@ public sealed record ClusterImage
             AccessChanged changed => this with { Access = Access.Apply(changed) },
             GroupConfigsChanged changed => Configure(changed),
             BrokerConfigsChanged changed => Configure(changed),
-            _ => throw new MetadataRecordException($"{record.GetType().Name} is a record that nobody applies."),
+            _ => throw new MetadataRecordException($"Unsupported metadata record type {record.GetType().Name}."),
         };
     }
 
@@ -204,8 +204,8 @@ public sealed record ClusterImage
     private static int Known(int level) => level is >= FeatureLevel.Oldest and <= FeatureLevel.Newest
         ? level
         : throw new NewerVersionException(
-            $"The cluster is at feature level {level}; this version knows levels {FeatureLevel.Oldest} to "
-            + $"{FeatureLevel.Newest} only: update this broker.");
+            $"The cluster is at feature level {level}; this version supports only levels {FeatureLevel.Oldest} to "
+            + $"{FeatureLevel.Newest}: upgrade this broker.");
 
     private ClusterImage Register(BrokerRegistered record, long index)
     {
@@ -219,7 +219,7 @@ public sealed record ClusterImage
     private ClusterImage Fence(MetadataRecord record, BrokerId broker, ProcessIncarnation process, bool fenced)
     {
         BrokerRegistration? found = Brokers.GetValueOrDefault(broker);
-        Require(found?.Process == process, record, $"broker {broker} is not registered with that process");
+        Require(found?.Process == process, record, $"broker {broker} is not registered by that process");
         return this with { Brokers = Brokers.SetItem(broker, found! with { Fenced = fenced }) };
     }
 
@@ -236,7 +236,7 @@ public sealed record ClusterImage
         Require(
             !NamesById.ContainsKey(record.Topic) && !DeletedTopics.ContainsKey(record.Topic),
             record,
-            $"topic id {record.Topic} was used");
+            $"topic id {record.Topic} was already used");
         RequireReplicas(record, record.Partitions);
         var topic = new TopicImage(
             record.Topic, record.Name, PartitionTable.Of(Place(record.Partitions, index)), record.Configs);
@@ -247,7 +247,8 @@ public sealed record ClusterImage
     {
         TopicImage? topic = FindTopic(record.Topic);
         Require(topic is not null, record, $"topic id {record.Topic} is unknown");
-        Require(topic!.Partitions.Count == record.First, record, $"topic '{topic.Name}' ends elsewhere");
+        Require(
+            topic!.Partitions.Count == record.First, record, $"topic '{topic.Name}' has a different partition count");
         RequireReplicas(record, record.Partitions);
         return WithTopic(topic.With(topic.Partitions.Append(Place(record.Partitions, index))));
     }
@@ -320,7 +321,7 @@ public sealed record ClusterImage
             Require(partition is not null, record, $"{target.Topic}/{target.Partition} is unknown");
             bool isSet = !target.Replicas.IsDefaultOrEmpty
                 && target.Replicas.Distinct().Count() == target.Replicas.Length;
-            Require(isSet, record, $"{target.Topic}/{target.Partition} gets no replicas, or one of them twice");
+            Require(isSet, record, $"{target.Topic}/{target.Partition} has an empty or duplicate replica assignment");
             image = image.With(target.Topic, target.Partition, ReplicaMoves.Begin(partition!, target.Replicas, index));
         }
 

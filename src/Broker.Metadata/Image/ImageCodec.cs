@@ -38,13 +38,13 @@ public static class ImageCodec
                 ? FromSnapshot(snapshot)
                 : throw new NewerVersionException(
                     $"A metadata snapshot of format {snapshot.Format} and feature level {snapshot.Level} was written "
-                    + $"by a newer version: this one knows format {FormatVersion} and levels to "
-                    + $"{FeatureLevel.Newest} only; update this broker.");
+                    + $"by a newer version: this one supports format {FormatVersion} and levels up to "
+                    + $"{FeatureLevel.Newest}; upgrade this broker.");
         }
         catch (Exception e)
             when (e is MessagePackSerializationException or EndOfStreamException or ArgumentException)
         {
-            throw new MetadataRecordException("A metadata snapshot can't be read: its bytes are damaged.", e);
+            throw new MetadataRecordException("A metadata snapshot is corrupt.", e);
         }
     }
 

@@ -27,7 +27,7 @@ public static class BrokerPlanner
         {
             return Plan.Refuse(
                 RefusalReason.UnsupportedLevel,
-                $"Broker {details.Broker} knows feature levels {details.OldestLevel} to {details.NewestLevel}; this "
+                $"Broker {details.Broker} supports feature levels {details.OldestLevel} to {details.NewestLevel}; this "
                 + $"cluster is at {image.Level}. Start it with "
                 + $"{(image.Level > details.NewestLevel ? "a newer" : "an older")} version.");
         }
@@ -41,18 +41,18 @@ public static class BrokerPlanner
         {
             return Plan.Refuse(
                 RefusalReason.DuplicateBroker,
-                $"Broker id {details.Broker} belongs to a broker that is alive at {old.Peer} with another data "
-                + $"directory (incarnation {old.Incarnation}, not {details.Incarnation}): start this one with another "
-                + "broker.id, or, if it is to take that one's place, stop that one first.");
+                $"Broker id {details.Broker} is in use by a live broker at {old.Peer} with another data directory "
+                + $"(incarnation {old.Incarnation}, not {details.Incarnation}): start this one with another broker.id, "
+                + "or stop that broker first to replace it.");
         }
 
         if (old.IsAlive && old.Process != details.Process && seen == old.Process)
         {
             return Plan.Refuse(
                 RefusalReason.DuplicateBroker,
-                $"Broker {details.Broker} runs at {old.Peer} already, on this data directory or one that this is a "
-                + $"copy of (incarnation {details.Incarnation}): stop that process first, or delete this directory and "
-                + "start with another broker.id.");
+                $"Broker {details.Broker} is already running at {old.Peer}, on this data directory or a copy of it "
+                + $"(incarnation {details.Incarnation}): stop that process first, or delete this directory and start "
+                + "with another broker.id.");
         }
 
         return old.IsAlive && IsSame(old.Details, details) ? Plan.Nothing : Plan.Of(details);

@@ -19,7 +19,7 @@ public static class DrainPlanner
             return Plan.Refuse(
                 RefusalReason.LevelTooOld,
                 $"Draining a broker needs feature level {FeatureLevel.Draining}; this cluster is at {image.Level}. "
-                + "Update all brokers, then raise the level.");
+                + "Upgrade all brokers, then run `broker cluster finalize`.");
         }
 
         if (!image.Brokers.TryGetValue(broker, out BrokerRegistration? found))
@@ -42,8 +42,8 @@ public static class DrainPlanner
         $"Broker {broker} is not registered; the brokers are {string.Join(", ", image.Brokers.Keys)}.");
 
     internal static string GetsNone(BrokerId broker) =>
-        $"Broker {broker} is being drained and gets no new replicas: name another one, or let it stay (broker cluster "
-        + $"decommission {broker} --cancel).";
+        $"Broker {broker} is being drained and accepts no new replicas: choose another, or cancel the drain (broker "
+        + $"cluster decommission {broker} --cancel).";
 
     private static Refusal? CheckRoom(
         ClusterImage image, BrokerId leaving, IReadOnlyDictionary<BrokerId, RoomReport> disks)
@@ -55,7 +55,7 @@ public static class DrainPlanner
         ];
         if (takers.Length == 0)
         {
-            return NoRoom($"Without broker {leaving} no broker would be left that lives and takes replicas");
+            return NoRoom($"Broker {leaving} is the last live broker that accepts replicas");
         }
 
         (string Name, PartitionId Id, ImmutableArray<BrokerId> Replicas)[] there =
@@ -70,8 +70,8 @@ public static class DrainPlanner
             if (takers.All(replicas.Contains))
             {
                 return NoRoom(
-                    $"{name} has its replicas on {string.Join(", ", replicas)}, and no other broker "
-                    + $"lives that could take the one of broker {leaving}",
+                    $"{name} has replicas on {string.Join(", ", replicas)}, and no other live broker can replace "
+                    + $"broker {leaving}",
                     ", or reassign that partition to fewer replicas");
             }
         }
@@ -85,8 +85,8 @@ public static class DrainPlanner
             if (!room.Has(roomiest, id))
             {
                 return NoRoom(
-                    $"{name} takes {room.SizeOf(id)} bytes, and beside what else would have to go there no other "
-                    + "broker has that much room on its disk",
+                    $"{name} needs {room.SizeOf(id)} bytes, and no other broker has enough disk space after the other "
+                    + "planned moves",
                     ", or delete records");
             }
 
@@ -97,5 +97,5 @@ public static class DrainPlanner
     }
 
     private static Refusal NoRoom(string why, string or = "") => new(
-        RefusalReason.NoRoom, $"{why}: start another broker first, or let one stay that is being drained{or}.");
+        RefusalReason.NoRoom, $"{why}: start another broker first, or cancel another broker's drain{or}.");
 }

@@ -18,8 +18,8 @@ public static class FeatureLevelPlanner
         {
             return Plan.Refuse(
                 RefusalReason.InvalidLevel,
-                $"The cluster is at feature level {image.Level}, and goes back to none: what was written at it could "
-                + "not be read any more.");
+                $"The cluster is at feature level {image.Level} and cannot be downgraded: data written at this level "
+                + "would be unreadable.");
         }
 
         ImmutableArray<BrokerRegistration> older =
@@ -28,15 +28,15 @@ public static class FeatureLevelPlanner
         {
             return Plan.Refuse(
                 RefusalReason.UnsupportedLevel,
-                $"{string.Join(", ", older.Select(Told))}, so that the cluster stays at {image.Level}: update and "
-                + "restart it, or stop it if it is not to come back; then run `broker cluster finalize` again.");
+                $"{string.Join(", ", older.Select(Told))}, so the cluster stays at {image.Level}: upgrade and restart "
+                + "it, or stop it if it is being retired; then run `broker cluster finalize` again.");
         }
 
         return level <= FeatureLevel.Newest
             ? Plan.Of(new FeatureLevelRaised(level))
             : Plan.Refuse(
                 RefusalReason.UnsupportedLevel,
-                $"This version knows feature levels {FeatureLevel.Oldest} to {FeatureLevel.Newest}, not {level}.");
+                $"This version supports feature levels {FeatureLevel.Oldest} to {FeatureLevel.Newest}, not {level}.");
     }
 
     /// <summary>Null where the cluster is at the level that something needs.</summary>
@@ -45,7 +45,7 @@ public static class FeatureLevelPlanner
         ? null
         : new Refusal(
             RefusalReason.LevelTooOld,
-            $"{what} needs feature level {level}; this cluster is at {image.Level}. Update all brokers, then run "
+            $"{what} needs feature level {level}; this cluster is at {image.Level}. Upgrade all brokers, then run "
             + "`broker cluster finalize`.");
 
     private static string Told(BrokerRegistration broker) =>

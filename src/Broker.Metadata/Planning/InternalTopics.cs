@@ -68,13 +68,14 @@ public static class InternalTopics
     /// <summary>Null if a topic of this name may be created at the cluster's feature level.</summary>
     internal static Refusal? CheckCreate(ClusterImage image, string name) => name switch
     {
-        ConsumerOffsets => FeatureLevelPlanner.Require(image, FeatureLevel.Groups, "A group of consumers"),
+        ConsumerOffsets => FeatureLevelPlanner.Require(image, FeatureLevel.Groups, "A consumer group"),
         TransactionState => FeatureLevelPlanner.Require(image, FeatureLevel.Transactions, "A transaction"),
         _ => null,
     };
 
     /// <summary>Null if clients may delete or grow a topic of this name.</summary>
     internal static Refusal? CheckChange(string name) => IsInternal(name)
-        ? new Refusal(RefusalReason.InternalTopic, $"Topic '{name}' is internal: it is neither deleted nor grown.")
+        ? new Refusal(
+            RefusalReason.InternalTopic, $"Topic '{name}' is internal: it cannot be deleted or given more partitions.")
         : null;
 }

@@ -12,7 +12,7 @@ public static class ProducerIdPlanner
     {
         if (!image.Brokers.TryGetValue(broker, out BrokerRegistration? found) || found.Process != process)
         {
-            return Plan.Refuse(RefusalReason.StaleBroker, $"Broker {broker} is not registered with that process.");
+            return Plan.Refuse(RefusalReason.StaleBroker, $"Broker {broker} is not registered by that process.");
         }
 
         return Plan.Of(new ProducerIdsAllocated(broker, image.NextProducerId, BlockSize));

@@ -17,21 +17,22 @@ public static class ReassignmentPlanner
         ClusterImage image, ReassignmentWish wish, TopicDefaults defaults, out PartitionTarget? target)
     {
         target = null;
-        if (FeatureLevelPlanner.Require(image, FeatureLevel.Reassignments, "Moving replicas") is { } tooOld)
+        if (FeatureLevelPlanner.Require(image, FeatureLevel.Reassignments, "Reassigning partitions") is { } tooOld)
         {
             return tooOld;
         }
 
         if (image.FindTopic(wish.Topic) is not { } topic)
         {
-            return new Refusal(RefusalReason.UnknownTopic, $"There is no topic '{wish.Topic}'.");
+            return new Refusal(RefusalReason.UnknownTopic, $"Topic '{wish.Topic}' does not exist.");
         }
 
         if ((uint)wish.Partition >= (uint)topic.Partitions.Count)
         {
             return new Refusal(
                 RefusalReason.UnknownTopic,
-                $"Topic '{wish.Topic}' has partitions 0 to {topic.Partitions.Count - 1}, none {wish.Partition}.");
+                $"Topic '{wish.Topic}' has partitions 0 to {topic.Partitions.Count - 1}; partition {wish.Partition} "
+                + "does not exist.");
         }
 
         PartitionImage partition = topic.Partitions[wish.Partition];
@@ -66,7 +67,7 @@ public static class ReassignmentPlanner
         partition.Reassignment is null
             ? new Refusal(
                 RefusalReason.NoReassignmentInProgress,
-                $"No replica of {wish.Topic}/{wish.Partition} is being moved: there is nothing to cancel.")
+                $"No reassignment of {wish.Topic}/{wish.Partition} is in progress: there is nothing to cancel.")
             : null;
 
     private static Refusal? CheckReplicas(
@@ -78,12 +79,12 @@ public static class ReassignmentPlanner
     {
         if (replicas.IsEmpty)
         {
-            return Refuse("A partition must have at least one replica; null, not an empty list, cancels a move.");
+            return Refuse("A partition must have at least one replica; to cancel a reassignment, pass null.");
         }
 
         if (replicas.Distinct().Count() != replicas.Length)
         {
-            return Refuse($"Replicas {string.Join(", ", replicas)} name a broker twice.");
+            return Refuse($"The replica list {string.Join(", ", replicas)} contains a broker twice.");
         }
 
         int least = topic.Configs.ContainsKey(TopicConfigTable.MinInSyncReplicas)
@@ -92,8 +93,9 @@ public static class ReassignmentPlanner
         if (replicas.Length < least)
         {
             return Refuse(
-                $"With {replicas.Length} replicas nothing could be written to '{topic.Name}', whose "
-                + $"{TopicConfigTable.MinInSyncReplicas} is {least}: name more, or lower that first.");
+                $"{replicas.Length} replicas are too few for '{topic.Name}', whose "
+                + $"{TopicConfigTable.MinInSyncReplicas} is {least}: assign more replicas, or lower that config "
+                + "first.");
         }
 
         return CheckBrokers(image, partition, replicas);
@@ -114,7 +116,7 @@ public static class ReassignmentPlanner
             bool isNew = !partition.Replicas.Contains(replica);
             if (isNew && broker.Fenced)
             {
-                return Refuse($"Broker {replica} is gone or silent: start it first, or name another one.");
+                return Refuse($"Broker {replica} is down or unreachable: start it, or choose another.");
             }
 
             if (isNew && broker.IsDraining)
@@ -126,7 +128,8 @@ public static class ReassignmentPlanner
         int alive = replicas.Count(image.IsAlive);
         return alive > replicas.Length / 2
             ? null
-            : Refuse($"Of brokers {string.Join(", ", replicas)} only {alive} are alive, which is no majority.");
+            : Refuse($"Of brokers {string.Join(", ", replicas)} only {alive} are alive, which is not a majority. Start "
+                + "the others first.");
     }
 
     private static Refusal Refuse(string message) => new(RefusalReason.InvalidReplicaAssignment, message);

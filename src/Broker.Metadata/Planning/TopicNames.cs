@@ -9,7 +9,7 @@ public static class TopicNames
     public static Refusal? Check(string name) => name switch
     {
         "" => Refuse("A topic name must not be empty."),
-        "." or ".." => Refuse($"A topic must not be called '{name}'."),
+        "." or ".." => Refuse($"A topic name must not be '{name}'."),
         { Length: > MaxLength } => Refuse(
             $"A topic name has at most {MaxLength} characters; this one has {name.Length}."),
         _ when !name.All(IsAllowed) => Refuse(
@@ -30,7 +30,8 @@ public static class TopicNames
             existing => existing != name && existing.Length == name.Length && Fold(existing) == folded);
         return other is null
             ? null
-            : Refuse($"Topic '{name}' collides with topic '{other}': '.' and '_' are one character in metric names.");
+            : Refuse($"Topic '{name}' collides with topic '{other}': metric names do not distinguish '.' from '_'. "
+                + "Choose another name.");
     }
 
     private static bool IsAllowed(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-';

@@ -41,11 +41,11 @@ public static class TopicPlanner
 
     public static Plan Delete(ClusterImage image, string name) => image.FindTopic(name) is { } topic
         ? Delete(topic)
-        : Plan.Refuse(RefusalReason.UnknownTopic, $"There is no topic '{name}'.");
+        : Plan.Refuse(RefusalReason.UnknownTopic, $"Topic '{name}' does not exist.");
 
     public static Plan Delete(ClusterImage image, TopicId id) => image.FindTopic(id) is { } topic
         ? Delete(topic)
-        : Plan.Refuse(RefusalReason.UnknownTopicId, $"There is no topic with id {id}.");
+        : Plan.Refuse(RefusalReason.UnknownTopicId, $"Topic id {id} does not exist.");
 
     private static Plan Delete(TopicImage topic) =>
         InternalTopics.CheckChange(topic.Name) ?? Plan.Of(new TopicDeleted(topic.Id));
@@ -65,7 +65,7 @@ public static class TopicPlanner
     {
         if (image.FindTopic(name) is not { } topic)
         {
-            return Plan.Refuse(RefusalReason.UnknownTopic, $"There is no topic '{name}'.");
+            return Plan.Refuse(RefusalReason.UnknownTopic, $"Topic '{name}' does not exist.");
         }
 
         if (InternalTopics.CheckChange(name) is { } isInternal)
@@ -78,8 +78,8 @@ public static class TopicPlanner
         {
             return Plan.Refuse(
                 RefusalReason.InvalidPartitions,
-                $"Topic '{name}' has {count} partitions; it can be brought to {count + 1} up to "
-                + $"{defaults.MaxPartitions}, not to {total}.");
+                $"Topic '{name}' has {count} partitions; the new count must be from {count + 1} to "
+                + $"{defaults.MaxPartitions}, not {total}.");
         }
 
         int factor = topic.Partitions[0].Target.Length;
@@ -101,7 +101,8 @@ public static class TopicPlanner
         return InternalTopics.IsAlwaysFlushed(name)
             ? new Refusal(
                 RefusalReason.InvalidConfig,
-                $"Topic '{name}' can't be '{TopicConfigTable.Relaxed}': it is always flushed before it is answered.")
+                $"Topic '{name}' can't be '{TopicConfigTable.Relaxed}': its writes are always flushed before they are "
+                + "acknowledged.")
             : FeatureLevelPlanner.Require(image, FeatureLevel.Relaxed, "A relaxed topic");
     }
 
@@ -119,7 +120,7 @@ public static class TopicPlanner
         {
             return new Refusal(
                 RefusalReason.InvalidPartitions,
-                $"A topic can have 1 up to {defaults.MaxPartitions} partitions, or -1 for the default; not {count}.");
+                $"The partition count must be from 1 to {defaults.MaxPartitions}, or -1 for the default; not {count}.");
         }
 
         return ReplicaPlacer.Place(image, null, count, factor, doubted, out partitions);
@@ -136,7 +137,7 @@ public static class TopicPlanner
         {
             return new Refusal(
                 RefusalReason.InvalidRequest,
-                "A topic with given replicas must leave the numbers of partitions and replicas at -1.");
+                "With a replica assignment, the partition count and replication factor must be -1.");
         }
 
         ImmutableArray<PartitionAssignment> ordered = [.. wish.Assignments.OrderBy(given => given.Partition)];
@@ -144,7 +145,8 @@ public static class TopicPlanner
         {
             return new Refusal(
                 RefusalReason.InvalidReplicaAssignment,
-                $"Given replicas must name every partition once, from 0 on, and at most {defaults.MaxPartitions}.");
+                "A replica assignment must list consecutive partitions from 0, each once, and at most "
+                + $"{defaults.MaxPartitions}.");
         }
 
         int factor = ordered[0].Replicas.IsDefault ? 0 : ordered[0].Replicas.Length;
@@ -162,7 +164,7 @@ public static class TopicPlanner
         partitions = given;
         if (given.Length != count)
         {
-            return Refuse($"Replicas are given for {given.Length} partitions where {count} are new.");
+            return Refuse($"The replica assignment covers {given.Length} partitions, but {count} are being added.");
         }
 
         for (int i = 0; i < count; i++)
@@ -175,7 +177,7 @@ public static class TopicPlanner
 
             if (replicas.Distinct().Count() != factor)
             {
-                return Refuse($"Replicas {string.Join(", ", replicas)} name a broker twice.");
+                return Refuse($"The replica list {string.Join(", ", replicas)} contains a broker twice.");
             }
 
             foreach (BrokerId replica in replicas)

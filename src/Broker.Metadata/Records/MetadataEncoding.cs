@@ -51,7 +51,7 @@ internal static class MetadataEncoding
         {
             if (reader.ReadBytes() is not { Length: Size } read)
             {
-                throw new MessagePackSerializationException("An identity must have 16 bytes.");
+                throw new MessagePackSerializationException("A UUID must have 16 bytes.");
             }
 
             Span<byte> bytes = stackalloc byte[Size];

@@ -42,7 +42,7 @@ public static class RecordCodec
         catch (Exception e)
             when (e is MessagePackSerializationException or EndOfStreamException or OverflowException)
         {
-            throw new MetadataRecordException("A metadata entry can't be read: its bytes are damaged.", e);
+            throw new MetadataRecordException("A metadata entry is corrupt.", e);
         }
     }
 
@@ -65,7 +65,7 @@ public static class RecordCodec
         int kind = ahead.ReadInt32();
         return MessagePackSerializer.Deserialize<MetadataRecord?>(ref reader, MetadataEncoding.Options)
             ?? throw new NewerVersionException(
-                $"A metadata record of kind {kind} was written by a newer version than this one, which knows feature "
-                + $"levels to {FeatureLevel.Newest}: update this broker.");
+                $"A metadata record of kind {kind} was written by a newer version; this one supports feature levels up "
+                + $"to {FeatureLevel.Newest}: upgrade this broker.");
     }
 }

@@ -56,6 +56,6 @@ internal static class SealedFile
                 path);
         return whole
             ? bytes[HeaderSize..]
-            : throw new MetadataLogDamagedException($"{path} is damaged: its checksum does not match");
+            : throw new MetadataLogDamagedException($"{path} is corrupt: its checksum does not match");
     }
 }

@@ -159,7 +159,8 @@ internal sealed class Follower : IAsyncDisposable
         ClusterId known = _feed.Image.ClusterId;
         if (!known.IsEmpty && image.ClusterId != known)
         {
-            throw new MetadataRecordException($"The metadata group is cluster {image.ClusterId}, not {known}.");
+            throw new MetadataRecordException(
+                $"The metadata quorum belongs to cluster {image.ClusterId}, not {known}. Check metadata.voters.");
         }
     }
 }

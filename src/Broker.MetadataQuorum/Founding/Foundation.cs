@@ -49,7 +49,7 @@ internal sealed class Foundation
         }
         catch (MetadataLogDamagedException damage) when (_options.Voters.Length > 1)
         {
-            _environment.Log.VoteLost($"the note of it can't be read: {damage.Message}");
+            _environment.Log.VoteLost($"its bootstrap record is unreadable: {damage.Message}");
         }
 
         if (!votes)
@@ -63,7 +63,7 @@ internal sealed class Foundation
     private bool MayVote(FounderNote note)
     {
         string? lost = note.Incarnation != _options.Incarnation ? "with another data directory"
-            : !_environment.Files.DirectoryExists(_options.Directory) ? "its log is gone"
+            : !_environment.Files.DirectoryExists(_options.Directory) ? "its log is missing"
             : null;
         if (lost is not null)
         {
@@ -79,7 +79,7 @@ internal sealed class Foundation
     {
         if (note is null && _environment.Files.DirectoryExists(_options.Directory) && _logFiles.Exist)
         {
-            _environment.Log.VoteLost("nothing says with whom it was founded");
+            _environment.Log.VoteLost("its bootstrap record is missing");
             return false;
         }
 
@@ -115,7 +115,7 @@ internal sealed class Foundation
     public void GiveUp(string damage)
     {
         string kept = KeptDirectories.MoveDamaged(_environment.Files, _options.Directory.TrimEnd('/'));
-        _environment.Log.VoteLost($"its log is damaged ({damage}) and was set aside as {kept}");
+        _environment.Log.VoteLost($"its log is corrupt ({damage}) and was moved to {kept}");
         _standing = _standing with { Kind = StandingKind.Follower, Founders = [] };
     }
 

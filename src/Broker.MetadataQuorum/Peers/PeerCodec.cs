@@ -144,7 +144,7 @@ internal static class PeerCodec
         byte[] bytes = reader.ReadBytes().GetValueOrDefault().ToArray();
         return bytes.Length == IdentitySize
             ? new Guid(bytes, bigEndian: true)
-            : throw new MessagePackSerializationException("An identity must have 16 bytes.");
+            : throw new MessagePackSerializationException("A UUID must have 16 bytes.");
     }
 
     public static void Expect(ref MessagePackReader reader, int values)

@@ -60,8 +60,8 @@ internal sealed class Seat : IAsyncDisposable
             if (_roll.Voters.SetEquals([_options.Self]))
             {
                 throw new StorageException(
-                    $"{damage.Message}. No other broker votes, so nobody else has it: restore it from a copy, or "
-                    + "salvage it with 'broker recover'",
+                    $"{damage.Message}. This is the only voter, so there is no other copy: restore it from a backup, "
+                    + "or salvage it with 'broker recover'",
                     damage);
             }
 
@@ -82,7 +82,7 @@ internal sealed class Seat : IAsyncDisposable
         if (known != offer.Cluster)
         {
             return known.IsEmpty
-                ? "it has not heard of any cluster yet: wait until it follows"
+                ? "it has not joined a cluster yet: wait until it is an observer"
                 : $"it belongs to cluster {known}";
         }
 
@@ -94,10 +94,10 @@ internal sealed class Seat : IAsyncDisposable
             {
                 if (stale.Roll.Version > offer.Roll.Version)
                 {
-                    return $"it knows newer voters: {stale.Roll}";
+                    return $"it has a newer voter set: {stale.Roll}";
                 }
 
-                return "it has not left its old place among the voters yet: try again";
+                return "its removal from the voters is still in progress: try again";
             }
 
             if (_voter is null)

@@ -27,7 +27,7 @@ internal sealed class VoterChanges(
     {
         if (Interlocked.Exchange(ref _changing, 1) != 0)
         {
-            return Refused("another change of the metadata voters is under way: try again when it is done");
+            return Refused("another metadata voter change is in progress: try again when it is done");
         }
 
         try
@@ -38,11 +38,11 @@ internal sealed class VoterChanges(
         }
         catch (NotLeaderException)
         {
-            return Unknown("the metadata group changed its leader meanwhile");
+            return Unknown("the metadata leader changed during the request");
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
-            return Unknown("it took too long, or this broker stops");
+            return Unknown("the request timed out, or this broker is shutting down");
         }
         finally
         {
@@ -62,9 +62,10 @@ internal sealed class VoterChanges(
         if (voters.Contains(change.Broker) == change.Adds)
         {
             return change.Adds
-                ? new VoterOutcome(VoterStatus.AlreadyVotes, $"broker {change.Broker} is a metadata voter already")
+                ? new VoterOutcome(VoterStatus.AlreadyVotes, $"broker {change.Broker} is already a metadata voter")
                 : new VoterOutcome(
-                    VoterStatus.NoVoter, $"broker {change.Broker} is no metadata voter; they are {voter.Roll}");
+                    VoterStatus.NoVoter,
+                    $"broker {change.Broker} is not a metadata voter; the voters are {voter.Roll}");
         }
 
         return await (change.Adds
@@ -80,7 +81,7 @@ internal sealed class VoterChanges(
         if (answer is not { IsEmpty: false } bytes)
         {
             return Refused(
-                $"broker {broker} does not answer: start it, wait until it follows the metadata, and try again");
+                $"broker {broker} is not responding: start it, wait until it is an observer, and try again");
         }
 
         if (SeatCodec.ReadTaken(bytes) is { } refusal)
@@ -95,7 +96,7 @@ internal sealed class VoterChanges(
 
         return await voter.AddAsync(broker, cancellation)
             ? await SettleAsync(voter, broker, cancellation)
-            : Refused($"broker {broker} did not catch up with the metadata log: try again, it goes on following");
+            : Refused($"broker {broker} did not catch up with the metadata log and remains an observer: try again");
     }
 
     private async ValueTask<VoterOutcome> RemoveAsync(Voter voter, BrokerId broker, CancellationToken cancellation)
@@ -118,7 +119,7 @@ internal sealed class VoterChanges(
 
         return await voter.RemoveAsync(broker, cancellation)
             ? await SettleAsync(voter, broker, cancellation)
-            : Refused("the metadata group did not take the change: try again");
+            : Refused("the metadata quorum did not accept the change: try again");
     }
 
     // Of the voters that would be, a majority has to answer and be able to vote.
@@ -131,8 +132,8 @@ internal sealed class VoterChanges(
             || (reports.TryGetValue(voter, out SeatReport? report) && report.Votes))];
         return able.Length > voters.Count / 2
             ? null
-            : $"of the metadata voters {string.Join(", ", voters)} that would be, only {string.Join(", ", able)} "
-                + "could vote now, which is no majority: bring the others back, or remove those first that are gone";
+            : $"of the resulting metadata voters {string.Join(", ", voters)}, only {string.Join(", ", able)} can vote "
+                + "now, which is not a majority: restart the others, or remove the lost voters first";
     }
 
     private async ValueTask<bool> ComeToRestAsync(Voter voter, CancellationToken cancellation)
@@ -168,5 +169,5 @@ internal sealed class VoterChanges(
     private static VoterOutcome Refused(string why) => new(VoterStatus.Refused, why);
 
     private static VoterOutcome Unknown(string why) =>
-        new(VoterStatus.Unknown, $"{why}: list the voters to see what became of it");
+        new(VoterStatus.Unknown, $"{why}: list the voters to check the outcome");
 }

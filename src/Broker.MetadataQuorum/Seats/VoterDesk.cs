@@ -86,7 +86,7 @@ internal sealed class VoterDesk(
         catch (OperationCanceledException)
         {
             return new VoterOutcome(
-                VoterStatus.Unknown, "no metadata leader answered in time: list the voters to see what became of it");
+                VoterStatus.Unknown, "no metadata leader responded in time: list the voters to check the outcome");
         }
     }
 

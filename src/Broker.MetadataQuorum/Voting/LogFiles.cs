@@ -84,7 +84,7 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
         {
             if (time.GetElapsedTime(since) > Patience)
             {
-                throw new StorageException($"{Checkpoint} does not come to rest at {committed}, {last}");
+                throw new StorageException($"{Checkpoint} did not stabilize at {committed}, {last}");
             }
 
             await Task.Delay(Pause, time, token);
@@ -100,5 +100,5 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
     private (long Committed, long Last) ReadCheckpoint() =>
         LogBounds.Decode(WholeFile.Read(files, Checkpoint)) is { } bounds
             ? (bounds.Committed, bounds.Last)
-            : throw new StorageException($"{Checkpoint} is not of the version that is known here");
+            : throw new StorageException($"{Checkpoint} has an unsupported version");
 }

@@ -240,7 +240,8 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     {
         if (!_reserve.EnsureSlice())
         {
-            throw new StorageFullException("no room for the metadata log: the disk's reserve is used up");
+            throw new StorageFullException(
+                "no disk space for the metadata log: the reserve is exhausted; free disk space");
         }
     }
 

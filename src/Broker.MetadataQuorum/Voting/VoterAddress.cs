@@ -19,5 +19,5 @@ internal static class VoterAddress
         && host.StartsWith(Prefix, StringComparison.Ordinal)
         && int.TryParse(host.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int id)
             ? new BrokerId(id)
-            : throw new InvalidOperationException($"{address} is no voter's address.");
+            : throw new InvalidOperationException($"{address} is not a voter address.");
 }

@@ -22,7 +22,7 @@ internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfi
     public Action<VoterRoll, VoterRoll>? Saved { get; init; }
 
     /// <summary>What is in force here. <see cref="Load"/> was called before.</summary>
-    public VoterRoll Roll => _roll ?? throw new InvalidOperationException("Not loaded.");
+    public VoterRoll Roll => _roll ?? throw new InvalidOperationException("The voter set is not loaded.");
 
     public VoterSet Load()
     {

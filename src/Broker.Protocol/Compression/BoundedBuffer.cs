@@ -79,5 +79,5 @@ public sealed class BoundedBuffer(int maxBytes) : IBufferWriter<byte>, IDisposab
         _bytes = larger;
     }
 
-    private ProtocolException TooLarge() => new($"the compressed records inflate to more than {maxBytes} bytes");
+    private ProtocolException TooLarge() => new($"the records decompress to more than {maxBytes} bytes");
 }

@@ -28,7 +28,7 @@ internal abstract class ChunkDecoder(int maxBytes) : IDisposable
             CompressionType.Snappy => new SnappyChunkDecoder(source, maxBytes, Math.Min(maxBytes, maxBufferBytes)),
             CompressionType.Lz4 => new Lz4ChunkDecoder(source, maxBytes),
             CompressionType.Zstd => ZstdChunkDecoder.Create(source, maxBytes, maxBufferBytes),
-            _ => throw new ProtocolException($"codec {(byte)type} is not known"),
+            _ => throw new ProtocolException($"unknown compression codec {(byte)type}"),
         };
 
     /// <summary>Returns the next chunk, valid until the next call. Empty at the end of the stream.</summary>

@@ -45,7 +45,7 @@ public static class Codec
                 CompressZstd(source.Span, level ?? ZstdLevel, target);
                 break;
             default:
-                throw new ArgumentOutOfRangeException(nameof(type), type, "not a codec");
+                throw new ArgumentOutOfRangeException(nameof(type), type, "unknown compression codec");
         }
     }
 
@@ -60,7 +60,7 @@ public static class Codec
         catch (Exception e) when (e is not (ProtocolException or OutOfMemoryException))
         {
             // The libraries have exceptions of every kind for broken input; to the protocol it is one thing.
-            throw new ProtocolException($"the records can't be inflated as {type}: {e.Message}", e);
+            throw new ProtocolException($"the records cannot be decompressed as {type}: {e.Message}", e);
         }
     }
 
@@ -96,7 +96,7 @@ public static class Codec
 
                 break;
             default:
-                throw new ProtocolException($"codec {(byte)type} is not known");
+                throw new ProtocolException($"unknown compression codec {(byte)type}");
         }
     }
 

@@ -31,7 +31,7 @@ internal static class SnappyFraming
 
         if (source.Length < JavaHeaderSize)
         {
-            throw new ProtocolException("the snappy header is cut off");
+            throw new ProtocolException("the snappy header is truncated");
         }
 
         ReadOnlySpan<byte> rest = source[JavaHeaderSize..];
@@ -46,7 +46,7 @@ internal static class SnappyFraming
             rest = rest[sizeof(int)..];
             if (length < 0 || length > rest.Length)
             {
-                throw new ProtocolException($"a snappy block of {length} bytes, {rest.Length} are left");
+                throw new ProtocolException($"a snappy block declares {length} bytes, but only {rest.Length} remain");
             }
 
             DecompressBlock(rest[..length], target);
@@ -59,7 +59,7 @@ internal static class SnappyFraming
         int length = Snappy.GetUncompressedLength(block);
         if (length < 0 || length > target.RoomLeft)
         {
-            throw new ProtocolException($"a snappy block that claims {length} bytes inflates past the bound");
+            throw new ProtocolException($"a snappy block of {length} bytes exceeds the decompression limit");
         }
 
         target.Advance(Snappy.Decompress(block, target.GetSpan(length)));

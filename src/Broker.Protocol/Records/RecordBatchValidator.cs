@@ -26,7 +26,8 @@ public static class RecordBatchValidator
             // The magic stands at the same place in every format, so an old one can be named even if the rest is short.
             byte magic = bytes.Length > RecordBatchLayout.Magic ? bytes[RecordBatchLayout.Magic] : byte.MaxValue;
             return magic < RecordBatchLayout.CurrentMagic
-                ? Refuse(default, BatchFault.UnsupportedMagic, $"message format {magic} is not served")
+                ? Refuse(default, BatchFault.UnsupportedMagic,
+                    $"message format {magic} is not supported; upgrade the client")
                 : Refuse(default, BatchFault.Truncated, $"{bytes.Length} bytes are too few for a record batch");
         }
 
@@ -61,13 +62,14 @@ public static class RecordBatchValidator
     {
         if (header.Magic != RecordBatchLayout.CurrentMagic)
         {
-            return Refuse(header, BatchFault.UnsupportedMagic, $"message format {header.Magic} is not served");
+            return Refuse(header, BatchFault.UnsupportedMagic,
+                $"message format {header.Magic} is not supported; upgrade the client");
         }
 
         if (header.SizeInBytes != batch.Length)
         {
             return Refuse(header, BatchFault.Truncated,
-                $"the batch says it has {header.SizeInBytes} bytes, {batch.Length} were sent; only one may be");
+                $"the batch declares {header.SizeInBytes} bytes, but {batch.Length} were sent; send exactly one batch");
         }
 
         if (batch.Length > rules.MaxBatchBytes)
@@ -78,7 +80,7 @@ public static class RecordBatchValidator
 
         if (header.Crc != Crc32C.Compute(batch[RecordBatchLayout.Attributes..]))
         {
-            return Refuse(header, BatchFault.CorruptCrc, "the batch's checksum does not match its bytes");
+            return Refuse(header, BatchFault.CorruptCrc, "the batch is corrupt: its checksum does not match");
         }
 
         return CheckFields(header);
@@ -89,19 +91,20 @@ public static class RecordBatchValidator
         RecordBatchAttributes attributes = header.Attributes;
         if (attributes.Compression > CompressionType.Zstd)
         {
-            return Refuse(header, BatchFault.UnsupportedCodec, $"codec {(byte)attributes.Compression} is not known");
+            return Refuse(
+                header, BatchFault.UnsupportedCodec, $"unknown compression codec {(byte)attributes.Compression}");
         }
 
         if (!attributes.IsKnown || attributes.IsControl)
         {
             return Refuse(header, BatchFault.InvalidRecord,
-                $"attributes {attributes.Bits:x4} are not for a producer to set");
+                $"a producer must not set attributes {attributes.Bits:x4}");
         }
 
         if (header.RecordCount <= 0 || header.LastOffsetDelta != header.RecordCount - 1)
         {
             return Refuse(header, BatchFault.InvalidRecord,
-                $"{header.RecordCount} records do not go with a last offset delta of {header.LastOffsetDelta}");
+                $"record count {header.RecordCount} does not match last offset delta {header.LastOffsetDelta}");
         }
 
         bool namesProducer = header.ProducerEpoch >= 0 && header.BaseSequence >= 0;

@@ -27,7 +27,7 @@ public ref struct RecordHeaderEnumerator
         _left--;
         if (!RecordParser.TryReadHeader(_bytes, ref _position, out RecordHeaderView header))
         {
-            throw new ProtocolException("a record's header runs past its end");
+            throw new ProtocolException("a record header is truncated");
         }
 
         Current = header;

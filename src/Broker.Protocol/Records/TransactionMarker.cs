@@ -37,13 +37,13 @@ public readonly record struct TransactionMarker(bool IsCommit, int CoordinatorEp
         using var reader = new RecordBatchReader();
         reader.Open(batch);
         if (!reader.TryRead(out RecordView record) || record.Key.Length < KeySize)
-            throw new ProtocolException("A control batch has no record that says what it is.");
+            throw new ProtocolException("A control batch has no valid control record.");
 
         short kind = BinaryPrimitives.ReadInt16BigEndian(record.Key[sizeof(short)..]);
         if (kind is not (Abort or Commit))
             return null;
         if (record.Value.Length < ValueSize)
-            throw new ProtocolException("A transaction's marker does not name its coordinator.");
+            throw new ProtocolException("A transaction marker has no coordinator epoch.");
         return new TransactionMarker(
             kind == Commit, BinaryPrimitives.ReadInt32BigEndian(record.Value[sizeof(short)..]));
     }

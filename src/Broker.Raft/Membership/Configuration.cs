@@ -54,7 +54,7 @@ public sealed class Configuration : IEquatable<Configuration>
         foreach (BrokerId learner in sorted)
         {
             if (voters.Contains(learner))
-                throw new ArgumentException($"{learner} votes already", nameof(learners));
+                throw new ArgumentException($"{learner} is already a voter", nameof(learners));
         }
 
         return new Configuration(voters, null, sorted);

@@ -52,7 +52,7 @@ internal sealed class ConfigurationHistory
     public void Append(in ConfigurationEntry entry)
     {
         if (entry.Index <= Index)
-            throw new RaftInvariantException($"Configuration {entry} comes after that of {Index}.");
+            throw new RaftInvariantException($"Configuration {entry} is out of order: the latest is at index {Index}.");
 
         _entries.Add(entry);
         Current = entry.Configuration;

@@ -227,7 +227,8 @@ internal sealed class Follower : RoleState
 
         if (own is { } term && term != append.PrevTerm)
             throw new RaftInvariantException(
-                $"Committed entry {append.PrevIndex} is of term {term}; leader {append.From} says {append.PrevTerm}.");
+                $"Committed entry {append.PrevIndex} has term {term}, but leader {append.From} sent term "
+                + $"{append.PrevTerm}.");
 
         return true;
     }

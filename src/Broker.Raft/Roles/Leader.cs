@@ -103,7 +103,7 @@ internal sealed partial class Leader : RoleState
     public override LogChange Receive(in RaftMessage message)
     {
         if (message.Kind is MessageKind.Append or MessageKind.Heartbeat or MessageKind.BeginAnew)
-            throw new RaftInvariantException($"{message.From} leads term {Core.CurrentTerm} too.");
+            throw new RaftInvariantException($"{message.From} is a second leader in term {Core.CurrentTerm}.");
 
         if (Find(message.From) is not { } follower)
             return LogChange.None;

@@ -153,7 +153,7 @@ internal sealed class CompactionLane : IDisposable
             _record.Count(step);
             _pace.Spent(Math.Max(step.BytesRead + step.BytesWritten, LeastCost));
             if (step.BytesWritten > 0 && !_services.Reserve.TryTake(step.BytesWritten, fromReserve: false))
-                throw new StorageFullException("there is no room beside what it would replace");
+                throw new StorageFullException("not enough disk space for the compacted segment");
         }
         catch (StorageException failure) when (failure is not FlushFailedException)
         {

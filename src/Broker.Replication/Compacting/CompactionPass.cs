@@ -54,7 +54,7 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
         try
         {
             if (!await replica.Owner.Lane.RunAsync(() => replica.Log.Adopt(ready)))
-                _refused = new StorageException("the log is not what it was any more");
+                _refused = new StorageException("the log changed during compaction");
         }
         catch (Exception failure)
         {

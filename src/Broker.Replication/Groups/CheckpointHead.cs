@@ -41,7 +41,7 @@ internal static class CheckpointHead
         }
 
         if (layout != Layout)
-            throw new StorageException($"A checkpoint has layout {-layout}; this broker knows {-Layout}.");
+            throw new StorageException($"Checkpoint layout {-layout} is unsupported; expected {-Layout}.");
 
         highWatermark = new Offset(BinaryPrimitives.ReadInt64LittleEndian(checkpoint[8..]));
         var index = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(checkpoint[16..]));

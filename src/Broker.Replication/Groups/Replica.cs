@@ -47,7 +47,7 @@ public sealed class Replica
 
     internal ProposalQuota Quota { get; }
 
-    internal GroupOwner Owner => _owner ?? throw new InvalidOperationException($"{Id} has not begun yet.");
+    internal GroupOwner Owner => _owner ?? throw new InvalidOperationException($"{Id} has not started yet.");
 
     /// <summary>
     /// Puts a proposal into the group's mailbox. False: the group has too many or too much in hand; nothing was done

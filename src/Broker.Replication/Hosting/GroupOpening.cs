@@ -90,7 +90,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
     private bool MayHaveLostTail(ReplicaSpec spec, PartitionLog log, in GroupState known)
     {
         if (spec.IsRelaxed && environment.Power is null)
-            throw new InvalidOperationException($"{spec.Id} is relaxed, and nobody says whether the power failed.");
+            throw new InvalidOperationException($"{spec.Id} is relaxed, but power-loss detection is not configured.");
 
         if (log.Recovery is { HasUncertainTail: true, Damage: null })
             context.Log.UncertainTail(spec.Id, log.LastIndex, log.NextOffset);
@@ -115,7 +115,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         }
 
         string parent = Path.GetDirectoryName(path)
-            ?? throw new StorageException($"there is no directory above {path}");
+            ?? throw new StorageException($"{path} has no parent directory");
         MakeDirectory(parent, lane);
         files.CreateDirectory(path);
         lane.AddDirectory(parent);

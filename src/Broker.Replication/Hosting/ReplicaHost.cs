@@ -128,7 +128,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     public async Task<Replica> StartAsync(ReplicaSpec spec, IReplicaStateMachine machine)
     {
         if (Find(spec.Id) is not null)
-            throw new InvalidOperationException($"{spec.Id} runs here already.");
+            throw new InvalidOperationException($"{spec.Id} is already running on this broker.");
 
         int place = Interlocked.Increment(ref _placed) & int.MaxValue;
         WriteLane lane = _lanes[place % _lanes.Length];

@@ -21,36 +21,38 @@ internal sealed class ReplicationMetrics : IDisposable
     {
         _meter = meter;
         _tag = new KeyValuePair<string, object?>("broker", broker.Value);
-        _flush = _meter.CreateHistogram<double>("broker.replication.flush", "s", "Time of one shared flush.");
-        Count("broker.replication.appended", "By", "Entries proposed and appended here.", () => _appendedBytes);
-        Count("broker.replication.entries", "{entry}", "Entries proposed and appended here.", () => _appended);
-        Count("broker.replication.written", "By", "Written to logs, as leader or follower.", () => _writtenBytes);
-        Count("broker.replication.elected", "{election}", "Elections won here.", () => _elected);
-        Gauge("broker.replication.replicas", "{replica}", "Replicas here.", () => replicas().Count);
+        _flush = _meter.CreateHistogram<double>("broker.replication.flush", "s", "Duration of a shared log flush.");
+        Count("broker.replication.appended", "By", "Bytes appended as leader.", () => _appendedBytes);
+        Count("broker.replication.entries", "{entry}", "Entries appended as leader.", () => _appended);
+        Count("broker.replication.written", "By", "Bytes written to logs, as leader or follower.", () => _writtenBytes);
+        Count("broker.replication.elected", "{election}", "Leader elections won.", () => _elected);
+        Gauge("broker.replication.replicas", "{replica}", "Replicas on this broker.", () => replicas().Count);
         Gauge(
-            "broker.replication.leaders", "{replica}", "Replicas here that lead.",
+            "broker.replication.leaders", "{replica}", "Leaders on this broker.",
             () => replicas().Count(replica => replica.Status.IsLeader));
         Gauge(
-            "broker.replication.abstaining", "{replica}", "Replicas here that are damaged or not filled again.",
+            "broker.replication.abstaining", "{replica}", "Replicas that are corrupt or not yet re-replicated.",
             () => replicas().Count(replica => replica.Status.Abstains));
         Gauge(
-            "broker.replication.log.start.held", "{replica}", "Leaders here whose retention waits for a replica.",
+            "broker.replication.log.start.held", "{replica}", "Leaders whose retention is blocked by a replica.",
             () => replicas().Count(replica => replica.LogStartHolder != BrokerId.None));
         Gauge(
-            "broker.replication.changing", "{replica}", "Leaders here whose partitions' replicas move.",
+            "broker.replication.changing", "{replica}", "Leaders with a reassignment in progress.",
             () => replicas().Count(IsChanging));
         Count(
-            "broker.replication.catch.up", "By", "Read from disk for replicas that are new or far behind.",
+            "broker.replication.catch.up", "By", "Bytes read from disk for new or lagging replicas.",
             () => _caughtUpBytes);
-        Count("broker.replication.scrubbed", "By", "Read again and checked in the background.", () => Scrub.Bytes);
-        Count("broker.replication.scrub.damaged", "{damage}", "Damage that was met by it.", () => Scrub.Damaged);
+        Count("broker.replication.scrubbed", "By", "Bytes verified by the log scrubber.", () => Scrub.Bytes);
+        Count("broker.replication.scrub.damaged", "{damage}", "Corruptions found by scrubbing.", () => Scrub.Damaged);
         Gauge(
-            "broker.replication.scrub.last", "s", "When all logs were last checked, in Unix seconds; 0: not yet.",
+            "broker.replication.scrub.last", "s", "When the last full scrub finished, in Unix seconds; 0: never.",
             () => Scrub.LastPass);
-        Count("broker.replication.compaction.read", "By", "Read to compact logs.", () => Compaction.BytesRead);
-        Count("broker.replication.compaction.written", "By", "Left of it.", () => Compaction.BytesWritten);
+        Count("broker.replication.compaction.read", "By", "Bytes read by compaction.", () => Compaction.BytesRead);
+        Count("broker.replication.compaction.written", "By",
+            "Bytes retained by compaction.", () => Compaction.BytesWritten);
         Count("broker.replication.compaction.passes", "{pass}", "Logs compacted.", () => Compaction.Passes);
-        Count("broker.replication.compaction.failed", "{pass}", "Passes that did not end.", () => Compaction.Failed);
+        Count(
+            "broker.replication.compaction.failed", "{pass}", "Incomplete compaction passes.", () => Compaction.Failed);
         Gauge("broker.replication.peer.memory", "By", "Received entries that are not on disk yet.", () => memory.Used);
     }
 

@@ -18,7 +18,7 @@ internal sealed class GroupConfigurations
             return;
 
         if (!ConfigurationCodec.TryDecode(entry.Payload.Span, out Configuration? configuration))
-            throw new RaftInvariantException($"Entry {entry.Index} holds no configuration that this broker can read.");
+            throw new RaftInvariantException($"Entry {entry.Index} has an unreadable Raft configuration.");
 
         _unsaid.Add(new ConfigurationEntry(entry.Index, configuration));
     }

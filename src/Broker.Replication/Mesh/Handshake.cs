@@ -86,18 +86,18 @@ internal static class Handshake
     {
         if (hello.Oldest > NewestVersion || hello.Newest < OldestVersion)
         {
-            return $"broker {self.Broker} speaks versions {OldestVersion} to {NewestVersion} of the peer protocol, "
-                + $"broker {hello.From.Broker} {hello.Oldest} to {hello.Newest}";
+            return $"broker {self.Broker} supports peer protocol versions {OldestVersion} to {NewestVersion}, broker "
+                + $"{hello.From.Broker} {hello.Oldest} to {hello.Newest}; upgrade the older broker";
         }
 
         if (!Enum.IsDefined(hello.Lane))
-            return $"there is no lane {(int)hello.Lane}";
+            return $"unknown peer lane {(int)hello.Lane}";
 
         if (hello.Target != BrokerId.None && hello.Target != self.Broker)
             return $"this is broker {self.Broker}, not broker {hello.Target}";
 
         return hello.From.Broker == self.Broker && hello.From.Process != self.Process
-            ? $"broker id {self.Broker} is taken by this broker ({self})"
+            ? $"broker id {self.Broker} is already in use by this broker ({self}); choose another broker.id"
             : ClusterMismatch(self, hello.From);
     }
 
@@ -107,8 +107,8 @@ internal static class Handshake
     /// </summary>
     public static string? Twin(PeerIdentity? connected, PeerIdentity other) =>
         connected is { } first && first.Incarnation == other.Incarnation && first.Process != other.Process
-            ? $"another process of broker {other.Broker} is connected, on the data directory that this one has a copy "
-                + $"of ({first}); stop one of them"
+            ? $"another process of broker {other.Broker} is connected with a copy of the same data directory "
+                + $"({first}); stop one of them"
             : null;
 
     /// <summary>Not a mismatch while one of them does not know its cluster yet.</summary>
@@ -143,7 +143,7 @@ internal static class Handshake
     private static void Expect(ref MessagePackReader reader, int fields)
     {
         if (reader.ReadArrayHeader() != fields || reader.ReadString() != Magic)
-            throw new MessagePackSerializationException("Not a greeting.");
+            throw new MessagePackSerializationException("Invalid peer handshake.");
     }
 
     private static void WriteIdentity(ref MessagePackWriter writer, PeerIdentity identity)
@@ -158,7 +158,7 @@ internal static class Handshake
     private static PeerIdentity ReadIdentity(ref MessagePackReader reader)
     {
         if (reader.ReadArrayHeader() != 4)
-            throw new MessagePackSerializationException("Not an identity.");
+            throw new MessagePackSerializationException("Invalid peer identity.");
 
         return new PeerIdentity(
             new ClusterId(reader.ReadGuid()),

@@ -35,7 +35,7 @@ internal sealed class PeerDialer(PeerMeshContext context)
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
-            throw new PeerConnectionException(PeerConnectionError.Unreachable, $"{address}: no answer");
+            throw new PeerConnectionException(PeerConnectionError.Unreachable, $"{address}: no response");
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed class PeerDialer(PeerMeshContext context)
         {
             await connection.SendAsync([hello], either.Token);
             if (await connection.ReceiveAsync(Handshake.MaxLength, either.Token) is not { } frame)
-                throw new PeerConnectionException(PeerConnectionError.Reset, $"{address}: closed before it answered");
+                throw new PeerConnectionException(PeerConnectionError.Reset, $"{address}: closed during the handshake");
 
             try
             {
@@ -62,7 +62,7 @@ internal sealed class PeerDialer(PeerMeshContext context)
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
-            throw new PeerConnectionException(PeerConnectionError.Unreachable, $"{address}: no greeting in time");
+            throw new PeerConnectionException(PeerConnectionError.Unreachable, $"{address}: the handshake timed out");
         }
         finally
         {
@@ -75,7 +75,7 @@ internal sealed class PeerDialer(PeerMeshContext context)
         context.ClusterObserver?.Invoke(context.Self.Cluster, welcome.From.Cluster);
         string? refusal = welcome.Refusal;
         if (refusal is null && target != BrokerId.None && welcome.From.Broker != target)
-            refusal = $"there is broker {welcome.From.Broker}, not broker {target}";
+            refusal = $"the address belongs to broker {welcome.From.Broker}, not broker {target}";
         refusal ??= Handshake.ClusterMismatch(context.Self, welcome.From);
         if (refusal is null)
             return welcome.From;

@@ -34,7 +34,7 @@ internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerCon
         }
         catch (ObjectDisposedException) when (_disposed)
         {
-            throw new PeerConnectionException(PeerConnectionError.Reset, $"{Remote}: closed here");
+            throw new PeerConnectionException(PeerConnectionError.Reset, $"{Remote}: closed locally");
         }
     }
 
@@ -50,7 +50,8 @@ internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerCon
             uint rest = BinaryPrimitives.ReadUInt32LittleEndian(_received.AsSpan(_from + 4));
             int headerLength = (int)(rest >> 8);
             if (length < 0 || length > maxLength || headerLength > length)
-                throw new PeerConnectionException(PeerConnectionError.Protocol, $"{Remote}: a frame of {length} bytes");
+                throw new PeerConnectionException(
+                    PeerConnectionError.Protocol, $"{Remote}: invalid frame size {length}");
 
             _from += PeerFrame.PrefixSize;
             SharedBuffer body = await ReceiveBodyAsync(length, token);
@@ -62,7 +63,7 @@ internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerCon
         }
         catch (ObjectDisposedException) when (_disposed)
         {
-            throw new PeerConnectionException(PeerConnectionError.Reset, $"{Remote}: closed here");
+            throw new PeerConnectionException(PeerConnectionError.Reset, $"{Remote}: closed locally");
         }
     }
 

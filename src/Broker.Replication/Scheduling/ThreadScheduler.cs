@@ -7,6 +7,6 @@ public sealed class ThreadScheduler : IScheduler
     {
         LoopKind.Pool => new PoolLoop(round),
         LoopKind.Disk => new DiskLoop(name, round),
-        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "No such kind of loop."),
+        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Unknown loop kind."),
     };
 }

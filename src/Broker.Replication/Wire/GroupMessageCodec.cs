@@ -46,7 +46,7 @@ internal static class GroupMessageCodec
     {
         int fields = reader.ReadArrayHeader();
         if (fields < OldestFields)
-            throw new MessagePackSerializationException("A group message with too few fields.");
+            throw new MessagePackSerializationException("A Raft message has too few fields.");
 
         var group = new PartitionId(new TopicId(reader.ReadGuid()), reader.ReadInt32());
         var kind = (MessageKind)reader.ReadByte();

@@ -95,7 +95,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, Action<Rep
         {
             memory.Give(frame.Buffer.Capacity);
             throw new PeerConnectionException(
-                PeerConnectionError.Protocol, $"broker {from.Broker} sent broken entries of {message.Group}");
+                PeerConnectionError.Protocol, $"broker {from.Broker} sent corrupt entries of {message.Group}");
         }
 
         owner.Loop.Post(ReplicaEvent.Received(owner, message, batch));

@@ -45,7 +45,7 @@ internal sealed class KeyTable
         if (slot.OffsetPlusOne == 0)
         {
             if (Room == 0)
-                throw new InvalidOperationException("the table is full");
+                throw new InvalidOperationException("the compaction key table is full");
             Room--;
         }
 

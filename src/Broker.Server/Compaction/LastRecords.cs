@@ -61,7 +61,7 @@ public sealed class LastRecords : IKeyedView
         {
             Seen? here = Find(key), there = others.Find(key);
             if (here != there)
-                return $"the last record of a key stands at offset {Text(here)} here and {Text(there)} there";
+                return $"a key's latest record is at offset {Text(here)} on one replica and {Text(there)} on the other";
         }
 
         return null;

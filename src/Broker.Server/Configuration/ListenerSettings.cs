@@ -11,7 +11,8 @@ public static class ListenerSettings
     public static readonly IReadOnlyList<SettingDefinition> Patterns =
     [
         SettingKind.Address(
-            "listeners.NAME.bind", null, "Where Kafka clients are listened for; at least one listener is needed."),
+            "listeners.NAME.bind", null,
+            "The address to listen on for Kafka clients; at least one listener is required."),
         SettingKind.Address(
             "listeners.NAME.advertised", "",
             "Where clients connect; empty: as bound, with the advertised peer host in place of a wildcard."),

@@ -62,7 +62,7 @@ internal static class CoordinatorCheckpoint
     public static int TakeNumber(scoped ref ReadOnlySpan<byte> bytes)
     {
         if (!BinaryPrimitives.TryReadInt32BigEndian(bytes, out int number) || number < 0)
-            throw new StorageException("The checkpoint of a coordinator ends too soon.");
+            throw new StorageException("The coordinator checkpoint is truncated.");
         bytes = bytes[sizeof(int)..];
         return number;
     }
@@ -72,7 +72,7 @@ internal static class CoordinatorCheckpoint
     {
         int length = TakeNumber(ref bytes);
         if (length > bytes.Length)
-            throw new StorageException("The checkpoint of a coordinator ends too soon.");
+            throw new StorageException("The coordinator checkpoint is truncated.");
         ReadOnlySpan<byte> piece = bytes[..length];
         bytes = bytes[length..];
         return piece;

@@ -50,7 +50,7 @@ internal sealed class InternalTopic(
                 [wish()], validateOnly: false, Patience, CancellationToken.None))[0];
             return answer.Refusal is { } refusal
                 ? ReasonOf(refusal)
-                : "The metadata group has no leader that could be asked.";
+                : "The metadata quorum has no reachable leader.";
         }
         finally
         {

@@ -39,11 +39,11 @@ internal sealed partial class GroupCoordinator
     {
         ClassicGroup group = live.Group;
         if (!group.IsIdle && (!ask.IsJoin || group.ProtocolType is not (null or Subscriptions.ProtocolType)))
-            return (ErrorCode.GroupIdNotFound, $"'{group.GroupId}' is no group of the newer protocol.", null);
+            return (ErrorCode.GroupIdNotFound, $"Group '{group.GroupId}' does not use the consumer protocol.", null);
         if (!group.IsIdle && !_resources.Groups.Consumers.CanUpgrade)
         {
-            return (ErrorCode.GroupIdNotFound, $"'{group.GroupId}' has members of the classic protocol, and "
-                + "group.consumer.migration.policy keeps it there until they have left.", null);
+            return (ErrorCode.GroupIdNotFound, $"Group '{group.GroupId}' has classic protocol members, and "
+                + "group.consumer.migration.policy forbids an online upgrade. Stop them, or change the policy.", null);
         }
 
         // The log does not say yet what it is; that is soon over.
@@ -53,7 +53,7 @@ internal sealed partial class GroupCoordinator
             return (ErrorCode.None, null, null);
         return Migration.ToConsumer(group.Describe(), _topics.Current) is { } moved
             ? (ErrorCode.None, null, moved)
-            : (ErrorCode.GroupIdNotFound, $"What the members of '{group.GroupId}' read can't be understood.", null);
+            : (ErrorCode.GroupIdNotFound, $"The member metadata of group '{group.GroupId}' cannot be parsed.", null);
     }
 
     private bool IsLive(string group) => _groups.Find(group) is not null || _consumers.IsLive(group);

@@ -96,7 +96,7 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
 
         int limit = limits.MaxPartitions;
         return partitions > limit
-            ? (ErrorCode.InvalidRequest, $"The request names {partitions} partitions; {limit} are allowed at most.")
+            ? (ErrorCode.InvalidRequest, $"The request has {partitions} partitions; the maximum is {limit}.")
             : (ErrorCode.None, "");
     }
 
@@ -121,7 +121,7 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
         if (target.Partition is not { } partition)
             (result.ErrorCode, result.ErrorMessage) = (target.Error, target.Message);
         else if (part.Records.Length == 0)
-            (result.ErrorCode, result.ErrorMessage) = (ErrorCode.InvalidRecord, "There is no record batch.");
+            (result.ErrorCode, result.ErrorMessage) = (ErrorCode.InvalidRecord, "The request has no record batch.");
         else
         {
             ProduceBatch batch =
@@ -175,7 +175,7 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
                 if (answer.ErrorCode != ErrorCode.None)
                 {
                     throw new ClientLostException(
-                        $"it produced with acks=0 to {topic.Name}-{answer.Index} and failed: "
+                        $"its acks=0 produce request to {topic.Name}-{answer.Index} failed: "
                         + (answer.ErrorMessage ?? ErrorText.MessageFor(answer.ErrorCode)));
                 }
             }

@@ -20,7 +20,7 @@ internal sealed class FindCoordinatorHandler(CoordinatorService coordinators)
     private const sbyte Transaction = 1;
     private const sbyte Share = 2;
     private const short FirstWithShare = 6;
-    private const string UnsupportedType = "Only groups and transactions are coordinated.";
+    private const string UnsupportedType = "The key type must be group or transaction.";
 
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {

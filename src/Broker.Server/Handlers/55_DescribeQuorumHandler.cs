@@ -86,8 +86,8 @@ internal sealed class DescribeQuorumHandler(ClusterService admin, PartitionServi
     }
 
     private static string WhoLeads(BrokerId self, BrokerId leader) => leader == BrokerId.None
-        ? $"Broker {self} knows of no leader; another replica may."
-        : $"Broker {self} does not lead it; ask broker {leader}.";
+        ? $"Broker {self} does not know the leader; try another replica."
+        : $"Broker {self} is not the leader; send the request to broker {leader}.";
 
     private async ValueTask DescribeMetadataAsync(
         DescribeQuorumResponse.PartitionData partition, CallContext call)

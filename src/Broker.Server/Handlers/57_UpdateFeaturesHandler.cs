@@ -44,7 +44,8 @@ internal sealed class UpdateFeaturesHandler(ClusterService admin)
         UpdateFeaturesRequest.FeatureUpdateKey update, HashSet<string> twice) =>
         update.Feature != BrokerFeature.Name
             ? (ErrorCode.InvalidUpdateVersion,
-                $"'{update.Feature}' can't be raised; {BrokerFeature.Name} can, and all others follow it.")
+                $"'{update.Feature}' cannot be updated directly; update {BrokerFeature.Name}, which determines the "
+                + "other features.")
             : twice.Contains(update.Feature)
                 ? (ErrorCode.InvalidRequest, $"{update.Feature} is named twice in the request.")
                 : null;

@@ -30,7 +30,7 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, Authorizer au
             response.ErrorCode = request.EndpointType == Controllers
                 ? ErrorCode.MismatchedEndpointType
                 : ErrorCode.UnsupportedEndpointType;
-            response.ErrorMessage = "Only the brokers' endpoints can be described.";
+            response.ErrorMessage = "Only broker endpoints can be described.";
             return ValueTask.FromResult(true);
         }
 

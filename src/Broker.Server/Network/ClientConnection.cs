@@ -43,7 +43,7 @@ public sealed class ClientConnection : IDisposable
             AcknowledgeNow = transport.AcknowledgeNow,
         };
         _account = new RequestAccount(
-            resources.RequestMemory, () => CutOff("it holds memory that others wait for, in the middle of a request"));
+            resources.RequestMemory, () => CutOff("its incomplete request holds memory that other connections need"));
         _clock = new ConnectionClock(resources.Time, resources.Deadlines, limits, () => _session.IsIdle, CutOff);
         _reader = new FrameReader(
             transport, _account, _clock, resources.Dispatcher, options.Requests.MaxRequestBytes);
@@ -72,7 +72,7 @@ public sealed class ClientConnection : IDisposable
                 turnStart = _time.GetTimestamp();
             }
 
-            NetworkLog.Ended(_logger, _session.Client.Address, "the client ended it");
+            NetworkLog.Ended(_logger, _session.Client.Address, "the client disconnected");
         }
         catch (ClientLostException lost)
         {

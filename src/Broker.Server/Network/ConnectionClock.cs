@@ -57,9 +57,9 @@ internal sealed class ConnectionClock(
         long sendBegun = Volatile.Read(ref _sendBegun);
         TimeSpan quiet = time.GetElapsedTime(Volatile.Read(ref _received));
         if (sendBegun != 0 && time.GetElapsedTime(sendBegun) >= limits.StallTime)
-            cutOff("it does not take its responses");
+            cutOff("it does not read its responses");
         else if (sendBegun == 0 && Volatile.Read(ref _isMidFrame) && quiet >= limits.StallTime)
-            cutOff("it stopped in the middle of a request");
+            cutOff("it stalled in the middle of a request");
         else if (sendBegun == 0 && quiet >= limits.IdleTime && isIdle())
             cutOff("it was idle");
         else if (!Volatile.Read(ref _isStopped))

@@ -87,7 +87,7 @@ public sealed class KafkaListener : IDisposable
         SettingDefinition? refusal = _resources.Counts.Enter(transport.RemoteAddress, _resources.Options.Connections);
         if (refusal is not null && refusal != _lastRefusal)
         {
-            string where = refusal == Settings.Connections ? "in all" : "from there";
+            string where = refusal == Settings.Connections ? "in total" : "from that address";
             NetworkLog.Refused(_logger, transport.RemoteAddress, _resources.Counts.Total, where, refusal.Key);
         }
 
@@ -127,7 +127,7 @@ public sealed class KafkaListener : IDisposable
             await _drained.Task;
 
         // Not waited for: requests that are still under way end when their partitions do.
-        ForEachConnection(connection => connection.CutOff("the broker stops"));
+        ForEachConnection(connection => connection.CutOff("the broker is shutting down"));
     }
 
     private void ForEachConnection(Action<ClientConnection> act)

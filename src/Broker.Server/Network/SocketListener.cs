@@ -56,7 +56,7 @@ public sealed class SocketListener : IClientListener
         }
         catch (SocketException failed)
         {
-            throw new ClientLostException($"No connection could be taken: {failed.SocketErrorCode}.", failed);
+            throw new ClientLostException($"Cannot accept a connection: {failed.SocketErrorCode}.", failed);
         }
     }
 

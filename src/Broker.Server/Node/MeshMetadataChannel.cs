@@ -13,7 +13,7 @@ internal sealed class MeshMetadataChannel(PeerMesh mesh, Func<BrokerId, HostAndP
     public async ValueTask<Stream> OpenAsync(BrokerId voter, CancellationToken cancellation)
     {
         HostAndPort address = addressOf(voter)
-            ?? throw new IOException($"It is not known where broker {voter} listens for its peers.");
+            ?? throw new IOException($"The peer address of broker {voter} is unknown.");
         try
         {
             (PeerIdentity peer, Stream stream) = await mesh.OpenStreamAsync(address, cancellation);
@@ -21,7 +21,8 @@ internal sealed class MeshMetadataChannel(PeerMesh mesh, Func<BrokerId, HostAndP
                 return stream;
 
             await stream.DisposeAsync();
-            throw new IOException($"At {address} answers broker {peer.Broker}, not broker {voter}.");
+            throw new IOException(
+                $"{address} belongs to broker {peer.Broker}, not broker {voter}. Check metadata.voters.");
         }
         catch (PeerConnectionException refused)
         {

@@ -57,7 +57,7 @@ internal sealed class NodeWork : IDisposable
         {
             await work(_stopping.Token);
             if (!_stopping.IsCancellationRequested)
-                _ended.TrySetResult(new InvalidOperationException("A part of the broker ended by itself."));
+                _ended.TrySetResult(new InvalidOperationException("A broker component stopped unexpectedly."));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

@@ -66,6 +66,6 @@ internal static class BatchCheck
         BatchFault.InvalidTimestamp => PartitionFault.InvalidTimestamp,
         BatchFault.UnsupportedMagic or BatchFault.UnsupportedCodec => PartitionFault.Unsupported,
         _ => throw new InvalidOperationException(
-            string.Create(CultureInfo.InvariantCulture, $"A valid batch has no fault, and {fault} is not one.")),
+            string.Create(CultureInfo.InvariantCulture, $"Unexpected batch validation result {fault}.")),
     };
 }

@@ -245,7 +245,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         if (!header.Attributes.IsTransactional)
             return Begin(batch, header, terms);
         if (_resources.Verifier is not { } verifier)
-            return Refuse(PartitionFault.Unsupported, "Transactions are not served.");
+            return Refuse(PartitionFault.Unsupported, "Transactions are not supported.");
         if (batch.TransactionalId is not { } id)
             return Refuse(PartitionFault.UnknownTransaction, "A transactional batch needs a transactional id.");
 
@@ -266,8 +266,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         {
             // Begun without it, the partition would show its readers what was aborted.
             throw new StorageException(
-                $"The checkpoint of {Id} has a form that this version does not know: update this broker, or take the "
-                + "checkpoint's file away, and what it says is read from the log or asked of the partition's leader.");
+                $"The checkpoint of {Id} has an unsupported format: upgrade this broker, or delete the checkpoint file "
+                + "to rebuild its state from the log or the partition leader.");
         }
 
         Producers.Restore(state, forgotten);

@@ -26,7 +26,7 @@ internal sealed class ClusterService(
             return (default, await voters.DescribeAsync(call.Cancellation));
 
         return ((ErrorCode.UnknownTopicOrPartition,
-            $"Only partition 0 of {MetadataTopic} can be described, by a broker that runs the metadata group."), null);
+            $"Only partition 0 of {MetadataTopic} can be described, by a broker that runs the metadata quorum."), null);
     }
 
     public Task<(ErrorCode Code, string? Message)> RaiseLevelAsync(CallContext call, int level, bool validateOnly) =>

@@ -15,7 +15,7 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
     public const sbyte Preferred = 0;
     public const sbyte Unclean = 1;
     private const string OnlyPreferred =
-        "Only preferred leaders are elected: a replica that lacks acknowledged records can't lead, by no election.";
+        "Unclean leader election is not supported: a replica that lacks acknowledged records cannot become leader.";
 
     /// <param name="wanted">Null for all; the result then omits partitions that needed no election.</param>
     public async Task<(ErrorCode Error, List<(TopicPartition, (ErrorCode, string?))> Results)> ElectAsync(
@@ -58,13 +58,14 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
     {
         // What was created lately may not be known here yet.
         ElectionOutcome.UnknownPartition when !isCurrent => (
-            ErrorCode.RequestTimedOut, "The metadata group could not be asked whether there is such a partition."),
+            ErrorCode.RequestTimedOut, "Cannot reach the metadata quorum to look up the partition."),
         ElectionOutcome.Elected => (ErrorCode.None, null),
-        ElectionOutcome.NotNeeded => (ErrorCode.ElectionNotNeeded, "The preferred replica leads already."),
+        ElectionOutcome.NotNeeded => (ErrorCode.ElectionNotNeeded, "The preferred replica is already the leader."),
         ElectionOutcome.PreferredNotAvailable => (
-            ErrorCode.PreferredLeaderNotAvailable, "The preferred replica is dead, behind, damaged or out of room."),
-        ElectionOutcome.NotLeader => (ErrorCode.NotLeaderOrFollower, "Leadership moved meanwhile; ask again."),
-        ElectionOutcome.TimedOut => (ErrorCode.RequestTimedOut, "Not seen to have ended in time."),
+            ErrorCode.PreferredLeaderNotAvailable,
+            "The preferred replica is down, lagging, corrupt or out of disk space."),
+        ElectionOutcome.NotLeader => (ErrorCode.NotLeaderOrFollower, "The leader changed during the request; retry."),
+        ElectionOutcome.TimedOut => (ErrorCode.RequestTimedOut, "Timed out waiting for the election."),
         _ => (ErrorCode.UnknownTopicOrPartition, ErrorText.MessageFor(ErrorCode.UnknownTopicOrPartition)),
     };
 }

@@ -101,7 +101,7 @@ internal sealed class MembershipService(
         {
             return (ErrorCode.UnsupportedVersion,
                 $"The consumer group protocol needs feature level {FeatureLevel.ConsumerGroups}; this cluster is at "
-                + $"{cluster.Image.Level}. Raise it when all brokers are of this version, or use "
+                + $"{cluster.Image.Level}. Upgrade all brokers and run `broker cluster finalize`, or use "
                 + "group.protocol=classic.");
         }
 

@@ -27,7 +27,7 @@ internal sealed class ProduceService(PartitionFinder finder, Authorizer authoriz
         if (topic is null)
             return new Target(error);
         if (InternalTopics.IsInternal(topic.Name))
-            return new Target(ErrorCode.InvalidTopicException, "The topic is internal.");
+            return new Target(ErrorCode.InvalidTopicException, "Clients cannot write to an internal topic.");
 
         return new Target(finder.Find(topic, index, out IPartition? partition), null, topic.Name, partition);
     }

@@ -14,8 +14,9 @@ internal static class RefusalCode
         ControllerFault.None => (ErrorCode.None, null),
         ControllerFault.Refused => (Of(refusal!.Reason), refusal.Message),
         ControllerFault.TimedOut => (
-            ErrorCode.RequestTimedOut, "It is decided, but was not in effect everywhere before the timeout."),
-        _ => (ErrorCode.RequestTimedOut, "The metadata group has no leader that could be asked."),
+            ErrorCode.RequestTimedOut,
+            "The change is committed, but did not take effect on all brokers before the timeout."),
+        _ => (ErrorCode.RequestTimedOut, "The metadata quorum has no reachable leader."),
     };
 
     public static ErrorCode Of(RefusalReason reason) => reason switch

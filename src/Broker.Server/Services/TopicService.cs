@@ -115,7 +115,7 @@ internal sealed class TopicService(
 
         return topic.Name.Length > longest
             ? (ErrorCode.InvalidTopicException,
-                $"The topic's name has {topic.Name.Length} characters; {longest} are allowed at most.")
+                $"The topic name has {topic.Name.Length} characters; the maximum is {longest}.")
             : null;
     }
 

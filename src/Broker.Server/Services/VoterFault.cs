@@ -12,13 +12,13 @@ internal static class VoterFault
         ClusterImage image, string? cluster, BrokerId broker, Guid directory)
     {
         if (cluster is not null && cluster != image.ClusterId.ToString())
-            return (ErrorCode.InconsistentClusterId, $"This is cluster {image.ClusterId}.");
+            return (ErrorCode.InconsistentClusterId, $"Cluster id mismatch: this is cluster {image.ClusterId}.");
 
         return directory == default
             || (image.Brokers.TryGetValue(broker, out BrokerRegistration? known)
                 && known.Incarnation.Value == directory)
                 ? null
-                : (ErrorCode.InvalidVoterKey, $"Broker {broker} has another data directory, or none that is known.");
+                : (ErrorCode.InvalidVoterKey, $"The directory id of broker {broker} is different or unknown.");
     }
 
     public static (ErrorCode Code, string? Message) Of(VoterOutcome outcome) => outcome.Status switch

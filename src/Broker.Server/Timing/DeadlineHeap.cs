@@ -11,7 +11,7 @@ internal sealed class DeadlineHeap
     public void Add(Deadline deadline, long due)
     {
         if (deadline.Place >= 0)
-            throw new InvalidOperationException("The deadline waits already.");
+            throw new InvalidOperationException("The deadline is already scheduled.");
 
         deadline.Due = due;
         _heap.Add(deadline);

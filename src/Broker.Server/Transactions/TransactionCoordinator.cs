@@ -110,7 +110,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     public ReadOnlySpan<byte> Restore(ReadOnlySpan<byte> checkpoint)
     {
         if (checkpoint.IsEmpty || checkpoint[0] != CheckpointVersion)
-            throw new StorageException("The checkpoint of a transaction coordinator has an unknown form.");
+            throw new StorageException("The transaction coordinator checkpoint has an unsupported format.");
 
         lock (_gate)
         {

@@ -53,7 +53,7 @@ public sealed class LogCompaction : IDisposable
     public bool TryStep(out CompactionStep step)
     {
         if (_ready is { } left && _state.Segments.Contains(left.Sources[0]))
-            throw new InvalidOperationException($"{left.Segment.Path} was not adopted");
+            throw new InvalidOperationException($"{left.Segment.Path} was not added to the log");
         bool hasMore = _steps.MoveNext();
         step = hasMore ? _steps.Current : default;
         _ready = step.Ready;
@@ -202,6 +202,6 @@ public sealed class LogCompaction : IDisposable
             _damaged(damage);
         throw isGenuine
             ? new LogDamagedException(damage)
-            : new StorageException($"{segment.Path} was deleted while it was compacted");
+            : new StorageException($"{segment.Path} was deleted during compaction");
     }
 }

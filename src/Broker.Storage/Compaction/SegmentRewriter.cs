@@ -92,7 +92,7 @@ internal sealed class SegmentRewriter : IDisposable
         WritePiece();
         _segment.MoveEndTo(_end);
         if (_end.Index != _sources[^1].LastIndex + 1 || _end.Offset != _sources[^1].NextOffset)
-            throw new InvalidOperationException($"{_segment.Path} ends at {_end}, not where its sources do");
+            throw new InvalidOperationException($"{_segment.Path} ends at {_end}, unlike its source segments");
         _segment.RestateEnd();
         _file.Write(_segment.Header.ToBytes(), 0);
         _file.FlushWithMetadata();

@@ -91,7 +91,7 @@ public sealed class DataDirectory : IDisposable
         if (!Cluster.IsEmpty)
         {
             throw new DataDirectoryException(
-                $"Data directory {Root} belongs to cluster {Cluster}, and the metadata voters are of cluster "
+                $"Data directory {Root} belongs to cluster {Cluster}, but the metadata voters belong to cluster "
                 + $"{cluster}; correct metadata.voters, or give this broker another data.dir.");
         }
 
@@ -231,8 +231,8 @@ public sealed class DataDirectory : IDisposable
         if (files.DirectoryExists(topics) && files.ListDirectories(topics).Count > 0)
         {
             throw new DataDirectoryException(
-                $"Data directory {root} has topics but no meta.json, which says whose they are. Restore the file, or "
-                + "give this broker an empty data.dir: it then joins as a new incarnation.");
+                $"Data directory {root} has topics but no meta.json to identify its broker. Restore the file, or give "
+                + "this broker an empty data.dir: it then joins as a new incarnation.");
         }
 
         KeptDirectories.Make(files, topics);

@@ -57,14 +57,14 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
             {
                 throw new DataDirectoryException(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"The data directory has format {format}, which a newer version of the broker wrote; this one "
-                    + $"knows format {Format}. Start that version again."));
+                    $"The data directory has format {format}, written by a newer version of the broker; this one "
+                    + $"supports format {Format}. Run the newer version."));
             }
 
             if (format != Format)
             {
                 throw new FormatException(string.Create(
-                    CultureInfo.InvariantCulture, $"it has format {format}, and this broker knows format {Format}"));
+                    CultureInfo.InvariantCulture, $"it has format {format}, but this broker supports format {Format}"));
             }
 
             string cluster = root.GetProperty("cluster").GetString() ?? "";
@@ -80,7 +80,7 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
         }
         catch (Exception broken) when (broken is JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            throw new FormatException("it is damaged", broken);
+            throw new FormatException("it is corrupt", broken);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
             throw new FormatException("its checksum does not match");
         return [.. text.Split(',').Select(each => Incarnation.TryParse(each, out Incarnation read)
             ? read
-            : throw new FormatException($"{each} is no incarnation"))];
+            : throw new FormatException($"{each} is not an incarnation id"))];
     }
 
     private static string Checksum(string values) =>

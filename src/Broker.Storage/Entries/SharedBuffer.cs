@@ -68,7 +68,7 @@ public sealed class SharedBuffer
         else if (left < 0)
         {
             Interlocked.Increment(ref _holders);
-            throw new ObjectDisposedException(nameof(SharedBuffer), "the buffer was released once too often");
+            throw new ObjectDisposedException(nameof(SharedBuffer), "the buffer was released too many times");
         }
     }
 }

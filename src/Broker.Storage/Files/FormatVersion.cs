@@ -31,7 +31,7 @@ public static class FormatVersion
         return version <= newest
             ? true
             : throw new StorageException(
-                $"{what} has format version {version}; this broker knows version {newest}: start a version that is at "
-                + "least as new as the one that wrote it");
+                $"{what} has format version {version}; this broker supports version {newest}: upgrade to the release "
+                + "that wrote it, or a later one");
     }
 }

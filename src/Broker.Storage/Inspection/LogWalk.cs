@@ -119,7 +119,7 @@ internal sealed class LogWalk : IDisposable
     {
         Segment.TryParseName(name, out LogIndex named);
         if (header.FirstIndex != named)
-            Add(true, 0, named, $"the header says that it begins with entry {header.FirstIndex}");
+            Add(true, 0, named, $"the header declares first entry {header.FirstIndex}");
         if (_next == 1)
         {
             FirstIndex = header.FirstIndex;
@@ -128,15 +128,17 @@ internal sealed class LogWalk : IDisposable
         }
         else if (header.FirstIndex != LastIndex + 1)
         {
-            Add(true, 0, LastIndex + 1, $"the segment before ends with entry {LastIndex}");
+            Add(true, 0, LastIndex + 1, $"the previous segment ends with entry {LastIndex}");
         }
         else if (header.FirstOffset != NextOffset)
         {
-            Add(true, 0, named, $"it begins at offset {header.FirstOffset}, the segment before ends at {NextOffset}");
+            Add(true, 0, named,
+                $"it starts at offset {header.FirstOffset}, but the previous segment ends at {NextOffset}");
         }
         else if (header.PreviousTerm != LastTerm)
         {
-            Add(true, 0, named, $"it follows on term {header.PreviousTerm}, the segment before ends with {LastTerm}");
+            Add(true, 0, named,
+                $"it expects previous term {header.PreviousTerm}, but the previous segment ends in term {LastTerm}");
         }
 
         LastIndex = header.FirstIndex - 1;
@@ -152,11 +154,11 @@ internal sealed class LogWalk : IDisposable
         }
         else if (_segment!.Header.Cleaned is { } cleaned && cleaned.LastIndex != LastIndex)
         {
-            Add(true, _cursor.Position, LastIndex + 1, $"the header says that it ends with entry {cleaned.LastIndex}");
+            Add(true, _cursor.Position, LastIndex + 1, $"the header declares last entry {cleaned.LastIndex}");
         }
         else if (_next == _names.Count && LastIndex < _replica.Known.Mark)
         {
-            Add(true, _cursor.Position, LastIndex + 1, $"the log ends, though {_replica.Known.Mark} was flushed");
+            Add(true, _cursor.Position, LastIndex + 1, $"the log is truncated: {_replica.Known.Mark} was flushed");
         }
 
         _cursor.Dispose();
@@ -176,7 +178,7 @@ internal sealed class LogWalk : IDisposable
         if (point.Position != Position || point.Offset != Entry.Offset || point.Term != Entry.Term
             || point.MaxTimestampBefore != _cursor!.EntryMaxTimestampBefore)
         {
-            Add(true, Position, Entry.Index, "the sparse index says something else of this entry");
+            Add(true, Position, Entry.Index, "the sparse index does not match this entry");
         }
     }
 

@@ -148,12 +148,12 @@ internal sealed class ReplicaComparer : IDisposable
         }
         else if (!wasSame)
         {
-            Add(left, right, $"entry {index} has term {one.Term} on both, though entries before it differ");
+            Add(left, right, $"entry {index} has term {one.Term} on both replicas, but earlier entries differ");
         }
         else if (!isCompacted && !one.Frame.Span.SequenceEqual(other.Frame.Span))
         {
             _diverged.Add((left, right));
-            Add(left, right, $"entry {index} of term {one.Term} is not the same on both");
+            Add(left, right, $"entry {index} of term {one.Term} differs between the replicas");
         }
     }
 

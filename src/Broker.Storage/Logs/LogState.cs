@@ -109,7 +109,7 @@ internal sealed class LogState(TailCacheBudget budget)
         if (entry.Index != LastIndex + 1)
             throw new InvalidOperationException($"{entry} does not follow the log's last index {LastIndex}");
         if (entry.Offset != NextOffset)
-            throw new InvalidOperationException($"{entry} does not stand at the log's next offset {NextOffset}");
+            throw new InvalidOperationException($"{entry} is not at the log end offset {NextOffset}");
         if (entry.Term < LastTerm)
             throw new InvalidOperationException($"{entry} has a lower term than the log's last, {LastTerm}");
         budget.Change(Tail.Append(entry, stamp));
@@ -131,7 +131,7 @@ internal sealed class LogState(TailCacheBudget budget)
             throw new InvalidOperationException(
                 $"cannot truncate from {index}: the log has {FirstIndex} to {LastIndex}");
         if (Tail.Contains(index) && Tail[Tail.PlaceOf(index)].Offset != nextOffset)
-            throw new InvalidOperationException($"entry {index} does not stand at offset {nextOffset}");
+            throw new InvalidOperationException($"entry {index} is not at offset {nextOffset}");
         if (index <= LogIndex.Max(Written, InFlight) && (PendingCut is null || index < PendingCut))
             PendingCut = index;
         Floor = LogIndex.Min(Floor, index);

@@ -24,7 +24,7 @@ internal sealed class RecordRoom(DiskReserve reserve)
     }
 
     public static StorageFullException Full(string directory) =>
-        new($"no room for records in {directory}: what is left of the disk is kept for others");
+        new($"no disk space for records in {directory}: only the reserve is left; free disk space or lower retention");
 
     /// <summary>DISK. A write failed: perhaps others have taken what there was.</summary>
     public void Failed(StorageException failure)

@@ -64,7 +64,7 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
         foreach (BaseSegment segment in segments)
         {
             if (LengthOf(segment) != segment.Length)
-                throw new StorageException($"{PathOf(segment)} has not come as a whole");
+                throw new StorageException($"{PathOf(segment)} was not received completely");
         }
 
         foreach (string name in _fileSystem.ListFiles(files.Directory))

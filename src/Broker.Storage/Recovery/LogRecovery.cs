@@ -225,7 +225,7 @@ internal sealed class LogRecovery
                 count = (int)Math.Min(piece.Length, last.Length - from);
                 Span<byte> bytes = piece.Span[..count];
                 if (file.Read(bytes, from) < count)
-                    throw new StorageException($"{last.Path} became shorter while it was recovered");
+                    throw new StorageException($"{last.Path} was truncated during recovery");
                 file.Write(bytes, from);
             }
         }
@@ -238,7 +238,7 @@ internal sealed class LogRecovery
     }
 
     private string ReasonOf(string? broken, string problem) =>
-        broken ?? (problem.Length > 0 ? problem : $"the file ends, though {_mark} was flushed");
+        broken ?? (problem.Length > 0 ? problem : $"the file is truncated: {_mark} was flushed");
 
     private void CutTail(Segment last, IFile file, long bytes, LogDamage? damage)
     {
@@ -295,9 +295,10 @@ internal sealed class LogRecovery
     {
         LogIndex last = segments.Count > 0 ? segments[^1].LastIndex : _state.FirstIndex - 1;
         if (last < _mark)
-            return new LogDamage(last + 1, _files.Directory, 0, $"the log ends at {last}, though {_mark} was flushed");
+            return new LogDamage(last + 1, _files.Directory, 0, $"the log ends at {last}, but {_mark} was flushed");
         return _known.DamagedAt == LogIndex.Zero ? null
-            : new LogDamage(_known.DamagedAt, _files.Directory, 0, "it was lost before, and not filled again");
+            : new LogDamage(
+                _known.DamagedAt, _files.Directory, 0, "it was lost earlier and has not been re-replicated");
     }
 
     private void Finish(List<Segment> segments)

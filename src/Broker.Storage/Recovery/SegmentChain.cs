@@ -80,7 +80,7 @@ internal sealed class SegmentChain(
             if (header is not null && header.FirstIndex != firstIndex)
                 problem = $"{name} begins with entry {header.FirstIndex}";
             else if (header is not null && header.Generation != generation)
-                problem = $"{name} was cleaned {header.Generation} times by its header";
+                problem = $"{name} has compaction generation {header.Generation} in its header";
             else if (header is not null && header.Group != group)
                 problem = $"{name} belongs to the partition {header.Group}";
             else if (header is not null && !IsOurs(header.Incarnation))
@@ -107,7 +107,7 @@ internal sealed class SegmentChain(
         if (link.Header.PreviousFirstIndex != before.First)
             return $"the segment that begins with entry {link.Header.PreviousFirstIndex} is missing before {link.Name}";
         return before.Length < link.Header.PreviousLength
-            ? $"{before.Name} has {before.Length} bytes of {link.Header.PreviousLength}"
+            ? $"{before.Name} has {before.Length} of {link.Header.PreviousLength} bytes"
             : null;
     }
 
@@ -120,7 +120,7 @@ internal sealed class SegmentChain(
             return $"{before.Name} ends with entry {cleaned.LastIndex}, and {link.Name} follows";
         }
 
-        return before.Length < cleaned.Length ? $"{before.Name} has {before.Length} bytes of {cleaned.Length}" : null;
+        return before.Length < cleaned.Length ? $"{before.Name} has {before.Length} of {cleaned.Length} bytes" : null;
     }
 
     private static void Close(Segment segment, SegmentHeader next) => segment.MoveEndTo(

@@ -109,7 +109,7 @@ internal sealed class LogScrub(LogFiles files, LogState state, Action<LogDamage>
     {
         if (SegmentHeader.Read(file, out string problem) is not { } header)
             return problem;
-        return header.Checksum == segment.Header.Checksum ? null : "the header is another segment's";
+        return header.Checksum == segment.Header.Checksum ? null : "the header belongs to another segment";
     }
 
     /// <summary>

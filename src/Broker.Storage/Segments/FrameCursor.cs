@@ -73,9 +73,9 @@ internal sealed class FrameCursor : IDisposable
         if (left < EntryFrame.HeaderSize)
             return Stop($"{left} bytes are left over, too few for a frame");
         if (EntryFrame.TryReadLength(Ensure(EntryFrame.LengthSize), out int length) is not FrameStatus.Ok)
-            return Stop("the frame's length is impossible");
+            return Stop("the frame's length is invalid");
         if (length > left)
-            return Stop($"the frame has {length} bytes, but only {left} are there");
+            return Stop($"the frame declares {length} bytes, but only {left} remain");
         Ensure(length);
         int start = (int)(Position - _pieceStart);
         switch (EntryFrame.TryRead(_piece!, start, length, out LogEntry entry))
@@ -84,10 +84,10 @@ internal sealed class FrameCursor : IDisposable
                 return Accept(entry);
             case FrameStatus.UnknownKind:
                 throw new StorageException(
-                    $"the entry {NextIndex} at position {Position} is of a kind that this version does not know: " +
-                    "it was written by a newer broker, which has to be installed again");
+                    $"entry {NextIndex} at position {Position} has an unknown type: it was written by a newer broker; "
+                    + "upgrade this one");
             default:
-                return Stop("the frame's checksum does not fit");
+                return Stop("the frame's checksum does not match");
         }
     }
 
@@ -98,14 +98,14 @@ internal sealed class FrameCursor : IDisposable
         if (entry.Index != NextIndex)
             return Stop($"the frame has index {entry.Index} instead of {NextIndex}");
         if (entry.Offset != NextOffset)
-            return Stop($"the frame stands at offset {entry.Offset} instead of {NextOffset}");
+            return Stop($"the frame is at offset {entry.Offset} instead of {NextOffset}");
         if (entry.Term < LastTerm)
             return Stop($"the frame's term {entry.Term} is lower than the term {LastTerm} before it");
         LogIndex last = entry.LastIndex;
         if (entry.OffsetSpan < 0 || last < entry.Index
             || (entry.Kind is not EntryKind.Hole && entry.Kind is EntryKind.Data != (entry.OffsetSpan > 0)))
         {
-            return Stop($"a frame of kind {entry.Kind} cannot take {entry.OffsetSpan} offsets");
+            return Stop($"a frame of kind {entry.Kind} cannot span {entry.OffsetSpan} offsets");
         }
 
         Entry = entry;

@@ -101,19 +101,19 @@ internal sealed record SegmentHeader
     {
         byte[] bytes = new byte[FixedSize];
         if (file.Read(bytes, 0) < FixedSize)
-            return Refuse("the header is cut short", out problem);
+            return Refuse("the header is truncated", out problem);
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic)
-            return Refuse("it does not begin like a segment", out problem);
+            return Refuse("the segment's magic number is wrong", out problem);
         int version = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(4));
         int size = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(8));
         if (size is < FixedSize or > MaxSize)
-            return Refuse("the header's length is impossible", out problem);
+            return Refuse("the header's length is invalid", out problem);
         Array.Resize(ref bytes, size);
         if (file.Read(bytes.AsSpan(FixedSize), FixedSize) < size - FixedSize)
-            return Refuse("the header is cut short", out problem);
+            return Refuse("the header is truncated", out problem);
         uint checksum = BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(CrcAt));
         if (!FormatVersion.IsWhole(version, checksum, bytes.AsSpan(CrcAt + 4), "a segment", CleanedVersion))
-            return Refuse("the header's checksum does not fit", out problem);
+            return Refuse("the header's checksum does not match", out problem);
         problem = "";
         return Parse(bytes, isCleaned: version == CleanedVersion);
     }

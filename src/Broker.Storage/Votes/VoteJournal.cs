@@ -250,18 +250,18 @@ public sealed partial class VoteJournal : IDisposable
         VoteSlot[] slots = [VoteSlot.Read(_slots[0], _incarnation), VoteSlot.Read(_slots[1], _incarnation)];
         VoteSlot newest = slots[0].Generation > slots[1].Generation ? slots[0] : slots[1];
         if (newest.Generation == 0)
-            throw new VoteJournalDamagedException($"the vote journal in {directory} holds nothing that can be read");
+            throw new VoteJournalDamagedException($"the vote journal in {directory} is corrupt: no block is readable");
         if (newest.FirstGap() is >= 0 and long gap)
         {
             throw new VoteJournalDamagedException(
-                $"the vote journal in {directory} has lost block {gap} of generation {newest.Generation}, " +
-                $"though block {newest.LastSequence} is there");
+                $"the vote journal in {directory} has lost block {gap} of generation {newest.Generation}, although "
+                + $"block {newest.LastSequence} exists");
         }
 
         newest.ApplyTo(_states);
         _generation = newest.Generation;
         if (ReferenceEquals(newest, slots[(int)((_generation + 1) & 1)]))
-            throw new VoteJournalDamagedException($"the vote journal's files in {directory} have changed places");
+            throw new VoteJournalDamagedException($"the vote journal's files in {directory} are swapped");
         CheckForRollback(directory, newest);
     }
 

@@ -58,7 +58,7 @@ public sealed class DrainPlanTests
         NoRoomException full = Assert.Throws<NoRoomException>(
             () => DrainPlan.Make(
             new BrokerId(1), Layouts.Of(Layouts.Brokers("", "", ""), [2, 3], [2, 1, 3])));
-        Assert.Contains("t/1 has its replicas on 2,1,3", full.Message, StringComparison.Ordinal);
+        Assert.Contains("t/1 has replicas on 2,1,3", full.Message, StringComparison.Ordinal);
         Assert.Contains("start another broker", full.Message, StringComparison.Ordinal);
     }
 
@@ -71,7 +71,7 @@ public sealed class DrainPlanTests
         Assert.Equal([Layouts.Ids(5, 2, 3), Layouts.Ids(5, 2, 3)], plan.Select(move => move.Replicas));
         NoRoomException full = Assert.Throws<NoRoomException>(
             () => DrainPlan.Make(new BrokerId(1), layout with { Disks = Disks(1050, 2000) }));
-        Assert.Contains("takes 1000 bytes", full.Message, StringComparison.Ordinal);
+        Assert.Contains("needs 1000 bytes", full.Message, StringComparison.Ordinal);
 
         // What another one takes there already is on its way.
         Assert.Throws<NoRoomException>(() => DrainPlan.Make(new BrokerId(1), layout with

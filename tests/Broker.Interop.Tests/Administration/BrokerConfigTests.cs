@@ -29,7 +29,7 @@ public sealed class BrokerConfigTests(SharedCluster cluster) : IAsyncDisposable
         Assert.Equal(
             ("5000", ConfigSource.DynamicBrokerConfig, false), (shown.Value, shown.Source, shown.IsReadOnly));
 
-        await IsRefusedAsync("num.partitions", "5", "read when a broker starts");
+        await IsRefusedAsync("num.partitions", "5", "cannot be updated dynamically");
         await IsRefusedAsync("message.max.byte", "5", $"Did you mean '{MessageBytes}'?");
         await IsRefusedAsync(MessageBytes, "many", "found 'many'");
         await AlterAsync(MessageBytes, "", AlterConfigOpType.Delete);

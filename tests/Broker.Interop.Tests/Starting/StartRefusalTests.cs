@@ -78,7 +78,7 @@ public sealed class StartRefusalTests(SharedCluster cluster) : IDisposable
         string said = await RefusedAsync(_ => { });
 
         Assert.Contains("format 99", said, StringComparison.Ordinal);
-        Assert.Contains("Start that version again", said, StringComparison.Ordinal);
+        Assert.Contains("Run the newer version", said, StringComparison.Ordinal);
         Assert.Equal(Newer, await File.ReadAllTextAsync(meta, TestContext.Current.CancellationToken));
     }
 

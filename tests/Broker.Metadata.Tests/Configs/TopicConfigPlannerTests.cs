@@ -54,7 +54,7 @@ public sealed class TopicConfigPlannerTests
     [InlineData("segment.bytes", Set, "13", "is '13'; it must be a whole number from 14 to 2147483647")]
     [InlineData("segment.bytes", Set, null, "is nothing; it must be")]
     [InlineData("cleanup.policy", Subtract, "compct", "is 'compct'; it must be one or more of")]
-    [InlineData("retention.ms", Append, "5", "'retention.ms' is no list: it can be set and deleted only")]
+    [InlineData("retention.ms", Append, "5", "'retention.ms' is not a list: it can only be set or deleted")]
     public void What_is_no_config_or_no_value_is_refused(
         string name, ConfigOperation operation, string? value, string why) =>
         Refused(Change(Three, 1, new ConfigChange(name, operation, value)), RefusalReason.InvalidConfig, why);
@@ -94,7 +94,7 @@ public sealed class TopicConfigPlannerTests
             Change(Three, 2, new ConfigChange("broker.durability", Delete, null)), RefusalReason.InvalidConfig, why);
         Refused(
             Change(Three, 1, new ConfigChange("broker.durability", Set, "relaxed")), RefusalReason.InvalidConfig, why);
-        Refused(Replace(Three, 2), RefusalReason.InvalidConfig, "Topic 'relaxed' is 'relaxed' for as long as it lives");
+        Refused(Replace(Three, 2), RefusalReason.InvalidConfig, "Topic 'relaxed' was created as 'relaxed'");
         ClusterImage image = Three
             .Then(Replace(Three, 2, new("broker.durability", Set, "relaxed"), new("segment.ms", Set, "9")))
             .Then(Change(Three, 1, new ConfigChange("broker.durability", Set, "flushed")));
@@ -124,7 +124,7 @@ public sealed class TopicConfigPlannerTests
         Refused(
             Change(Three, 3, new ConfigChange("min.insync.replicas", Set, "3")),
             RefusalReason.InvalidConfig,
-            "would be 3, and a partition of it has 2 replicas");
+            "would be 3, but one of its partitions has 2 replicas");
         Refused(
             TopicConfigPlanner.Change(
                 Three,

@@ -95,7 +95,8 @@ public sealed class ClusterImageTests
         var record = new ClusterCreated(Cluster.Id, FeatureLevel.Newest + 1);
         var e = Assert.Throws<NewerVersionException>(() => ClusterImage.Empty.Apply([record], 1));
         Assert.Contains(
-            $"at feature level {FeatureLevel.Newest + 1}; this version knows levels 1 to {FeatureLevel.Newest} only",
+            $"at feature level {FeatureLevel.Newest + 1}; this version supports only levels 1 to "
+            + $"{FeatureLevel.Newest}:",
             e.Message,
             StringComparison.Ordinal);
     }

@@ -39,16 +39,16 @@ public sealed class DrainPlannerTests
     public void Without_room_for_its_replicas_nothing_is_marked()
     {
         ClusterImage image = Four.Then(new BrokerFenced(new BrokerId(4), Four.Brokers[new BrokerId(4)].Process));
-        Refused(image, 2, RefusalReason.NoRoom, "t/0 has its replicas on 1, 2, 3, and no other broker lives");
+        Refused(image, 2, RefusalReason.NoRoom, "t/0 has replicas on 1, 2, 3, and no other live broker");
         image = Four.Then(new BrokerDraining(new BrokerId(4), true));
-        Refused(image, 2, RefusalReason.NoRoom, "or let one stay that is being drained");
+        Refused(image, 2, RefusalReason.NoRoom, "or cancel another broker's drain");
     }
 
     [Fact]
     public void The_last_broker_that_takes_replicas_stays()
     {
         ClusterImage image = Cluster.OfSize(2).Then(new BrokerDraining(Two, true));
-        Refused(image, 1, RefusalReason.NoRoom, "Without broker 1 no broker would be left");
+        Refused(image, 1, RefusalReason.NoRoom, "Broker 1 is the last live broker");
     }
 
     [Fact]
@@ -76,14 +76,15 @@ public sealed class DrainPlannerTests
     [Fact]
     public void Without_room_on_the_disks_that_could_take_its_replicas_nothing_is_marked()
     {
-        Refused(Four, 2, RefusalReason.NoRoom, "t/0 takes 1000 bytes, and beside", Reports(room: 1100));
+        Refused(Four, 2, RefusalReason.NoRoom,
+            "t/0 needs 1000 bytes, and no other broker has enough disk space", Reports(room: 1100));
         Refused(Four, 2, RefusalReason.NoRoom, "or delete records", Reports(room: 0));
         Assert.Null(DrainPlanner.Mark(Four, Two, true, Reports(room: 1101)).Refusal);
 
         // Each would fit alone.
         ClusterImage two = Four.Then(new TopicCreated(
             Cluster.Topic(2), "u", [Cluster.Ids(1, 2, 3)], ImmutableSortedDictionary<string, string>.Empty));
-        Refused(two, 2, RefusalReason.NoRoom, "beside what else", Reports(room: 2000));
+        Refused(two, 2, RefusalReason.NoRoom, "after the other planned moves", Reports(room: 2000));
         Assert.Null(DrainPlanner.Mark(two, Two, true, Reports(room: 3000)).Refusal);
     }
 

@@ -26,7 +26,7 @@ public sealed class FeatureLevelPlannerTests
         Refusal? refusal = FeatureLevelPlanner.Raise(mixed, FeatureLevel.Newest).Refusal;
         Assert.Equal(RefusalReason.UnsupportedLevel, refusal?.Reason);
         Assert.Contains("Broker 2 supports feature levels 1 to 1", refusal!.Message, StringComparison.Ordinal);
-        Assert.Contains("update and restart it", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("upgrade and restart it", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -130,7 +130,7 @@ public sealed class ReassignmentPlannerTests
         ClusterImage image = Fence(Fence(_image, 4), 3);
         Refusal? refusal = Reassign(image, Cluster.Ids(1, 2, 4), out _);
         Assert.Equal(RefusalReason.InvalidReplicaAssignment, refusal?.Reason);
-        Assert.Contains("Broker 4 is gone or silent", refusal!.Message, StringComparison.Ordinal);
+        Assert.Contains("Broker 4 is down or unreachable", refusal!.Message, StringComparison.Ordinal);
         Assert.Null(Reassign(image, Cluster.Ids(1, 5, 3), out _));
     }
 
@@ -139,7 +139,7 @@ public sealed class ReassignmentPlannerTests
     {
         Refusal? refusal = Reassign(Fence(Fence(_image, 3), 2), Cluster.Ids(2, 3, 4), out _);
         Assert.Equal(RefusalReason.InvalidReplicaAssignment, refusal?.Reason);
-        Assert.Contains("no majority", refusal!.Message, StringComparison.Ordinal);
+        Assert.Contains("not a majority", refusal!.Message, StringComparison.Ordinal);
     }
 
     [Fact]

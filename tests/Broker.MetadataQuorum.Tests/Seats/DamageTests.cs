@@ -99,7 +99,7 @@ public sealed class DamageTests
 
         var refused = await Assert.ThrowsAsync<StorageException>(() => quorum.Start(1).OpeningEnds);
 
-        Assert.Contains("restore it from a copy", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("restore it from a backup", refused.Message, StringComparison.Ordinal);
         Assert.True(File.Exists(Path.Combine(quorum.DirectoryOf(1), "checkpoint")));
     }
 

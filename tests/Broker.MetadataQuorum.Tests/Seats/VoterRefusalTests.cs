@@ -37,7 +37,7 @@ public sealed class VoterRefusalTests
         TestBroker dead = await quorum.NoLeaderAsync();
         await dead.KillAsync();
         TestBroker alive = quorum.Brokers.First(broker => broker != dead && !broker.Leads);
-        await RefusedAsync(quorum, adds: false, alive.Id.Value, VoterStatus.Refused, "no majority");
+        await RefusedAsync(quorum, adds: false, alive.Id.Value, VoterStatus.Refused, "not a majority");
         await quorum.ChangeAsync(by: alive.Id.Value, adds: false, dead.Id.Value);
     }
 
@@ -56,7 +56,7 @@ public sealed class VoterRefusalTests
         VoterOutcome[] outcomes = await Task.WhenAll(asked);
         Assert.Equal(VoterStatus.Done, outcomes[0].Status);
         Assert.Equal(VoterStatus.Refused, outcomes[1].Status);
-        Assert.Contains("under way", outcomes[1].Message);
+        Assert.Contains("change is in progress", outcomes[1].Message);
         await quorum.UntilVotersAreAsync(1, 2, 3, 4);
     }
 

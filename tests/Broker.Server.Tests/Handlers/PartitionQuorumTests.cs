@@ -57,7 +57,7 @@ public sealed class PartitionQuorumTests : IDisposable
         };
         DescribeQuorumResponse.PartitionData told = await AskAsync("orders", 0, 2);
         Assert.Equal((ErrorCode.NotLeaderOrFollower, 2, 7), (told.ErrorCode, told.LeaderId.Value, told.LeaderEpoch));
-        Assert.Contains("ask broker 2", told.ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains("send the request to broker 2", told.ErrorMessage, StringComparison.Ordinal);
         Assert.Empty(told.CurrentVoters);
         Assert.Equal(("follower", true, true), (told.Raft!.Role, told.Raft.Damaged, told.Raft.Abstains));
     }

@@ -80,7 +80,7 @@ public sealed class DataDirectoryTests : IDisposable
         string text = File.ReadAllText(meta);
         File.WriteAllText(meta, text.Replace("\"format\": 1", "\"format\": 2", StringComparison.Ordinal));
         string message = Assert.Throws<DataDirectoryException>(Open).Message;
-        Assert.Contains("format 2, which a newer version", message, StringComparison.Ordinal);
+        Assert.Contains("format 2, written by a newer version", message, StringComparison.Ordinal);
         Assert.DoesNotContain("empty data.dir", message, StringComparison.Ordinal);
         Assert.Equal(
             text.Replace("\"format\": 1", "\"format\": 2", StringComparison.Ordinal), File.ReadAllText(meta));

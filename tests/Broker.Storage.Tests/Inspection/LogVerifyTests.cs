@@ -86,7 +86,7 @@ public sealed class LogVerifyTests
         VerifyReport report = Verify();
 
         Assert.Contains(
-            "entry 6 of term 2 is not the same", report.Partitions[0].Mismatches[0], StringComparison.Ordinal);
+            "entry 6 of term 2 differs", report.Partitions[0].Mismatches[0], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class LogVerifyTests
         Append(1, 4, 0, 1);
         VerifyReport report = Verify();
 
-        Assert.Contains("entries before it differ", report.Partitions[0].Mismatches[0], StringComparison.Ordinal);
+        Assert.Contains("earlier entries differ", report.Partitions[0].Mismatches[0], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -52,10 +52,11 @@ internal sealed class Ailment(
             return partition.Offline.Count == 0 ? null
                 : _leader is not null && partition.Offline.All(_leader.Learners.Contains)
                     ? "a reassignment is waiting for the brokers that are down: start them, or cancel it"
-                : 2 * partition.Offline.Count >= partition.Replicas.Count ? "no majority lives: start one of them again"
-                : others.Length == 0 ? "no other broker could take a replica: start one"
+                : 2 * partition.Offline.Count >= partition.Replicas.Count ? "a majority of the replicas is down: "
+                    + "restart one of them"
+                : others.Length == 0 ? "no other broker can host a replica: start one"
                 : others.Any(broker => disks.HasRoom(broker, size)) ? null
-                : $"no other broker has room for {ByteText.Of(size)} on its disk: make room, or start one";
+                : $"no other broker has disk space for {ByteText.Of(size)}: free some, or add a broker";
         }
     }
 
@@ -90,10 +91,10 @@ internal sealed class Ailment(
     private IEnumerable<string> Words() =>
     [
         .. NotInSync.Where(broker => LagOf(broker) > 0).Select(
-            broker => string.Create(CultureInfo.InvariantCulture, $"{broker} is {LagOf(broker)} entries behind")),
+            broker => string.Create(CultureInfo.InvariantCulture, $"{broker} lags by {LagOf(broker)} entries")),
         .. Sick.Select(replica => $"{replica.Broker}: {Remarks.Of(replica, isLearner: false)}"),
         .. RebuildObstacle is { } obstacle ? [obstacle] : Array.Empty<string>(),
-        .. WaitsForAll ? ["if it is relaxed and the power failed, a leader needs all replicas"] : Array.Empty<string>(),
+        .. WaitsForAll ? ["after power loss, a relaxed topic needs all replicas online"] : Array.Empty<string>(),
         .. IsHeldBack ? [$"retention waits for {_leader!.HeldBackBy}"] : Array.Empty<string>(),
     ];
 

@@ -10,7 +10,7 @@ namespace Broker.Cli.Commands.Cluster;
 internal sealed class ChangeVoterCommand : ClientCommand
 {
     private readonly Func<QuorumClient, BrokerId, CancellationToken, Task> _change;
-    private readonly Argument<int> _broker = VotersCommand.Broker("id", "The broker");
+    private readonly Argument<int> _broker = VotersCommand.Broker("id", "The broker id");
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ChangeVoterCommand(

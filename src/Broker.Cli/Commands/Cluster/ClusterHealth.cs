@@ -99,7 +99,7 @@ internal sealed class ClusterHealth
         if (QuorumSilent is not null)
         {
             Console.WriteLine(
-                $"the metadata group does not answer, and nothing can be created or moved: {QuorumSilent}");
+                $"the metadata quorum is not responding, so topics cannot be created or reassigned: {QuorumSilent}");
         }
 
         foreach (BrokerId broker in MetadataMismatch)
@@ -112,8 +112,8 @@ internal sealed class ClusterHealth
         foreach (BrokerId voter in VotersDown)
         {
             Console.WriteLine(
-                $"warning: broker {voter}, which votes on the metadata, is down: start it, or take its vote (broker "
-                + $"cluster voters remove {voter}) and give it to another one (broker cluster voters add ID)");
+                $"warning: metadata voter {voter} is down: start it, or remove it (broker cluster voters remove "
+                + $"{voter}) and add another (broker cluster voters add ID)");
         }
 
         foreach (BrokerId voter in VotesLost)
@@ -130,7 +130,7 @@ internal sealed class ClusterHealth
             Console.WriteLine($"broker {broker} is down");
         PrintQuorum();
         foreach ((BrokerId broker, string why) in Silent.OrderBy(broker => broker.Key))
-            Console.WriteLine($"broker {broker} does not answer: {why}");
+            Console.WriteLine($"broker {broker} is not responding: {why}");
         foreach (Leaver leaver in Leavers)
             Console.WriteLine($"broker {leaver.Broker} is being drained and has {leaver.ReplicasLeft} replicas left");
         if (NewLevel is { } level)
@@ -143,7 +143,7 @@ internal sealed class ClusterHealth
         if (ExitCode == Healthy)
             Console.WriteLine("healthy: every partition has a leader, all replicas are in sync");
         else if (ExitCode == Warned)
-            Console.WriteLine("every partition has a leader, all replicas are in sync; see to the warning");
+            Console.WriteLine("every partition has a leader, all replicas are in sync; see the warning");
         else if (Ailments.Count > 0)
             TextTable.Print(Ailment.Columns, Ailments.Select(ailment => ailment.Row()));
     }

@@ -13,9 +13,9 @@ namespace Broker.Cli.Commands.Cluster;
 internal sealed class ClusterHealthCommand()
     : WatchableCommand(
         "health",
-        "Name the brokers that are down, and the partitions without a leader or with replicas that are not in sync, "
-        + "quarantined or hold back retention",
-        "until all is well, or only somebody can mend what is left")
+        "Report brokers that are down, leaderless and under-replicated partitions, and replicas that are quarantined "
+        + "or block retention",
+        "until the cluster is healthy or needs an operator")
 {
     private const int Doubts = 3;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);

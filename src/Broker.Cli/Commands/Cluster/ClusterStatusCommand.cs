@@ -11,8 +11,8 @@ namespace Broker.Cli.Commands.Cluster;
 internal sealed class ClusterStatusCommand()
     : WatchableCommand(
         "status",
-        "Show brokers, the metadata leader, and how many partitions lack a leader or replicas",
-        "until it is interrupted")
+        "Show brokers, the metadata leader, and leaderless and under-replicated partitions",
+        "until interrupted")
 {
     protected override async Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
@@ -41,7 +41,7 @@ internal sealed class ClusterStatusCommand()
 
         Console.WriteLine($"cluster {cluster.ClusterId}");
         TextTable.Print(
-            ["BROKER", "ADDRESS", "RACK", "LEADS", "REPLICAS", ""],
+            ["BROKER", "ADDRESS", "RACK", "LEADERS", "REPLICAS", ""],
             cluster.Brokers.Select(broker => Row(
                 broker, partitions, State(broker.Id, cluster.Controller, draining.Contains(broker.Id)))));
         Console.WriteLine(

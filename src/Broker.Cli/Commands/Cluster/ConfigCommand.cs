@@ -12,24 +12,24 @@ internal sealed class ConfigCommand : ClientCommand
 {
     private readonly Argument<int?> _broker = new("broker")
     {
-        Description = "A broker's number; without it, all brokers that have no value of their own",
+        Description = "A broker id; omit it for the cluster-wide default",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string[]> _configs = new("--config", "-c")
     {
-        Description = "name=value; may be given several times",
+        Description = "Set a config, as name=value (repeatable)",
     };
 
     private readonly Option<string[]> _deleted = new("--delete-config")
     {
-        Description = "name: back to what the broker has by itself; may be given several times",
+        Description = "Delete the dynamic config of this name (repeatable)",
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ConfigCommand()
-        : base("config", "Change settings while brokers run, and show what they go by")
+        : base("config", "Show the effective broker configs, or change them without a restart")
     {
         Arguments.Add(_broker);
         Options.Add(_configs);
@@ -43,7 +43,7 @@ internal sealed class ConfigCommand : ClientCommand
         Dictionary<string, string?> configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config");
         string[] deleted = [.. (parsed.GetValue(_deleted) ?? []).Distinct()];
         if (deleted.FirstOrDefault(configs.ContainsKey) is { } both)
-            throw new UsageException($"--delete-config {both}: it is set by --config too; write one of the two");
+            throw new UsageException($"--delete-config {both}: also set by --config; use only one of the two");
 
         string[] changed = [.. configs.Keys, .. deleted];
         if (changed.Length > 0)
@@ -57,7 +57,8 @@ internal sealed class ConfigCommand : ClientCommand
         }
         catch (UnreachableException) when (broker is not null && changed.Length > 0)
         {
-            Console.Error.WriteLine($"changed; broker {broker} does not answer now, and goes by it when it runs again");
+            Console.Error.WriteLine(
+                $"changed; broker {broker} is not responding and will apply the change when it is back");
         }
     }
 
@@ -74,14 +75,14 @@ internal sealed class ConfigCommand : ClientCommand
             }));
         }
         else if (now.Count == 0)
-            Console.WriteLine("nothing is set on all brokers: each goes by its own configuration");
+            Console.WriteLine("no cluster-wide dynamic configs are set");
         else
         {
             TextTable.Print(
                 ["NAME", "VALUE", "FROM", "CHANGES"],
                 now.Select(config => new[]
                 {
-                    config.Name, config.Value ?? "", Told(config), config.IsReadOnly ? "by a restart" : "at once",
+                    config.Name, config.Value ?? "", Told(config), config.IsReadOnly ? "on restart" : "dynamically",
                 }));
         }
     }

@@ -15,22 +15,22 @@ internal sealed class DecommissionCommand : ClientCommand
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly Argument<int> _broker = new("broker") { Description = "The number of the broker that is to go" };
+    private readonly Argument<int> _broker = new("broker") { Description = "The id of the broker to decommission" };
 
-    private readonly Option<bool> _plan = new("--plan") { Description = "Only show what would be moved where" };
+    private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
 
     private readonly Option<bool> _watch = Watching.Option(
-        "With --plan: show it again every second, until nothing is to be moved. Without it is told until all is done");
+        "With --plan, refresh every second until nothing is left to move. Without --plan, progress is always printed");
 
     private readonly Option<bool> _cancel = new("--cancel")
     {
-        Description = "Let the broker stay after all; what was moved is not moved back",
+        Description = "Cancel the decommission; moved replicas are not moved back",
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public DecommissionCommand()
-        : base("decommission", "Move all replicas away from a broker, so that it can be stopped for good")
+        : base("decommission", "Move all replicas off a broker so that it can be removed")
     {
         Arguments.Add(_broker);
         Options.Add(_plan);
@@ -65,7 +65,7 @@ internal sealed class DecommissionCommand : ClientCommand
         if (format == OutputFormat.Json)
             Console.WriteLine(Json.Line(new JsonObject { ["broker"] = broker.Value, ["draining"] = false }));
         else
-            Console.WriteLine($"broker {broker} stays, and gets replicas again");
+            Console.WriteLine($"broker {broker} is no longer draining and accepts new replicas");
     }
 
     private static async Task DrainAsync(
@@ -95,7 +95,7 @@ internal sealed class DecommissionCommand : ClientCommand
     {
         ClusterLayout layout = await ClusterLayout.ReadAsync(client, token);
         if (layout.Brokers.All(broker => broker.Id != leaving) && Count(layout.Topics, leaving) == 0)
-            throw new UsageException($"there is no broker {leaving} that lives, nor any replica on it");
+            throw new UsageException($"broker {leaving} is not running and has no replicas; check the id");
         try
         {
             return DrainPlan.Make(leaving, layout);
@@ -150,9 +150,9 @@ internal sealed class DecommissionCommand : ClientCommand
         }
         else if (votes)
             Console.WriteLine(
-                $"broker {leaving} has no replicas any more, but votes on the metadata: before it is stopped for good, "
-                + $"let another broker do that (broker cluster voters replace {leaving} ID)");
+                $"broker {leaving} has no replicas left, but is a metadata voter: replace it before you shut it down "
+                + $"(broker cluster voters replace {leaving} ID)");
         else
-            Console.WriteLine($"broker {leaving} has no replicas any more, and can be stopped for good");
+            Console.WriteLine($"broker {leaving} has no replicas left and can be shut down permanently");
     }
 }

@@ -12,7 +12,7 @@ internal sealed class FeaturesCommand()
     : WatchableCommand(
         "features",
         "Show the cluster's feature level, and those that each broker supports",
-        "until the cluster is at the newest level of all")
+        "until the cluster is at the latest level")
 {
     protected override async Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
@@ -45,5 +45,5 @@ internal sealed class FeaturesCommand()
         return features.Brokers.All(broker => broker.Newest == features.Level);
     }
 
-    private static string Text(int? level) => level?.ToString(CultureInfo.InvariantCulture) ?? "not told";
+    private static string Text(int? level) => level?.ToString(CultureInfo.InvariantCulture) ?? "unknown";
 }

@@ -14,14 +14,14 @@ internal sealed class FinalizeCommand : ClientCommand
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public FinalizeCommand()
-        : base("finalize", "Raise the feature level to the newest that all brokers support; there is no way back") =>
+        : base("finalize", "Raise the feature level to the highest that all brokers support; this cannot be undone") =>
         Options.Add(_format);
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         FeatureDescription features = await client.Features.DescribeAsync(token);
         int level = features.SupportedByAll
-            ?? throw new UsageException("the brokers' versions know no feature levels: update them first");
+            ?? throw new UsageException("the brokers do not support feature levels: upgrade them first");
         string[] older = [.. features.HoldingBack.Select(Told)];
         bool isRaised = features.Level is not { } now || now < level;
         if (isRaised)
@@ -35,11 +35,11 @@ internal sealed class FinalizeCommand : ClientCommand
         if (older.Length == 0)
             return;
         Console.Error.WriteLine(
-            $"broker: {string.Join(", ", older)}, and so holds newer levels back: update it, then run this again");
+            $"broker: {string.Join(", ", older)}, which blocks higher levels: upgrade it, then run this again");
         ExitCode = isRaised ? 0 : 1;
     }
 
     private static string Told(BrokerLevels broker) => broker.Newest is null
-        ? $"broker {broker.Broker} does not tell its feature levels"
+        ? $"broker {broker.Broker} did not report its feature levels"
         : $"broker {broker.Broker} supports feature levels {broker.Oldest} to {broker.Newest}";
 }

@@ -7,7 +7,7 @@ namespace Broker.Cli.Commands.Cluster;
 /// <summary><c>broker cluster voters list</c></summary>
 internal sealed class ListVotersCommand()
     : WatchableCommand(
-        "list", "Show who votes on the metadata, who follows, and how far each is", "until it is interrupted")
+        "list", "List the metadata voters and observers with their log end offsets", "until interrupted")
 {
     protected override async Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)

@@ -16,8 +16,8 @@ internal sealed class RaftCommand : WatchableCommand
     public RaftCommand()
         : base(
             "raft",
-            "Show a partition's Raft group: leader, log, members, how far each replica is, and the last elections",
-            "until it is interrupted") =>
+            "Show a partition's Raft group: leader, log, members, replica lag and recent elections",
+            "until interrupted") =>
         Arguments.Add(_partition);
 
     protected override async Task<bool> ShowAsync(

@@ -27,7 +27,7 @@ internal sealed class RaftReport(TopicPartition asked, PartitionDescription part
     public string WhyNoLeader() => $"no leader is known for {Name}: " + string.Join(
         "; ",
         Told.Select(replica => $"broker {replica.Broker} is {replica.Role} in term {replica.Term}"
-                + (replica.Leader == BrokerId.None ? "" : $" and takes {replica.Leader} for the leader"))
+                + (replica.Leader == BrokerId.None ? "" : $" and reports {replica.Leader} as the leader"))
             .Concat(NotTold.Select(broker => $"broker {broker} {Silence(broker)}")));
 
     public JsonObject ForMachines() => new()
@@ -73,11 +73,11 @@ internal sealed class RaftReport(TopicPartition asked, PartitionDescription part
         }
 
         TextTable.Print(
-            ["BROKER", "ROLE", "STATE", "MATCH", "LAG", "LOG END", "HEARD", "IN SYNC", ""],
+            ["BROKER", "ROLE", "STATE", "MATCH", "LAG", "LOG END", "LAST CONTACT", "IN SYNC", ""],
             Told.Select(Row).Concat(NotTold.Select(RowOfSilent)));
         Console.WriteLine();
         TextTable.Print(
-            ["TERM", "LEADER", "KNOWN SINCE", "WHY"],
+            ["TERM", "LEADER", "KNOWN SINCE", "REASON"],
             Elections.Select(election => new[]
             {
                 election.Term.ToString(),
@@ -90,9 +90,9 @@ internal sealed class RaftReport(TopicPartition asked, PartitionDescription part
     private bool IsHeldBack => Leader is { } leader && leader.HeldBackBy != BrokerId.None;
 
     private string Silence(BrokerId broker) =>
-        survey.Silent.TryGetValue(broker, out string? why) ? $"does not answer: {why}"
+        survey.Silent.TryGetValue(broker, out string? why) ? $"is not responding: {why}"
         : partition.Offline.Contains(broker) ? "is down"
-        : "tells nothing of a replica";
+        : "reports no replica";
 
     private FollowerDescription? Seen(BrokerId broker) =>
         Leader?.Followers.FirstOrDefault(follower => follower.Broker == broker);
@@ -151,16 +151,16 @@ internal sealed class RaftReport(TopicPartition asked, PartitionDescription part
 
     private static string ConfigurationOf(ReplicaDescription leader) =>
         $"voters {string.Join(',', leader.Voters)}"
-        + (leader.Outgoing.Count > 0 ? $", joint with those before: {string.Join(',', leader.Outgoing)}" : "")
+        + (leader.Outgoing.Count > 0 ? $", joint with old voters {string.Join(',', leader.Outgoing)}" : "")
         + (leader.Learners.Count > 0 ? $", learners {string.Join(',', leader.Learners)}" : "")
         + (leader.IsConfigurationCommitted ? "" : " (not committed yet)");
 
     private static string WordsFor(string reason) => reason switch
     {
-        "asked" => "first of a new partition",
-        "silence" => "no leader was heard for an election timeout",
-        "processGone" => "the leader's process was gone",
-        "handedOver" => "handed over",
+        "asked" => "new partition",
+        "silence" => "election timeout",
+        "processGone" => "the leader's process exited",
+        "handedOver" => "leadership transfer",
         _ => "-",
     };
 }

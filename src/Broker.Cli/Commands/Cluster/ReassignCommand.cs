@@ -14,23 +14,23 @@ internal sealed class ReassignCommand : ClientCommand
 
     private readonly Option<string?> _replicas = new("--replicas", "-r")
     {
-        Description = "The brokers that are to have it, the preferred leader first: 1,2,4",
+        Description = "The target broker ids, preferred leader first: 1,2,4",
     };
 
     private readonly Option<bool> _cancel = new("--cancel")
     {
-        Description = "Back to where the replicas were before they began to move",
+        Description = "Cancel the reassignment and restore the original replicas",
     };
 
     private readonly Option<bool> _replace = new("--replace")
     {
-        Description = "If the partition is moving already, let it go there instead",
+        Description = "Replace a reassignment that is in progress",
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ReassignCommand()
-        : base("reassign", "Move a partition's replicas to other brokers; `reassignments` tells how it goes")
+        : base("reassign", "Move a partition's replicas to other brokers; `reassignments` shows the progress")
     {
         Arguments.Add(_partition);
         Options.Add(_replicas);
@@ -44,7 +44,7 @@ internal sealed class ReassignCommand : ClientCommand
         (string topic, int partition) = PartitionName.Parse(parsed.GetRequiredValue(_partition));
         string? list = parsed.GetValue(_replicas);
         if ((list is null) != parsed.GetValue(_cancel))
-            throw new UsageException("say either --replicas 1,2,3 or --cancel");
+            throw new UsageException("specify either --replicas 1,2,3 or --cancel");
 
         BrokerId[]? replicas = list is null ? null : [.. list.Split(',').Select(BrokerOf)];
         ReassignmentDescription? before = (await client.Admin.ListReassignmentsAsync(token))
@@ -52,8 +52,8 @@ internal sealed class ReassignCommand : ClientCommand
         if (before is not null && replicas is not null && !parsed.GetValue(_replace))
         {
             throw new UsageException(
-                $"{topic}/{partition} is moving to {string.Join(',', TargetOf(before))} already, and nothing was "
-                + "changed: wait until it is there, take it back (--cancel), or say --replace");
+                $"{topic}/{partition} is already being reassigned to {string.Join(',', TargetOf(before))}, so nothing "
+                + "was changed: wait for it to finish, or use --cancel or --replace");
         }
 
         await client.Admin.ReassignAsync(topic, partition, replicas, token);
@@ -70,11 +70,11 @@ internal sealed class ReassignCommand : ClientCommand
         }
 
         if (before is not null)
-            Console.WriteLine($"instead of the move to {string.Join(',', TargetOf(before))} that was under way:");
+            Console.WriteLine($"replacing the reassignment to {string.Join(',', TargetOf(before))}:");
         if (replicas is null)
-            Console.WriteLine($"{topic}/{partition} goes back to where it was");
+            Console.WriteLine($"{topic}/{partition} is reverting to its original replicas");
         else
-            Console.WriteLine($"{topic}/{partition} moves to {string.Join(',', replicas)}");
+            Console.WriteLine($"{topic}/{partition} is being reassigned to {string.Join(',', replicas)}");
     }
 
     private static IEnumerable<BrokerId> TargetOf(ReassignmentDescription move) => move.Replicas.Except(move.Removing);
@@ -82,5 +82,5 @@ internal sealed class ReassignCommand : ClientCommand
     private static BrokerId BrokerOf(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int id)
             ? new BrokerId(id)
-            : throw new UsageException($"--replicas: '{text}' is no broker's number");
+            : throw new UsageException($"--replicas: '{text}' is not a broker id");
 }

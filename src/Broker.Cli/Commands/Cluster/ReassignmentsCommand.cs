@@ -11,10 +11,11 @@ namespace Broker.Cli.Commands.Cluster;
 /// <summary><c>broker cluster reassignments</c></summary>
 internal sealed class ReassignmentsCommand : WatchableCommand
 {
-    private readonly Option<string?> _topic = new("--topic", "-t") { Description = "Of this topic alone" };
+    private readonly Option<string?> _topic = new("--topic", "-t") { Description = "Show only this topic" };
 
     public ReassignmentsCommand()
-        : base("reassignments", "Show which replicas are being moved, and how far they are", "until nothing moves") =>
+        : base(
+            "rea"Show the progress of reassignments"far they are", "until all have finished") =>
         Options.Add(_topic);
 
     protected override async Task<bool> ShowAsync(
@@ -55,7 +56,7 @@ internal sealed class ReassignmentsCommand : WatchableCommand
 
         if (moves.Count == 0)
         {
-            Console.WriteLine("no replica is being moved");
+            Console.WriteLine("no reassignments in progress");
             return;
         }
 
@@ -89,11 +90,11 @@ internal sealed class ReassignmentsCommand : WatchableCommand
             : null;
 
         private string State =>
-            Dead.Count > 0 ? $"waits for broker {List(Dead)}, which is not there"
+            Dead.Count > 0 ? $"waiting for broker {List(Dead)}, which is down"
             : Filling.Count > 0 && EntriesLeft is { } left ? string.Create(
-                CultureInfo.InvariantCulture, $"fills {List(Filling)}: {left} entries are left")
+                CultureInfo.InvariantCulture, $"replicating to {List(Filling)}: {left} entries left")
             : Filling.Count > 0 ? $"fills {List(Filling)}"
-            : "goes over to its new replicas";
+            : "switching to the new replicas";
 
         public JsonObject ForMachines() => new()
         {

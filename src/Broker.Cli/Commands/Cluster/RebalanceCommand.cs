@@ -14,21 +14,21 @@ internal sealed class RebalanceCommand : ClientCommand
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    private readonly Option<bool> _plan = new("--plan") { Description = "Only show what would be moved where" };
+    private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
 
     private readonly Option<bool> _watch = Watching.Option(
-        "With --plan: show it again every second, until nothing is to be moved. Without it is told until all is done");
+        "With --plan, refresh every second until nothing is left to move. Without --plan, progress is always printed");
 
     private readonly Option<int> _concurrent = new("--concurrent")
     {
-        Description = "Move so many partitions at the same time",
+        Description = "The number of partitions to move at a time",
         DefaultValueFactory = _ => 8,
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public RebalanceCommand()
-        : base("rebalance", "Part replicas by racks, and give every broker its share of replicas, bytes and leaders")
+        : base("rebalance", "Spread replicas across racks, and balance replicas, bytes and leaders across brokers")
     {
         Options.Add(_plan);
         Options.Add(_watch);
@@ -41,7 +41,7 @@ internal sealed class RebalanceCommand : ClientCommand
         OutputFormat format = parsed.GetValue(_format);
         int concurrent = parsed.GetValue(_concurrent);
         if (concurrent < 1)
-            throw new UsageException($"--concurrent {concurrent}: at least one partition has to move at a time");
+            throw new UsageException($"--concurrent {concurrent}: must be at least 1");
 
         if (parsed.GetValue(_plan))
             await Watching.ShowAsync(() => ShowPlanAsync(client, format, token), parsed.GetValue(_watch), token);
@@ -66,9 +66,8 @@ internal sealed class RebalanceCommand : ClientCommand
     {
         ClusterLayout layout = await ClusterLayout.ReadAsync(client, token);
         return layout.Gone.Count == 0 ? layout : throw new UsageException(
-            $"broker {string.Join(", ", layout.Gone)} has replicas and is gone or silent, and nothing is moved: start "
-            + "it, wait until they are rebuilt, or move them away (broker cluster decommission "
-            + $"{layout.Gone[0]})");
+            $"broker {string.Join(", ", layout.Gone)} has replicas but is unreachable, so nothing was moved: start it, "
+            + $"wait until they are rebuilt, or move them (broker cluster decommission {layout.Gone[0]})");
     }
 
     private static async Task CarryOutAsync(

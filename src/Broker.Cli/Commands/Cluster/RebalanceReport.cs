@@ -21,7 +21,7 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
     [
         .. plan.Uneven.Select(Explain),
         .. layout.Disks.Silent.OrderBy(broker => broker.Key).Select(
-            broker => $"bytes are not looked at, since broker {broker.Key} does not tell them: {broker.Value}"),
+            broker => $"sizes are ignored because broker {broker.Key} did not report them: {broker.Value}"),
     ];
 
     public void Print(OutputFormat format)
@@ -33,11 +33,11 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
         }
 
         if (plan.Moves.Count == 0)
-            Console.WriteLine($"nothing to do: {What} are as even as they get");
+            Console.WriteLine($"nothing to do: {What} are as balanced as possible");
         foreach (ReplicaMove move in plan.Moves)
             Console.WriteLine($"{move.Topic}/{move.Partition} would be on {string.Join(',', move.Replicas)}");
         TextTable.Print(
-            ["BROKER", "REPLICAS", "THEN", "BYTES", "THEN", "LEADS", "THEN"],
+            ["BROKER", "REPLICAS", "AFTER", "BYTES", "AFTER", "LEADERS", "AFTER"],
             plan.Before.Zip(plan.After, (before, after) => new[]
             {
                 before.Broker.ToString(),
@@ -71,8 +71,8 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
         }
 
         Console.WriteLine(plan.Moves.Count == 0
-            ? $"nothing to do: {What} are as even as they get"
-            : $"{What} are as even as they get: {plan.Moves.Count} partitions were changed");
+            ? $"nothing to do: {What} are as balanced as possible"
+            : $"{What} are as balanced as possible: {plan.Moves.Count} partitions were changed");
         WriteNotes();
     }
 
@@ -81,9 +81,9 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
         string size = $"broker {uneven.Broker} would have {ByteText.Of(uneven.Bytes)} where the mean is "
             + ByteText.Of(uneven.Mean);
         return uneven.Largest is { } largest
-            ? $"{size}: {largest.Topic}/{largest.Partition} alone takes {ByteText.Of(uneven.LargestBytes)}, too much "
-                + "to be shared out evenly"
-            : $"{size}: racks, full disks, or replicas that stay or move already, leave nothing better";
+            ? $"{size}: {largest.Topic}/{largest.Partition} alone uses {ByteText.Of(uneven.LargestBytes)}, too much to "
+                + "balance"
+            : $"{size}: racks, full disks, or fixed or moving replicas prevent a better balance";
     }
 
     private JsonObject ForMachines() => new()

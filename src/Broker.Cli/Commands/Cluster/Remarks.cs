@@ -9,11 +9,11 @@ internal static class Remarks
         ", ",
         new[]
         {
-            isLearner ? "learns" : "",
-            replica.IsDamaged ? "damaged: is opened anew and filled" : "",
-            replica.BeginsAnew ? "begins anew" : "",
-            replica is { Abstains: true, IsDamaged: false } ? "abstains until it is filled" : "",
-            replica.IsStorageFull ? "disk full, or writes fail: see its log" : "",
+            isLearner ? "learner" : "",
+            replica.IsDamaged ? "corrupt: will be reopened and re-replicated" : "",
+            replica.BeginsAnew ? "installing a snapshot" : "",
+            replica is { Abstains: true, IsDamaged: false } ? "abstains until caught up" : "",
+            replica.IsStorageFull ? "out of disk space, or writes fail: see the broker's log" : "",
             replica.IsAsleep ? "asleep" : "",
         }.Where(remark => remark.Length > 0));
 }

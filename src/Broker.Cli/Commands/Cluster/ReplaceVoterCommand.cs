@@ -13,12 +13,12 @@ namespace Broker.Cli.Commands.Cluster;
 /// </summary>
 internal sealed class ReplaceVoterCommand : ClientCommand
 {
-    private readonly Argument<int> _old = VotersCommand.Broker("old", "The broker that shall vote no more");
-    private readonly Argument<int> _new = VotersCommand.Broker("new", "The running broker that shall vote instead");
+    private readonly Argument<int> _old = VotersCommand.Broker("old", "The id of the voter to remove");
+    private readonly Argument<int> _new = VotersCommand.Broker("new", "The id of the running broker to add");
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ReplaceVoterCommand()
-        : base("replace", "Let one broker vote instead of another")
+        : base("replace", "Replace a metadata voter with another broker")
     {
         Arguments.Add(_old);
         Arguments.Add(_new);
@@ -39,7 +39,7 @@ internal sealed class ReplaceVoterCommand : ClientCommand
         if (quorum.Voters.All(voter => voter.Broker != old))
         {
             string voters = string.Join(", ", quorum.Voters.Select(voter => voter.Broker));
-            throw new UsageException($"broker {old} is no metadata voter; they are {voters}");
+            throw new UsageException($"broker {old} is not a metadata voter; the voters are {voters}");
         }
 
         if (quorum.Voters.All(voter => voter.Broker != next))
@@ -59,7 +59,8 @@ internal sealed class ReplaceVoterCommand : ClientCommand
         }
         catch (RequestException e) when (e.Code != ErrorCode.VoterNotFound)
         {
-            Console.Error.WriteLine($"broker: broker {next} votes now, and so does broker {old}; ask again");
+            Console.Error.WriteLine(
+                $"broker: broker {next} was added, but broker {old} is still a voter; run the command again");
             throw;
         }
     }

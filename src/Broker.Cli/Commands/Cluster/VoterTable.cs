@@ -27,7 +27,7 @@ internal static class VoterTable
         }
 
         TextTable.Print(
-            ["BROKER", "PART", "LOG END", ""],
+            ["BROKER", "ROLE", "LOG END", ""],
             quorum.Voters.Select(voter => Row(voter, "voter", quorum))
                 .Concat(quorum.Observers.Select(observer => Row(observer, "observer", quorum))));
     }
@@ -43,7 +43,7 @@ internal static class VoterTable
         replica.Broker.ToString(),
         part,
         replica.LogEnd < 0 ? "-" : replica.LogEnd.ToString(CultureInfo.InvariantCulture),
-        replica.LogEnd < 0 ? "does not answer, or has lost its vote"
+        replica.LogEnd < 0 ? "not responding, or unable to vote"
             : replica.Broker == quorum.Leader ? "leader"
             : "",
     ];

@@ -6,16 +6,16 @@ namespace Broker.Cli.Commands.Cluster;
 internal sealed class VotersCommand : Command
 {
     public VotersCommand()
-        : base("voters", "List and change the brokers that vote on the cluster's metadata")
+        : base("voters", "List and change the metadata quorum's voters")
     {
         Subcommands.Add(new ListVotersCommand());
         Subcommands.Add(new ChangeVoterCommand(
             "add",
-            "Let a running broker vote, after its log has caught up",
+            "Add a running broker as a voter once it has caught up",
             (quorum, broker, token) => quorum.AddVoterAsync(broker, token)));
         Subcommands.Add(new ChangeVoterCommand(
             "remove",
-            "Take a broker's vote, whether it runs or not",
+            "Remove a voter, whether or not it is running",
             (quorum, broker, token) => quorum.RemoveVoterAsync(broker, token)));
         Subcommands.Add(new ReplaceVoterCommand());
     }

@@ -9,19 +9,19 @@ internal sealed class DevCommand : Command
 {
     private readonly Option<int> _port = new("--port")
     {
-        Description = "The first broker's port for clients; the others take the two behind it",
+        Description = "The first broker's client port; the others use the following ports",
         DefaultValueFactory = _ => 9092,
     };
 
     private readonly Option<DirectoryInfo?> _data = new("--data")
     {
-        Description = "Where to keep the data; without it a temporary directory that is removed at the end",
+        Description = "The data directory; by default a temporary one that is deleted on exit",
     };
 
-    private readonly Option<bool> _verbose = new("--verbose") { Description = "Log more than warnings" };
+    private readonly Option<bool> _verbose = new("--verbose") { Description = "Also log informational messages" };
 
     public DevCommand()
-        : base("dev", "Run three brokers in this process, for trying things out")
+        : base("dev", "Run a three-broker development cluster in this process")
     {
         Options.Add(_port);
         Options.Add(_data);

@@ -12,7 +12,7 @@ internal sealed class DumpLogCommand : Command
 {
     private readonly Argument<string> _directory = new("directory")
     {
-        Description = "The data directory of a broker that is stopped, or a topic or partition in it",
+        Description = "A stopped broker's data directory, or a topic or partition directory in it",
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();

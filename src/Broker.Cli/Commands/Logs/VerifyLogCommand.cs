@@ -18,7 +18,7 @@ internal sealed class VerifyLogCommand : Command
 
     private readonly Argument<string[]> _directories = new("directory")
     {
-        Description = "Data directories of brokers that are stopped, or topics or partitions in them",
+        Description = "Data directories of stopped brokers, or topic or partition directories in them",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -58,7 +58,7 @@ internal sealed class VerifyLogCommand : Command
 
         long entries = report.Replicas.Sum(replica => replica.Entries);
         int differing = report.Partitions.Count(partition => partition.AgreedTo < partition.ComparedTo);
-        string verdict = report.IsClean ? "all is well" : "DAMAGED";
+        string verdict = report.IsClean ? "no problems found" : "CORRUPT";
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{report.Replicas.Count} replicas, {entries} entries read; " +
             $"{report.Partitions.Count} partitions compared, {differing} with a tail that differs: {verdict}"));

@@ -33,21 +33,22 @@ public static class ReplicaPlacer
         partitions = [];
         if (factor < 1 || factor > short.MaxValue)
         {
-            return Refuse($"A replication factor is 1 or more, or -1 for the default; not {factor}.");
+            return Refuse($"The replication factor must be 1 or more, or -1 for the default; not {factor}.");
         }
 
         BrokerRegistration[] takers = [.. image.Brokers.Values.Where(broker => !broker.IsDraining)];
         if (factor > takers.Length)
         {
             return Refuse(
-                $"{factor} replicas were asked for, and {image.Brokers.Count} brokers are registered"
+                $"Replication factor {factor} cannot be reached: {image.Brokers.Count} brokers are registered"
                 + (takers.Length == image.Brokers.Count ? "." : $", of which {Draining(image)} are being drained."));
         }
 
         int alive = takers.Count(broker => broker.IsAlive);
         if (alive <= factor / 2)
         {
-            return Refuse($"{factor} replicas were asked for, and {alive} brokers are alive: no majority.");
+            return Refuse($"Replication factor {factor} needs a majority of its replicas online, but only {alive} "
+                + "brokers are alive.");
         }
 
         var loads = new PlacementLoads(image, topic, doubted);

@@ -16,9 +16,9 @@ internal sealed partial class ControllerJson : JsonSerializerContext
 
     /// <exception cref="JsonException">The bytes are not a request of a kind known here.</exception>
     public static ControllerRequest DecodeRequest(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, Default.ControllerRequest) ?? throw new JsonException("An empty request.");
+        JsonSerializer.Deserialize(bytes, Default.ControllerRequest) ?? throw new JsonException("Empty request.");
 
     /// <exception cref="JsonException">The bytes are not a reply.</exception>
     public static ControllerReply DecodeReply(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, Default.ControllerReply) ?? throw new JsonException("An empty reply.");
+        JsonSerializer.Deserialize(bytes, Default.ControllerReply) ?? throw new JsonException("Empty response.");
 }

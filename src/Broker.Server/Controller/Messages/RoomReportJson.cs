@@ -25,13 +25,13 @@ internal sealed partial class RoomReportJson : JsonSerializerContext
     public static RoomReport Decode(ReadOnlySpan<byte> bytes)
     {
         if (JsonSerializer.Deserialize(bytes, Default.RoomMessage) is not { Topics: { } topics } told)
-            throw new JsonException("An empty report.");
+            throw new JsonException("The disk report is empty.");
 
         Dictionary<PartitionId, long> replicas = [];
         foreach (RoomMessageTopic? topic in topics)
         {
             if (topic is not { Partitions: { } partitions, Bytes: { } bytesOf } || partitions.Length != bytesOf.Length)
-                throw new JsonException("A topic without its partitions' sizes.");
+                throw new JsonException("The disk report lacks a topic's partition sizes.");
             for (int i = 0; i < partitions.Length; i++)
                 replicas[new PartitionId(new TopicId(topic.Id), partitions[i])] = bytesOf[i];
         }

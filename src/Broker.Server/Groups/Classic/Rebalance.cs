@@ -217,7 +217,7 @@ internal sealed class Rebalance(
     private void BeginGeneration(TimeSpan now)
     {
         Generation++;
-        ProtocolName = members.ElectProtocol() ?? throw new UnreachableException("No protocol in common.");
+        ProtocolName = members.ElectProtocol() ?? throw new UnreachableException("No common protocol.");
         State = GroupState.CompletingRebalance;
         _assignmentIsWritten = false;
         deadlines.Join = GroupDeadlines.Never;

@@ -5,7 +5,7 @@ namespace Broker.Server.Groups.Consumer;
 /// <summary>Who may say what: a heartbeat as it changes the group's members, before the work is shared out.</summary>
 internal static class Admission
 {
-    private const string Rejoin = "It must give up all that it reads, and join again.";
+    private const string Rejoin = "The member must abandon its partitions and rejoin.";
 
     /// <summary>The group with the member as it is now, or without it; or why there is no change.</summary>
     public static (ConsumerGroup Group, HeartbeatAnswer? Refusal) Admit(
@@ -19,13 +19,14 @@ internal static class Admission
         if (ask.InstanceId is not null && instance is not null && instance != member)
         {
             return (group, Refuse(
-                ask, ErrorCode.FencedInstanceId, $"Instance '{ask.InstanceId}' is member {instance.Id} by now."));
+                ask, ErrorCode.FencedInstanceId,
+                $"Instance id '{ask.InstanceId}' now belongs to member {instance.Id}."));
         }
 
         if (member is null || (ask.InstanceId is not null && instance is null))
         {
             return (group, Refuse(
-                ask, ErrorCode.UnknownMemberId, $"{ask.MemberId} is no member of '{group.Id}'. {Rejoin}"));
+                ask, ErrorCode.UnknownMemberId, $"{ask.MemberId} is not a member of group '{group.Id}'. {Rejoin}"));
         }
 
         if (ask.IsLeave)
@@ -35,7 +36,7 @@ internal static class Admission
             : (group, Refuse(
                 ask,
                 ErrorCode.FencedMemberEpoch,
-                $"The member is in epoch {member.Holding.Epoch}, not in {ask.Epoch}. {Rejoin}"));
+                $"The member epoch is {member.Holding.Epoch}, not {ask.Epoch}. {Rejoin}"));
     }
 
     private static (ConsumerGroup Group, HeartbeatAnswer? Refusal) Join(
@@ -49,7 +50,8 @@ internal static class Admission
                 return (group, Refuse(
                     ask,
                     ErrorCode.UnreleasedInstanceId,
-                    $"Instance '{ask.InstanceId}' is member {instance.Id}, which has neither left nor timed out yet."));
+                    $"Instance id '{ask.InstanceId}' is in use by member {instance.Id}, which must leave or time out "
+                    + "first."));
             }
 
             // It is back, under another id, and has the place that it left.
@@ -62,7 +64,7 @@ internal static class Admission
             return (group, Refuse(
                 ask,
                 ErrorCode.GroupMaxSizeReached,
-                $"'{group.Id}' has {maxSize} members: group.consumer.max.size allows no more."));
+                $"Group '{group.Id}' has reached group.consumer.max.size ({maxSize} members)."));
         }
 
         // One that was away, did not hear that it had joined, or was fenced finds what is still kept for it.

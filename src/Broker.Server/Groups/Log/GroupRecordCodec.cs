@@ -31,7 +31,7 @@ internal static class GroupRecordCodec
             Bytes(MetadataKey, new GroupMetadataKey { Group = metadata.Group }),
             metadata.Stored is { } stored ? Bytes(MetadataValue, StoredGroupCodec.ValueOf(stored)) : null),
         ConsumerGroupRecord consumer => Encode(consumer),
-        _ => throw new InvalidOperationException($"{record} has no form."),
+        _ => throw new InvalidOperationException($"{record} cannot be serialized."),
     };
 
     /// <summary>Null if this broker knows no such record.</summary>

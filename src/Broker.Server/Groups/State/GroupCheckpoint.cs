@@ -46,7 +46,7 @@ internal static class GroupCheckpoint
     {
         table.Clear();
         if (bytes.IsEmpty || bytes[0] is not (Version or WithPending))
-            throw new StorageException("The checkpoint of a group coordinator has a form that is not known here.");
+            throw new StorageException("The group coordinator checkpoint has an unsupported format.");
 
         bool hasPending = bytes[0] == WithPending;
         bytes = bytes[1..];
@@ -68,7 +68,7 @@ internal static class GroupCheckpoint
             byte[] value = CoordinatorCheckpoint.TakePiece(ref bytes).ToArray();
             ReadOnlySpan<byte> producer = CoordinatorCheckpoint.TakePiece(ref bytes);
             if (producer.Length != sizeof(long) || GroupRecordCodec.Decode(key, value) is not OffsetRecord offset)
-                throw new StorageException("The checkpoint of a group coordinator names an offset that can't be read.");
+                throw new StorageException("The group coordinator checkpoint contains an unreadable offset.");
             table.Apply(new PendingOffset(new ProducerId(BinaryPrimitives.ReadInt64BigEndian(producer)), offset));
         }
     }

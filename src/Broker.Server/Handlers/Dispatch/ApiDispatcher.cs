@@ -51,14 +51,14 @@ public sealed class ApiDispatcher : IRequestDispatcher
     public string? Objection(short apiKey, short version)
     {
         if (Find(apiKey) is not { } handler)
-            return $"it asked for API {(ApiKey)apiKey}, which is not served";
+            return $"it requested API {(ApiKey)apiKey}, which is not supported";
 
         // A client that speaks newer versions learns by the answer which ones are spoken here (KIP-511).
         if (handler.Api.CanRead(version) || handler.Api.Key == ApiKey.ApiVersions)
             return null;
 
-        string served = $"{handler.Api.MinVersion} to {handler.Api.MaxVersion} are served";
-        return $"it asked for version {version} of {handler.Api.Key}; {served}";
+        string served = $"{handler.Api.MinVersion} to {handler.Api.MaxVersion} are supported";
+        return $"it requested version {version} of {handler.Api.Key}; {served}";
     }
 
     public TimeSpan? ChargeConnection(string address) =>

@@ -24,7 +24,7 @@ internal sealed class ApiMetrics
         _duration = meter.CreateHistogram<double>(
             "broker.request.duration",
             "s",
-            "From the begin of a request to its answer, by API.",
+            "Time from request to response, by API.",
             advice: new InstrumentAdvice<double>
             {
                 HistogramBucketBoundaries =

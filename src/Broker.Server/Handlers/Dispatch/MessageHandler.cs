@@ -100,7 +100,7 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
         {
             frame.Release();
             throw new ClientLostException(
-                $"the response to its {Api.Key} request has no form in version {context.Version}: {unsayable.Message}");
+                $"the {Api.Key} response cannot be serialized in version {context.Version}: {unsayable.Message}");
         }
         catch
         {

@@ -34,7 +34,7 @@ internal sealed class ConsumerGroupDescribeHandler(GroupService groups, ICluster
             if (group is null)
             {
                 (entry.ErrorCode, entry.ErrorMessage) =
-                    (ErrorCode.GroupIdNotFound, $"There is no group '{id}' of the newer protocol.");
+                    (ErrorCode.GroupIdNotFound, $"Group '{id}' does not exist or does not use the consumer protocol.");
                 continue;
             }
 

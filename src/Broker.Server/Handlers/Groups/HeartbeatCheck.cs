@@ -15,30 +15,30 @@ internal static class HeartbeatCheck
         if (request.ServerAssignor is { } assignor && !assignors.Contains(assignor))
         {
             return (ErrorCode.UnsupportedAssignor,
-                $"There is no assignor '{assignor}' here; there are: {string.Join(", ", assignors)}.");
+                $"Assignor '{assignor}' is not supported; use one of: {string.Join(", ", assignors)}.");
         }
 
         return string.IsNullOrEmpty(request.SubscribedTopicRegex)
             || TopicPattern.TryParse(request.SubscribedTopicRegex, out _)
             ? (ErrorCode.None, null)
             : (ErrorCode.InvalidRegularExpression,
-                "SubscribedTopicRegex is no regular expression as RE2 has them, of at most "
-                + $"{TopicPattern.MaxLength} characters: no references, no looking around.");
+                $"SubscribedTopicRegex must be a valid RE2 regular expression of at most {TopicPattern.MaxLength} "
+                + "characters, without backreferences or lookarounds.");
     }
 
     private static string? Missing(ConsumerGroupHeartbeatRequest request, short version) => request switch
     {
         { GroupId.Length: 0 } => "GroupId is empty.",
-        { InstanceId.Length: 0 } => "InstanceId is empty; it is left out by who has none.",
-        { RackId.Length: 0 } => "RackId is empty; it is left out by who has none.",
+        { InstanceId.Length: 0 } => "InstanceId is empty; set a value or null.",
+        { RackId.Length: 0 } => "RackId is empty; set a value or null.",
         { MemberEpoch: < -2 } => "MemberEpoch is less than -2.",
         { MemberId.Length: 0 } when version > 0 || request.MemberEpoch != 0 => "MemberId is empty.",
-        { MemberEpoch: -2, InstanceId: null } => "InstanceId is missing: only a static member can be back.",
+        { MemberEpoch: -2, InstanceId: null } => "InstanceId is missing: only a static member can leave temporarily.",
         { MemberEpoch: not 0 } => null,
-        { RebalanceTimeoutMs: < 0 } => "RebalanceTimeoutMs is missing: who joins says it.",
-        { TopicPartitions: not { Count: 0 } } => "TopicPartitions is not empty: who joins reads nothing yet.",
+        { RebalanceTimeoutMs: < 0 } => "RebalanceTimeoutMs is required when joining.",
+        { TopicPartitions: not { Count: 0 } } => "TopicPartitions must be empty when joining.",
         { SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
-            "SubscribedTopicNames and SubscribedTopicRegex are both missing: who joins says what it reads.",
+            "SubscribedTopicNames or SubscribedTopicRegex is required when joining.",
         _ => null,
     };
 }

@@ -53,11 +53,11 @@ internal sealed class FrameReader
         if (length < RequestFrame.MinLength || length > _maxLength)
         {
             throw new ClientLostException(
-                $"it announced a request of {length} bytes, and {_maxLength} are allowed at most");
+                $"its request of {length} bytes exceeds the maximum of {_maxLength}");
         }
 
         if (!await FillAsync(LengthSize + RequestFrame.MinLength))
-            throw new ClientLostException("it ended in the middle of a request");
+            throw new ClientLostException("it disconnected in the middle of a request");
 
         ReadOnlySpan<byte> head = _small.AsSpan(_from + LengthSize);
         short key = BinaryPrimitives.ReadInt16BigEndian(head);
@@ -95,7 +95,7 @@ internal sealed class FrameReader
             {
                 int received = await _transport.ReceiveAsync(frame.Memory[got..]);
                 if (received == 0)
-                    throw new ClientLostException("it ended in the middle of a request");
+                    throw new ClientLostException("it disconnected in the middle of a request");
 
                 got += received;
                 _account.Progress(received);
@@ -130,7 +130,7 @@ internal sealed class FrameReader
 
             int received = await _transport.ReceiveAsync(_small.AsMemory(_to));
             if (received == 0)
-                return _to == 0 ? false : throw new ClientLostException("it ended in the middle of a request");
+                return _to == 0 ? false : throw new ClientLostException("it disconnected in the middle of a request");
 
             _to += received;
             _clock.Received(midFrame: true);

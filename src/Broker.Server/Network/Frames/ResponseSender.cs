@@ -32,7 +32,7 @@ internal sealed class ResponseSender(IClientTransport transport, ConnectionClock
                 for (int i = 0; i < response.Segments.Count; i++)
                 {
                     if (!MemoryMarshal.TryGetArray(response.Segments[i], out ArraySegment<byte> left))
-                        throw new InvalidOperationException("A response lies outside of managed memory.");
+                        throw new InvalidOperationException("A response buffer is not in managed memory.");
 
                     while (left.Count > 0)
                     {

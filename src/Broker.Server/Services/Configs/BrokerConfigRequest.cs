@@ -51,7 +51,7 @@ internal static class BrokerConfigRequest
         bool isKnown = resource.Length == 0
             || int.TryParse(resource, NumberStyles.None, CultureInfo.InvariantCulture, out id);
         broker = new BrokerId(id);
-        return isKnown ? null : $"'{resource}' is not the number of a broker.";
+        return isKnown ? null : $"'{resource}' is not a broker id.";
     }
 
     // Tools delete keys without looking whether they are set. A near miss of a real key is still reported.
@@ -78,12 +78,12 @@ internal static class BrokerConfigRequest
     {
         string name = change.Name;
         string? unknown = name == DrainingConfig.Name
-            ? broker == BrokerId.None ? $"{name} is said of one broker, not of all: name one." : null
+            ? broker == BrokerId.None ? $"{name} is a per-broker config: specify a broker id." : null
             : DynamicSettings.CheckName(name, ofAllBrokers: broker == BrokerId.None);
         return unknown ?? (change.Operation switch
         {
             ConfigOperation.Set or ConfigOperation.Delete => null,
-            _ => $"{name} is no list: it can be set and deleted only.",
+            _ => $"{name} is not a list: it can only be set or deleted.",
         });
     }
 }

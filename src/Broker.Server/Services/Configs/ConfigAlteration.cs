@@ -24,7 +24,7 @@ internal sealed class ConfigAlteration(
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
     private static readonly (ErrorCode, string?) NoLeader =
-        (ErrorCode.RequestTimedOut, "The metadata group has no leader that could be asked.");
+        (ErrorCode.RequestTimedOut, "The metadata quorum has no reachable leader.");
 
     /// <returns>An answer for each resource, in order.</returns>
     public async Task<IReadOnlyList<(ErrorCode Code, string? Message)>> AlterAsync(
@@ -100,15 +100,15 @@ internal sealed class ConfigAlteration(
             if (!named.Add(change.Name))
                 return (ErrorCode.InvalidRequest, $"Config '{change.Name}' is named twice in the request.");
             if (change is { Value: null, Operation: not ConfigOperation.Delete })
-                return (ErrorCode.InvalidRequest, $"{change.Name}: no value is given.");
+                return (ErrorCode.InvalidRequest, $"{change.Name}: a value is required.");
         }
 
         ConfigChange? unknown = resource.Changes.FirstOrDefault(change => !Enum.IsDefined(change.Operation));
         return unknown is null
             ? null
             : (ErrorCode.InvalidRequest,
-                $"{unknown.Name}: there is no operation {(int)unknown.Operation}; configs are set (0), deleted (1), "
-                + "appended to (2) and subtracted from (3).");
+                $"{unknown.Name}: unknown operation {(int)unknown.Operation}; use SET (0), DELETE (1), APPEND (2) or "
+                + "SUBTRACT (3).");
     }
 
     private TopicConfigWish? WishOf(ConfigResource resource, bool isCurrent, out (ErrorCode, string?) answer)
@@ -120,7 +120,7 @@ internal sealed class ConfigAlteration(
         answer = topic is null && !isCurrent
             ? NoLeader
             : topic is null
-                ? (ErrorCode.UnknownTopicOrPartition, $"There is no topic '{resource.Name}'.")
+                ? (ErrorCode.UnknownTopicOrPartition, $"Topic '{resource.Name}' does not exist.")
                 : TopicConfigPlanner.Require(image) is { } tooOld
                     ? RefusalCode.Of(ControllerFault.Refused, tooOld)
                     : (ErrorCode.None, null);

@@ -97,7 +97,7 @@ internal sealed class ConfigService(
         {
             return TopicNames.Check(name) is { } illegal
                 ? (ErrorCode.InvalidTopicException, illegal.Message)
-                : (ErrorCode.UnknownTopicOrPartition, $"There is no topic '{name}'.");
+                : (ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
         }
 
         string? error = resource.ResourceType switch
@@ -119,7 +119,7 @@ internal sealed class ConfigService(
         if (broker == BrokerId.None || broker == self)
             return null;
         if (resource.ConfigurationKeys is not [DrainingConfig.Name])
-            return $"This is broker {self}; of others it knows {DrainingConfig.Name} only.";
+            return $"This is broker {self}; for other brokers it can describe only {DrainingConfig.Name}.";
         return image.Brokers.ContainsKey(broker) ? null : $"Broker {broker} is not registered.";
     }
 

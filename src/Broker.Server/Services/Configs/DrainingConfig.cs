@@ -11,7 +11,7 @@ internal static class DrainingConfig
     public const string Name = "broker.draining";
 
     public const string Documentation =
-        "Whether the broker is to leave: it gets no new replicas, and no leadership that another replica can have.";
+        "Whether the broker is being decommissioned: it gets no new replicas, and leads only if no other replica can.";
 
     /// <summary>Null, or why the value is none.</summary>
     /// <param name="change">Sets or deletes it.</param>
@@ -20,6 +20,6 @@ internal static class DrainingConfig
         isDraining = false;
         return change.Operation == ConfigOperation.Delete || bool.TryParse(change.Value, out isDraining)
             ? null
-            : $"{Name}: found '{change.Value}'; allowed are true and false.";
+            : $"{Name}: found '{change.Value}'; it must be true or false.";
     }
 }

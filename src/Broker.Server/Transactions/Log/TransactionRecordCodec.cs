@@ -70,7 +70,7 @@ internal static class TransactionRecordCodec
         value.Read(ref reader, reader.ReadInt16());
         var status = (TransactionStatus)value.TransactionStatus;
         if (!Enum.IsDefined(status))
-            throw new ProtocolException($"'{id}' is in state {value.TransactionStatus}, which is not known.");
+            throw new ProtocolException($"Transactional id '{id}' has unknown state {value.TransactionStatus}.");
 
         ImmutableSortedSet<TopicPartition> partitions = TransactionState.NoPartitions;
         foreach (TransactionLogValue.PartitionsSchema topic in value.TransactionPartitions ?? new())

@@ -15,9 +15,9 @@ internal sealed partial class VerificationJson : JsonSerializerContext
 
     /// <exception cref="JsonException">The bytes are no question.</exception>
     public static VerificationAsk DecodeAsk(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, Default.VerificationAsk) ?? throw new JsonException("An empty question.");
+        JsonSerializer.Deserialize(bytes, Default.VerificationAsk) ?? throw new JsonException("Empty request.");
 
     /// <exception cref="JsonException">The bytes are no answer.</exception>
     public static VerificationReply DecodeReply(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, Default.VerificationReply) ?? throw new JsonException("An empty answer.");
+        JsonSerializer.Deserialize(bytes, Default.VerificationReply) ?? throw new JsonException("Empty response.");
 }

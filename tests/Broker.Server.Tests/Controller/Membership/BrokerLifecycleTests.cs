@@ -18,7 +18,7 @@ public sealed class BrokerLifecycleTests
     {
         var refused = await Assert.ThrowsAsync<RefusedByClusterException>(() => RunAsync(
             new BrokerWish(default, Details with { NewestLevel = FeatureLevel.Oldest })));
-        Assert.Contains("knows feature levels 1 to 1", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("supports feature levels 1 to 1", refused.Message, StringComparison.Ordinal);
         Assert.Contains("Start it with a newer version", refused.Message, StringComparison.Ordinal);
     });
 

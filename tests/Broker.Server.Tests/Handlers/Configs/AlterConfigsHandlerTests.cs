@@ -37,23 +37,24 @@ public sealed class AlterConfigsHandlerTests : IDisposable
     }
 
     [Theory]
-    [InlineData(BrokerResource, "3", "num.partitions", Set, "4", ErrorCode.InvalidRequest, "read when a broker")]
-    [InlineData(BrokerResource, "3", "listeners.client.bind", Delete, "", ErrorCode.InvalidRequest, "restart it")]
+    [InlineData(BrokerResource, "3", "num.partitions", Set, "4", ErrorCode.InvalidRequest, "updated dynamically")]
+    [InlineData(
+        BrokerResource, "3", "listeners.client.bind", Delete, "", ErrorCode.InvalidRequest, "restart the broker")]
     [InlineData(BrokerResource, "3", "log.retention.mss", Set, "4", ErrorCode.InvalidRequest, "'log.retention.ms'?")]
     [InlineData(BrokerResource, "", Retention, Set, "-2", ErrorCode.InvalidRequest, "found '-2'; allowed: -1 to")]
-    [InlineData(BrokerResource, "3", Retention, Set, null, ErrorCode.InvalidRequest, "no value")]
+    [InlineData(BrokerResource, "3", Retention, Set, null, ErrorCode.InvalidRequest, "is required")]
     [InlineData(BrokerResource, "3", "message.max.bytes", Set, "104857601", ErrorCode.InvalidRequest, "at most socket")]
     [InlineData(BrokerResource, "3", "auto.replica.rebuild.enable", Set, "false", ErrorCode.InvalidRequest, "for all")]
     [InlineData(BrokerResource, "3", Draining, Set, "perhaps", ErrorCode.InvalidRequest, "found 'perhaps'")]
-    [InlineData(BrokerResource, "3", Draining, Append, "true", ErrorCode.InvalidRequest, "no list")]
-    [InlineData(BrokerResource, "three", Draining, Set, "true", ErrorCode.InvalidRequest, "not the number of a broker")]
-    [InlineData(BrokerResource, "", Draining, Set, "true", ErrorCode.InvalidRequest, "name one")]
-    [InlineData(Topic, "gone", "retention.ms", Set, "5", ErrorCode.UnknownTopicOrPartition, "no topic 'gone'")]
-    [InlineData(Topic, "t", "retention.ms", 7, "5", ErrorCode.InvalidRequest, "no operation 7")]
+    [InlineData(BrokerResource, "3", Draining, Append, "true", ErrorCode.InvalidRequest, "not a list")]
+    [InlineData(BrokerResource, "three", Draining, Set, "true", ErrorCode.InvalidRequest, "is not a broker id")]
+    [InlineData(BrokerResource, "", Draining, Set, "true", ErrorCode.InvalidRequest, "specify a broker id")]
+    [InlineData(Topic, "gone", "retention.ms", Set, "5", ErrorCode.UnknownTopicOrPartition, "'gone' does not exist")]
+    [InlineData(Topic, "t", "retention.ms", 7, "5", ErrorCode.InvalidRequest, "unknown operation 7")]
     [InlineData(64, "x", "y", Set, "z", ErrorCode.InvalidRequest, "Only topics (2), brokers (4)")]
     [InlineData(8, "x", "y", Set, "z", ErrorCode.InvalidRequest, "This is broker 1")]
     [InlineData(32, "", "y", Set, "z", ErrorCode.InvalidRequest, "must not be empty")]
-    [InlineData(Topic, "t", "retention.ms", Set, null, ErrorCode.InvalidRequest, "no value")]
+    [InlineData(Topic, "t", "retention.ms", Set, null, ErrorCode.InvalidRequest, "is required")]
     [InlineData(BrokerResource, "3", "log.retention.m", Delete, "", ErrorCode.InvalidRequest, "'log.retention.ms'?")]
     public async Task What_can_not_be_changed_is_refused_with_the_reason(
         sbyte type, string name, string config, sbyte operation, string? value, ErrorCode code, string reason)

@@ -28,7 +28,7 @@ public sealed class MessageHandlerTests : IDisposable
         RequestFrame frame = HandlerBench.FrameOf(new ListGroupsRequest(), version: 0, correlation: 1);
         ClientLostException lost = await Assert.ThrowsAsync<ClientLostException>(
             async () => await dispatcher.HandleAsync(_bench.Session, frame));
-        Assert.StartsWith("the response to its ListGroups request", lost.Message, StringComparison.Ordinal);
+        Assert.StartsWith("the ListGroups response cannot be serialized", lost.Message, StringComparison.Ordinal);
         Assert.Throws<ObjectDisposedException>(frame.Release);
     }
 

@@ -88,7 +88,8 @@ public sealed class ReadCommittedTests : IDisposable
 
     [Fact]
     public void Without_a_checkpoint_that_it_can_read_a_partition_does_not_begin() =>
-        Assert.Contains("form", Assert.Throws<StorageException>(() => _bench.RestartFrom([99, 1, 2])).Message);
+        Assert.Contains(
+            "unsupported format", Assert.Throws<StorageException>(() => _bench.RestartFrom([99, 1, 2])).Message);
 
     private async Task<Offset> EndAsync(bool readCommitted) =>
         (await _bench.Partition.LookUpAsync(-1, new Term(-1), readCommitted)).Offset;

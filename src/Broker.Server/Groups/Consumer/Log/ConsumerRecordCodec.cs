@@ -29,7 +29,7 @@ internal static class ConsumerRecordCodec
             SubscriptionRecord member => (Subscription, KeyOf(member), MemberForms.ValueOf(member.Subscription)),
             TargetRecord member => (Target, KeyOf(member), MemberForms.ValueOf(member.Target)),
             HoldingRecord member => (Holding, KeyOf(member), MemberForms.ValueOf(member.Holding)),
-            _ => throw new InvalidOperationException($"{record} has no form."),
+            _ => throw new InvalidOperationException($"{record} cannot be serialized."),
         };
 
     /// <summary>Null if this broker knows no such record.</summary>
