@@ -14,8 +14,7 @@ internal sealed class ReassignmentsCommand : WatchableCommand
     private readonly Option<string?> _topic = new("--topic", "-t") { Description = "Show only this topic" };
 
     public ReassignmentsCommand()
-        : base(
-            "rea"Show the progress of reassignments"far they are", "until all have finished") =>
+        : base("reassignments", "Show the progress of reassignments", "until all have finished") =>
         Options.Add(_topic);
 
     protected override async Task<bool> ShowAsync(
