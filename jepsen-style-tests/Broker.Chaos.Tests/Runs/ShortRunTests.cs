@@ -18,13 +18,17 @@ public sealed class ShortRunTests
     [Theory]
     [InlineData("queue", "native", "namespaces", "kill,pause,isolate,one-way,power", "40s")]
     [InlineData("group", "librdkafka", "proxy", "kill,isolate", "20s")]
+    [InlineData("group", "native", "namespaces", "kill,pause,isolate", "40s", "35")]
+    [InlineData("txn", "native", "namespaces", "kill,pause,isolate", "40s", "35")]
+    [InlineData("bank", "native", "namespaces", "kill,pause,isolate", "40s", "35")]
+    [InlineData("bank", "native-classic", "namespaces", "kill,pause,isolate", "40s", "35")]
     [Trait("Tier", "Full")]
     public async Task Broken_brokers_lose_nothing(
-        string workload, string client, string network, string faults, string time)
+        string workload, string client, string network, string faults, string time, string seed = "1")
     {
         using var chaos = new ChaosScript(
             "--workload", workload, "--client", client, "--network", network, "--faults", faults, "--time", time,
-            "--rate", "50", "--seed", "1");
+            "--rate", "50", "--seed", seed);
 
         (int code, string printed) = await chaos.EndAsync();
 
@@ -52,8 +56,6 @@ public sealed class ShortRunTests
     [InlineData("--longest-fault: every fault lasts 2s at least", "--longest-fault", "1s")]
     [InlineData("nobody is called 'me'; there are leader, metadata-leader", "--aim", "me")]
     [InlineData("a broker has one replica of a partition at most; give --nodes 5, too", "--replicas", "5")]
-    [InlineData("'group' can't be played: our SDK has no consumer groups yet", "-w", "group", "-c", "native")]
-    [InlineData("'txn' can't be played: our SDK has no transactions yet", "-w", "txn", "-c", "native")]
     public async Task What_makes_no_sense_is_refused_with_what_would(string reason, params string[] arguments)
     {
         using var chaos = new ChaosScript(arguments);

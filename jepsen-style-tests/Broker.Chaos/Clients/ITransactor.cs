@@ -10,4 +10,7 @@ public interface ITransactor : IAsyncDisposable
     /// <exception cref="RefusedException">It was certainly not committed, and never will be.</exception>
     /// <exception cref="InDoubtException">It may be committed, or be so yet.</exception>
     Task TransactAsync(Func<ITransaction, Task> act);
+
+    /// <summary>The same, for a transaction that will commit this member's offsets.</summary>
+    Task TransactAsync(IGroupMember member, Func<ITransaction, Task> act) => TransactAsync(act);
 }

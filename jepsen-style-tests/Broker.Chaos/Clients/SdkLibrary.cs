@@ -1,4 +1,3 @@
-using Broker.Chaos.Clusters;
 using Broker.Client;
 using Broker.Model;
 
@@ -11,14 +10,20 @@ public sealed class SdkLibrary(string bootstrap, TimeSpan? patience = null) : IC
 {
     private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan OperationLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SessionLimit = TimeSpan.FromSeconds(6);
 
-    public string Name => "native";
+    public string Name => Protocol == RebalanceProtocol.Classic ? "native-classic" : "native";
 
-    public string? LacksGroups => "our SDK has no consumer groups yet; use --client librdkafka";
+    public RebalanceProtocol Protocol { get; init; } = RebalanceProtocol.Auto;
 
-    public string? LacksTransactions => "our SDK has no transactions yet; use --client librdkafka";
+    public string? LacksGroups => null;
+
+    public string? LacksTransactions => null;
 
     public string Bootstrap => bootstrap;
+
+    private ClientOptions Options =>
+        ClientOptions.For(bootstrap) with { RequestTimeout = RequestLimit, OperationTimeout = OperationLimit };
 
     public async Task<IRecordWriter> CreateWriterAsync()
     {
@@ -33,7 +38,7 @@ public sealed class SdkLibrary(string bootstrap, TimeSpan? patience = null) : IC
     public async Task<IRecordReader> CreateReaderAsync(IReadOnlyDictionary<TopicPartition, long> from)
     {
         BrokerClient client = await ConnectAsync();
-        Consumer consumer = client.CreateConsumer();
+        Consumer consumer = client.CreateConsumer(new() { Isolation = Isolation.ReadCommitted });
         SdkReader reader = new(client, consumer);
         try
         {
@@ -47,21 +52,24 @@ public sealed class SdkLibrary(string bootstrap, TimeSpan? patience = null) : IC
         }
     }
 
-    public Task<IGroupMember> CreateMemberAsync(string group, IEnumerable<string> topics) =>
-        throw new ClusterException(LacksGroups!);
+    public async Task<IGroupMember> CreateMemberAsync(string group, IEnumerable<string> topics) => new SdkMember(
+        await ConnectAsync(),
+        new() { GroupId = group, Protocol = Protocol, AutoCommit = false, SessionTimeout = SessionLimit },
+        topics);
 
-    public ITransactor CreateTransactor(string id) => throw new ClusterException(LacksTransactions!);
+    public ITransactor CreateTransactor(string id) => new SdkTransactor(BrokerClient.Create(Options), new()
+    {
+        TransactionalId = id,
+        TransactionTimeout = OperationLimit,
+        DeliveryTimeout = OperationLimit,
+        Linger = TimeSpan.Zero,
+    });
 
     private async Task<BrokerClient> ConnectAsync()
     {
-        ClientOptions options = ClientOptions.For(bootstrap) with
-        {
-            RequestTimeout = RequestLimit,
-            OperationTimeout = OperationLimit,
-        };
         try
         {
-            return await BrokerClient.ConnectAsync(options);
+            return await BrokerClient.ConnectAsync(Options);
         }
         catch (UnreachableException failure)
         {

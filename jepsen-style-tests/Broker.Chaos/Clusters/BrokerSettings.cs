@@ -31,6 +31,8 @@ public static class BrokerSettings
             ["log.segment.bytes"] = SmallestSegment,
             ["log.scrub.interval.ms"] = 1000,
             ["group.initial.rebalance.delay.ms"] = 500,
+            ["group.consumer.session.timeout.ms"] = 6000,
+            ["group.consumer.heartbeat.interval.ms"] = 1000,
             ["leader.rebalance.delay.ms"] = 10_000,
         };
     }

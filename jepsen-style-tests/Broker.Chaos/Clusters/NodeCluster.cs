@@ -9,8 +9,9 @@ public sealed class NodeCluster : IAsyncDisposable
 {
     public const int DefaultReplicas = 3;
 
+    public static readonly TimeSpan DefaultHealTimeout = TimeSpan.FromMinutes(4);
+
     private static readonly TimeSpan ReadyLimit = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan WholeLimit = TimeSpan.FromMinutes(4);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
 
     private readonly HttpClient _requests = new() { Timeout = TimeSpan.FromSeconds(2) };
@@ -30,6 +31,8 @@ public sealed class NodeCluster : IAsyncDisposable
     }
 
     public IReadOnlyList<Node> Nodes { get; }
+
+    public TimeSpan HealTimeout { get; init; } = DefaultHealTimeout;
 
     public string Bootstrap => string.Join(',', Nodes.Select(node => node.Addresses.ClientAdvertised));
 
@@ -74,7 +77,7 @@ public sealed class NodeCluster : IAsyncDisposable
         long started = Stopwatch.GetTimestamp();
         while (await Wholeness.FindFaultAsync(Bootstrap, Nodes.Count, token) is { } missing)
         {
-            if (Stopwatch.GetElapsedTime(started) > WholeLimit)
+            if (Stopwatch.GetElapsedTime(started) > HealTimeout)
             {
                 return missing;
             }

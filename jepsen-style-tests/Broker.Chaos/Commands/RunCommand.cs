@@ -95,6 +95,13 @@ internal sealed class RunCommand : RootCommand
         DefaultValueFactory = _ => TimeSpan.FromSeconds(10),
     };
 
+    private readonly Option<TimeSpan> _healTimeout = new("--heal-timeout")
+    {
+        Description = "How long replicas may take to get back in sync after a fault",
+        CustomParser = Time,
+        DefaultValueFactory = _ => NodeCluster.DefaultHealTimeout,
+    };
+
     private readonly Option<string> _network = new("--network")
     {
         Description =
@@ -128,7 +135,7 @@ internal sealed class RunCommand : RootCommand
         Option[] options =
         [
             _workload, _faults, _throughout, _aims, _longestFault, _time, _nodes, _replicas, _seed, _rate, _client,
-            _patience, _network, _unavailability, _report, _broker,
+            _patience, _healTimeout, _network, _unavailability, _report, _broker,
         ];
         Array.ForEach(options, Options.Add);
         Validators.Add(result =>
@@ -167,6 +174,7 @@ internal sealed class RunCommand : RootCommand
             Rate = parsed.GetRequiredValue(_rate),
             Client = parsed.GetRequiredValue(_client),
             Patience = parsed.GetRequiredValue(_patience),
+            HealTimeout = parsed.GetRequiredValue(_healTimeout),
             Network = parsed.GetRequiredValue(_network),
             Broker = parsed.GetRequiredValue(_broker),
             Report = parsed.GetValue(_report) ?? NewFolder(parsed.GetRequiredValue(_workload)),

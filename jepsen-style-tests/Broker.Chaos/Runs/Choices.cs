@@ -5,6 +5,7 @@ using Broker.Chaos.Network;
 using Broker.Chaos.Workloads;
 using Broker.Chaos.Workloads.Metadata;
 using Broker.Chaos.Workloads.Transactions;
+using Broker.Client;
 
 namespace Broker.Chaos.Runs;
 
@@ -24,6 +25,8 @@ public static class Choices
     private static readonly (string Name, Func<string, TimeSpan, IClientLibrary> Make)[] ClientTable =
     [
         ("native", (bootstrap, patience) => new SdkLibrary(bootstrap, patience)),
+        ("native-classic", (bootstrap, timeout) =>
+            new SdkLibrary(bootstrap, timeout) { Protocol = RebalanceProtocol.Classic }),
         ("librdkafka", (bootstrap, patience) => new RdkafkaLibrary(bootstrap, patience)),
     ];
 

@@ -34,7 +34,10 @@ public sealed class Run
         await using INetwork network = await Choices.NetworkAsync(_options.Network, _options.Nodes);
         Directory.CreateDirectory(_options.BrokerFolder);
         await using NodeCluster cluster = new(
-            _options.BrokerFolder, _options.Nodes, network, _options.Broker, _options.Replicas);
+            _options.BrokerFolder, _options.Nodes, network, _options.Broker, _options.Replicas)
+        {
+            HealTimeout = _options.HealTimeout,
+        };
         MortalLibrary clients = new(Choices.Client(_options.Client, cluster.Bootstrap, _options.Patience));
         Rig rig = new(cluster, network, clients);
         ImmutableArray<Fault> faults = [.. _options.Faults.Select(FaultCatalogue.Make)];

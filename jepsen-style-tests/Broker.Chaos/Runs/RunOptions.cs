@@ -10,6 +10,9 @@ namespace Broker.Chaos.Runs;
 /// <summary>What a run is to be like.</summary>
 public sealed record RunOptions
 {
+    /// <summary>How long replicas may take to get back in sync after a fault.</summary>
+    public TimeSpan HealTimeout { get; init; } = NodeCluster.DefaultHealTimeout;
+
     public required string Workload { get; init; }
 
     /// <summary>By name; none is allowed, and shows what the machine does without.</summary>

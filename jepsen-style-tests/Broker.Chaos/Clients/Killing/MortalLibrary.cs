@@ -77,6 +77,8 @@ public sealed class MortalLibrary(IClientLibrary library) : IClientLibrary
     {
         private readonly Life _life = life;
 
+        public IGroupMember Inner => member;
+
         public IReadOnlyDictionary<TopicPartition, long> Uncommitted => member.Uncommitted;
 
         public Task CommitAsync() => _life.CallAsync(member.CommitAsync);
@@ -96,6 +98,9 @@ public sealed class MortalLibrary(IClientLibrary library) : IClientLibrary
     {
         public Task TransactAsync(Func<ITransaction, Task> act) =>
             transactor.TransactAsync(transaction => act(new Transaction(transaction)));
+
+        public Task TransactAsync(IGroupMember member, Func<ITransaction, Task> act) =>
+            transactor.TransactAsync(((Member)member).Inner, transaction => act(new Transaction(transaction)));
 
         public ValueTask DisposeAsync() => transactor.DisposeAsync();
     }

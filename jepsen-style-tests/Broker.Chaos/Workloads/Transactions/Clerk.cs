@@ -56,7 +56,7 @@ internal sealed class Clerk(Stage stage, string name, string requests, Ledger le
                 steps.Add(Records.ToPoll(asked, stage.Keys));
                 if (asked.Count > 0)
                 {
-                    await _transactor.TransactAsync(transaction => DoAsync(transaction, asked, steps, commit));
+                    await _transactor.TransactAsync(_member, transaction => DoAsync(transaction, asked, steps, commit));
                 }
 
                 steps.OfType<Send>().ToList().ForEach(send => known.Note(send.Key, send.Offset ?? 0));
