@@ -15,6 +15,7 @@ RootCommand root = new(
     new ServeCommand(),
     new DevCommand(),
     new RecoverCommand(),
+    new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
     new Command("topic", "Create, list, describe, alter and delete topics, and delete their oldest records")
     {
         new CreateTopicCommand(),

@@ -16,6 +16,10 @@ public static class NearestName
     public static bool IsMisspelling(string name, IEnumerable<string> known) =>
         name.Length <= LongestCompared && Distance(name, Of(name, known)) is 1 or 2;
 
+    /// <summary>A sentence to append to an error, with a leading space; empty unless a known name is close.</summary>
+    public static string Suggestion(string name, IEnumerable<string> known) =>
+        IsMisspelling(name, known) ? $" Did you mean '{Of(name, known)}'?" : "";
+
     // Levenshtein's distance, with one row of the table kept.
     private static int Distance(string left, string right)
     {

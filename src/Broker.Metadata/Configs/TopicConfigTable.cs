@@ -144,8 +144,8 @@ public static class TopicConfigTable
             return null;
         }
 
-        string nearest = NearestName.Of(name, ByName.Keys);
-        return Refuse($"There is no topic config '{name}'. Did you mean '{nearest}'?");
+        string suggestion = NearestName.Suggestion(name, ByName.Keys);
+        return Refuse($"There is no topic config '{name}'.{suggestion}");
     }
 
     /// <param name="stored">What is kept of a value that is allowed.</param>

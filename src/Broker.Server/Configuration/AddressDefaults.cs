@@ -45,7 +45,7 @@ internal static class AddressDefaults
             ? host
             : ListenSockets.HostName;
 
-    private static bool IsLoopback(string host) =>
+    public static bool IsLoopback(string host) =>
         host == "localhost" || (IPAddress.TryParse(host, out IPAddress? address) && IPAddress.IsLoopback(address));
 
     private static bool IsIPv6(string host) =>

@@ -19,13 +19,31 @@ public static class BrokerOptionsLoader
         string fileName,
         string json,
         IEnumerable<KeyValuePair<string, string>> environment,
-        IReadOnlyList<string> arguments)
+        IReadOnlyList<string> arguments) => Load(fileName, json, environment, arguments, out _);
+
+    /// <summary>Loads a configuration whose file content is JSON or Java properties.</summary>
+    /// <param name="warnings">Settings without effect, and assumptions that the operator should check.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
+    public static BrokerOptions Load(
+        string fileName,
+        string content,
+        IEnumerable<KeyValuePair<string, string>> environment,
+        IReadOnlyList<string> arguments,
+        out IReadOnlyList<string> warnings)
     {
         var errors = new List<string>();
+        var notices = new List<string>();
         var values = new SettingValues(errors);
-        values.Add(SettingSource.FromJson(fileName, json, errors));
-        values.Add(SettingSource.FromEnvironment(environment));
-        values.Add(SettingSource.FromArguments(arguments, errors));
+        IReadOnlyList<SettingText>[] sources =
+        [
+            SettingSource.FromFile(fileName, content, errors, notices),
+            SettingSource.FromEnvironment(environment),
+            SettingSource.FromArguments(arguments, errors),
+        ];
+        values.Add(KafkaSettings.Translate(sources, errors, notices));
+        if (values.Ignored.Count > 0)
+            notices.Add($"These settings in {fileName} have no effect: {string.Join(", ", values.Ignored)}.");
+        warnings = notices;
         BrokerOptions? options = errors.Count == 0 ? Bind(values, errors) : null;
         return options is not null && errors.Count == 0 ? options : throw new ConfigurationException(errors);
     }
@@ -82,7 +100,7 @@ public static class BrokerOptionsLoader
         }
 
         if (listeners.Count == 0)
-            errors.Add("listeners.NAME.bind: no listener is given; allowed: at least one, host:port.");
+            errors.Add("listeners.NAME.bind: no client listener is configured; set this key or add one to listeners.");
 
         return listeners;
     }

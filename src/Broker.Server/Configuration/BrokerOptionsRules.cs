@@ -13,12 +13,13 @@ internal static class BrokerOptionsRules
             if (options.Listeners.Any(other => other.Name != listener.Name && SameBind(other.Bind, listener.Bind)))
             {
                 string key = ListenerSettings.BindKey(listener.Name);
-                errors.Add($"{key}: found {listener.Bind}, which another listener binds too.");
+                errors.Add($"{key}: another listener also binds {listener.Bind}; use a different port.");
             }
         }
 
         CheckAdvertised(Settings.PeerAdvertised.Key, options.PeerAdvertised, errors);
         CheckVoter(options, errors);
+        CheckSharedAddresses(options, errors);
         Below(Settings.Heartbeat, options.Raft.Heartbeat, Settings.ElectionMin, options.Raft.ElectionMin, errors);
         Below(Settings.ElectionMin, options.Raft.ElectionMin, Settings.ElectionMax, options.Raft.ElectionMax, errors);
         Below(Settings.MetadataElectionMin, options.Raft.MetadataElectionMin,
@@ -26,7 +27,7 @@ internal static class BrokerOptionsRules
         if (options.Groups.MinSessionTimeout > options.Groups.MaxSessionTimeout)
         {
             errors.Add($"{Settings.GroupMinSession.Key}: found {options.Groups.MinSessionTimeout.TotalMilliseconds:0}; "
-                + $"allowed: at most {Settings.GroupMaxSession.Key}, "
+                + $"must be at most {Settings.GroupMaxSession.Key}, "
                 + $"which is {options.Groups.MaxSessionTimeout.TotalMilliseconds:0}.");
         }
 
@@ -39,19 +40,19 @@ internal static class BrokerOptionsRules
         if (options.Raft.Tick > options.Raft.Heartbeat)
         {
             errors.Add($"{Settings.Tick.Key}: found {options.Raft.Tick.TotalMilliseconds:0}; "
-                + $"allowed: at most {Settings.Heartbeat.Key}, which is {options.Raft.Heartbeat.TotalMilliseconds:0}.");
+                + $"must be at most {Settings.Heartbeat.Key}, which is {options.Raft.Heartbeat.TotalMilliseconds:0}.");
         }
 
         if (options.Topics.MaxMessageBytes > options.Requests.MaxRequestBytes)
         {
             errors.Add($"{Settings.MessageBytes.Key}: found {options.Topics.MaxMessageBytes}; "
-                + $"allowed: at most {Settings.RequestBytes.Key}, which is {options.Requests.MaxRequestBytes}.");
+                + $"must be at most {Settings.RequestBytes.Key}, which is {options.Requests.MaxRequestBytes}.");
         }
 
         if (options.Requests.MaxRequestBytes > options.Requests.QueuedRequestBytes)
         {
             errors.Add($"{Settings.QueuedRequestBytes.Key}: found {options.Requests.QueuedRequestBytes}; "
-                + $"allowed: at least {Settings.RequestBytes.Key}, which is {options.Requests.MaxRequestBytes}.");
+                + $"must be at least {Settings.RequestBytes.Key}, which is {options.Requests.MaxRequestBytes}.");
         }
     }
 
@@ -59,7 +60,7 @@ internal static class BrokerOptionsRules
     private static void CheckAdvertised(string key, HostAndPort address, List<string> errors)
     {
         if (AddressDefaults.IsWildcard(address.Host))
-            errors.Add($"{key}: found {address}; allowed: an address that others can reach (a wildcard is none).");
+            errors.Add($"{key}: cannot advertise the wildcard {address}; set a reachable host name or address.");
     }
 
     private static void CheckVoter(BrokerOptions options, List<string> errors)
@@ -68,8 +69,17 @@ internal static class BrokerOptionsRules
         if (self is not null && self.Address != options.PeerAdvertised)
         {
             errors.Add($"{Settings.Voters.Key}: found {self} for this broker; "
-                + $"allowed: its {Settings.PeerAdvertised.Key}, which is {options.PeerAdvertised}.");
+                + $"must be its {Settings.PeerAdvertised.Key}, which is {options.PeerAdvertised}.");
         }
+    }
+
+    private static void CheckSharedAddresses(BrokerOptions options, List<string> errors)
+    {
+        HostAndPort[] clients = [.. options.Listeners.Select(listener => listener.Bind)];
+        if (clients.Any(client => SameBind(client, options.PeerBind)))
+            errors.Add($"peer.bind: another listener also binds {options.PeerBind}; use a different port.");
+        if (options.HttpBind is { } http && clients.Append(options.PeerBind).Any(other => SameBind(other, http)))
+            errors.Add($"http.bind: another listener also binds {http}; use a different port.");
     }
 
     private static void Below(
@@ -78,7 +88,7 @@ internal static class BrokerOptionsRules
         if (low >= high)
         {
             errors.Add($"{lower.Key}: found {low.TotalMilliseconds:0}; "
-                + $"allowed: less than {upper.Key}, which is {high.TotalMilliseconds:0}.");
+                + $"must be less than {upper.Key}, which is {high.TotalMilliseconds:0}.");
         }
     }
 

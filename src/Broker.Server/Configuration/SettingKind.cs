@@ -20,7 +20,7 @@ internal static class SettingKind
 
     public static Setting<bool> Flag(string key, bool @default, string meaning) =>
         new(key, @default ? "true" : "false", "true, false", meaning,
-            text => text switch { "true" => true, "false" => false, _ => null });
+            text => bool.TryParse(text, out bool value) ? value : null);
 
     public static Setting<string> Text(string key, string? @default, string allowed, string meaning) =>
         new(key, @default, allowed, meaning, text => @default is null && text.Length == 0 ? null : text);

@@ -15,6 +15,22 @@ internal static class SettingSource
         AllowTrailingCommas = true,
     };
 
+    /// <summary>Reads JSON or Java properties, depending on the file's extension and first character.</summary>
+    public static IReadOnlyList<SettingText> FromFile(
+        string name, string content, List<string> errors, List<string> warnings)
+    {
+        content = content.TrimStart('\uFEFF');
+        if (content.Contains('\0', StringComparison.Ordinal))
+        {
+            errors.Add($"{name}: the file contains NUL bytes; save it as UTF-8 text.");
+            return [];
+        }
+
+        bool isJson = name.EndsWith(".json", StringComparison.OrdinalIgnoreCase)
+            || content.TrimStart() is ['{' or '[' or '/', ..];
+        return isJson ? FromJson(name, content, errors) : PropertiesFile.Parse(name, content, errors, warnings);
+    }
+
     /// <summary>
     /// Objects within objects are the same as keys with dots; a list is the same as its items between commas.
     /// </summary>
@@ -25,13 +41,18 @@ internal static class SettingSource
         {
             using JsonDocument document = JsonDocument.Parse(json, JsonForm);
             if (document.RootElement.ValueKind != JsonValueKind.Object)
-                errors.Add($"{origin}: found {document.RootElement.ValueKind}; allowed: one JSON object with keys.");
+                errors.Add($"{origin}: expected a JSON object, found {document.RootElement.ValueKind}.");
             else
                 Flatten("", document.RootElement, origin, found, errors);
         }
         catch (JsonException broken)
         {
-            errors.Add($"{origin}: not JSON at line {broken.LineNumber + 1}, byte {broken.BytePositionInLine}.");
+            errors.Add($"{origin}: invalid JSON at line {broken.LineNumber + 1}, "
+                + $"column {broken.BytePositionInLine + 1}. Check quotes, commas and backslashes.");
+        }
+        catch (InvalidOperationException)
+        {
+            errors.Add($"{origin}: invalid JSON: a string contains an unpaired surrogate.");
         }
 
         return found;
@@ -65,7 +86,7 @@ internal static class SettingSource
             string argument = arguments[i];
             int equals = argument.IndexOf('=', StringComparison.Ordinal);
             if (!argument.StartsWith("--", StringComparison.Ordinal))
-                errors.Add($"command line: found '{argument}'; allowed: --key=value or --key value.");
+                errors.Add($"command line: invalid argument '{argument}'; expected: --key=value or --key value.");
             else if (equals >= 0)
             {
                 string key = argument[..equals];
@@ -89,8 +110,8 @@ internal static class SettingSource
             if (property.Value.ValueKind == JsonValueKind.Object)
                 Flatten(key + ".", property.Value, origin, found, errors);
             else if (found.Exists(other => other.Key == key))
-                errors.Add($"{key}: given twice in {origin}.");
-            else
+                errors.Add($"{key}: duplicate key in {origin}.");
+            else if (property.Value.ValueKind != JsonValueKind.Null)
                 found.Add(new SettingText(key, TextOf(property.Value), origin));
         }
     }

@@ -2,4 +2,21 @@ namespace Broker.Server.Configuration;
 
 /// <summary>A value as somebody wrote it, and where.</summary>
 /// <param name="Origin">A file, a variable, an argument: what a message names.</param>
-internal readonly record struct SettingText(string Key, string Value, string Origin);
+internal readonly record struct SettingText(string Key, string Value, string Origin)
+{
+    /// <summary>Set for a properties file, which may hold any Kafka or plugin setting.</summary>
+    public bool MayBeUnknown { get; init; }
+
+    /// <summary>The Kafka key that this setting was translated from, if any.</summary>
+    public string? WrittenKey { get; private init; }
+
+    public SettingText As(string key, string value) => this with { Key = key, Value = value, WrittenKey = Key };
+
+    /// <summary>The error for a value that is not allowed. Secrets are left out.</summary>
+    public string Invalid(string expected)
+    {
+        bool isSecret = Key.Split('.').Any(word => word is "password" or "secret" or "jaas" or "headers");
+        return $"{WrittenKey ?? Key}: invalid value {(isSecret ? "" : $"'{Value}' ")}in {Origin}; "
+            + $"expected: {expected}.";
+    }
+}

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 
 namespace Broker.Server.Configuration;
@@ -18,17 +17,22 @@ internal sealed class SettingValues(List<string> errors)
     /// <summary>The names of all listeners, in ordinal order.</summary>
     public IReadOnlyCollection<string> Listeners => _listeners;
 
+    /// <summary>The keys that were accepted but have no effect.</summary>
+    public SortedSet<string> Ignored { get; } = new(StringComparer.Ordinal);
+
     public void Add(IReadOnlyList<SettingText> texts)
     {
         foreach (SettingText text in texts)
         {
             SettingDefinition? setting = Find(text.Key);
-            if (setting is null)
-                errors.Add($"{text.Key}: unknown key, found in {text.Origin}; did you mean {Nearest(text.Key)}?");
-            else if (setting.Read(text.Value) is { } value)
+            if (setting?.Read(text.Value) is { } value)
                 (_values[text.Key], _texts[text.Key]) = (value, text.Value);
+            else if (setting is not null)
+                errors.Add(text.Invalid(setting.Allowed));
+            else if (UnknownSettings.ErrorFor(text) is { } error)
+                errors.Add(error);
             else
-                errors.Add($"{text.Key}: found '{text.Value}' in {text.Origin}; allowed: {setting.Allowed}.");
+                Ignored.Add(text.WrittenKey ?? text.Key);
         }
     }
 
@@ -49,7 +53,7 @@ internal sealed class SettingValues(List<string> errors)
             return setting.Read(text);
 
         if (!errors.Exists(error => error.StartsWith(key + ":", StringComparison.Ordinal)))
-            errors.Add($"{key}: not given, and it has no default; allowed: {setting.Allowed}.");
+            errors.Add($"{key}: required setting is missing; expected: {setting.Allowed}.");
 
         return null;
     }
@@ -62,7 +66,4 @@ internal sealed class SettingValues(List<string> errors)
         _listeners.Add(listener.Name);
         return listener.Pattern;
     }
-
-    private static string Nearest(string key) =>
-        NearestName.Of(key, Settings.All.Concat(ListenerSettings.Patterns).Select(setting => setting.Key));
 }

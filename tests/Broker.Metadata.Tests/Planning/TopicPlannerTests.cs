@@ -126,7 +126,7 @@ public sealed class TopicPlannerTests
     [Theory]
     [InlineData("retention.m", "1", "'retention.ms'")]
     [InlineData("min.insync.replica", "1", "'min.insync.replicas'")]
-    [InlineData("", "1", "Did you mean")]
+    [InlineData("", "1", "topic config ''.")]
     [InlineData("retention.ms", "-2", "a whole number from -1 to")]
     [InlineData("retention.ms", "ten", "a whole number from -1 to")]
     [InlineData("retention.ms", null, "is nothing")]

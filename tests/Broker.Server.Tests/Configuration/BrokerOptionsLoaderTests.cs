@@ -53,23 +53,27 @@ public sealed class BrokerOptionsLoaderTests
 
     [Theory]
     [InlineData("\"num.partition\": 3",
-        "num.partition: unknown key, found in broker.json; did you mean num.partitions?")]
+        "num.partition: unknown key in broker.json; did you mean num.partitions?")]
     [InlineData("\"listeners.client.advertize\": \"a:1\"",
-        "listeners.client.advertize: unknown key, found in broker.json; did you mean listeners.NAME.advertised?")]
-    [InlineData("\"num.partitions\": 0", "num.partitions: found '0' in broker.json; allowed: 1 to 100000.")]
-    [InlineData("\"num.partitions\": \"many\"", "num.partitions: found 'many' in broker.json; allowed: 1 to 100000.")]
+        "listeners.client.advertize: unknown key in broker.json; did you mean listeners.client.advertised?")]
+    [InlineData("\"num.io.threads\": 8", "num.io.threads: unknown key in broker.json; see docs/configuration.md.")]
+    [InlineData("\"http.bind\": \"127.0.0.1:9192\"",
+        "http.bind: another listener also binds 127.0.0.1:9192; use a different port.")]
+    [InlineData("\"num.partitions\": 0", "num.partitions: invalid value '0' in broker.json; expected: 1 to 100000.")]
+    [InlineData("\"num.partitions\": \"many\"",
+        "num.partitions: invalid value 'many' in broker.json; expected: 1 to 100000.")]
     [InlineData("\"auto.create.topics.enable\": \"yes\"",
-        "auto.create.topics.enable: found 'yes' in broker.json; allowed: true, false.")]
+        "auto.create.topics.enable: invalid value 'yes' in broker.json; expected: true, false.")]
     [InlineData("\"http.bind\": \"nowhere\"",
-        "http.bind: found 'nowhere' in broker.json; allowed: host:port, or empty.")]
+        "http.bind: invalid value 'nowhere' in broker.json; expected: host:port, or empty.")]
     [InlineData("\"metadata\": { \"voters\": [\"1@a:1\", \"1@b:1\"] }",
-        "metadata.voters: given twice in broker.json.")]
+        "metadata.voters: duplicate key in broker.json.")]
     [InlineData("\"raft.heartbeat.ms\": 700",
-        "raft.heartbeat.ms: found 700; allowed: less than raft.election.min.ms, which is 600.")]
+        "raft.heartbeat.ms: found 700; must be less than raft.election.min.ms, which is 600.")]
     [InlineData("\"listeners.b.bind\": \"0.0.0.0:1\"",
-        "listeners.b.advertised: found 0.0.0.0:1; allowed: an address that others can reach (a wildcard is none).")]
+        "listeners.b.advertised: cannot advertise the wildcard 0.0.0.0:1; set a reachable host name or address.")]
     [InlineData("\"message.max.bytes\": 200000000",
-        "message.max.bytes: found 200000000; allowed: at most socket.request.max.bytes, which is 104857600.")]
+        "message.max.bytes: found 200000000; must be at most socket.request.max.bytes, which is 104857600.")]
     public void A_wrong_key_or_value_is_named_with_what_was_found_and_what_is_allowed(string extra, string message)
     {
         ConfigurationException refused = Assert.Throws<ConfigurationException>(() => Load(", " + extra));
@@ -85,7 +89,8 @@ public sealed class BrokerOptionsLoaderTests
         string all = refused.Message;
         Assert.Contains("environment variable BROKER__BROKER_ID", all, StringComparison.Ordinal);
         Assert.Contains("command line --nonsense", all, StringComparison.Ordinal);
-        Assert.Contains("command line: found 'stray'; allowed: --key=value or --key value.", refused.Errors);
+        Assert.Contains(
+            "command line: invalid argument 'stray'; expected: --key=value or --key value.", refused.Errors);
     }
 
     [Fact]
@@ -99,8 +104,8 @@ public sealed class BrokerOptionsLoaderTests
     }
 
     [Theory]
-    [InlineData("{ \"broker.id\": ", "broker.json: not JSON at line 1")]
-    [InlineData("[1]", "broker.json: found Array; allowed: one JSON object")]
+    [InlineData("{ \"broker.id\": ", "broker.json: invalid JSON at line 1")]
+    [InlineData("[1]", "broker.json: expected a JSON object, found Array")]
     public void What_is_no_JSON_object_is_refused(string json, string message)
     {
         ConfigurationException refused = Assert.Throws<ConfigurationException>(

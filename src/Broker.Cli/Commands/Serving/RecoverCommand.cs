@@ -12,16 +12,7 @@ namespace Broker.Cli.Commands.Serving;
 /// <summary><c>broker recover</c>: continues a cluster that has permanently lost a majority of its disks.</summary>
 internal sealed class RecoverCommand : Command
 {
-    private readonly Option<FileInfo> _config = new("--config")
-    {
-        Description = "The configuration file of this survivor",
-        Required = true,
-    };
-
-    private readonly Option<string[]> _set = new("--set")
-    {
-        Description = "KEY=VALUE overrides, as for 'broker serve'",
-    };
+    private readonly ConfigOptions _config = new();
 
     private readonly Option<string> _survivors = new("--survivors")
     {
@@ -37,17 +28,16 @@ internal sealed class RecoverCommand : Command
     public RecoverCommand()
         : base("recover", "Recover from the permanent loss of a majority; run it on each stopped survivor")
     {
-        Options.Add(_config);
+        _config.AddTo(this);
         Options.Add(_survivors);
         Options.Add(_accept);
-        Options.Add(_set);
         SetAction(RunAsync);
     }
 
     private async Task RunAsync(ParseResult parsed, CancellationToken token)
     {
         BrokerId[] survivors = ParseSurvivors(parsed.GetRequiredValue(_survivors));
-        BrokerOptions options = ServeCommand.Load(parsed.GetRequiredValue(_config), parsed.GetValue(_set) ?? []);
+        BrokerOptions options = _config.Load(parsed, out _);
         var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
         using var recovery = ClusterRecovery.Open(options, environment, survivors);
         RecoveryPreview plan = recovery.Preview();

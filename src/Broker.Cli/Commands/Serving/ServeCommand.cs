@@ -1,4 +1,3 @@
-using System.Collections;
 using System.CommandLine;
 using System.Runtime.ExceptionServices;
 using Broker.Cli.Output;
@@ -11,47 +10,30 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Cli.Commands.Serving;
 
-/// <summary><c>broker serve</c>: one broker of a cluster, from a file.</summary>
-internal sealed class ServeCommand : Command
+/// <summary><c>broker serve</c>: one broker of a cluster.</summary>
+internal sealed partial class ServeCommand : Command
 {
-    private readonly Option<FileInfo> _config = new("--config")
-    {
-        Description = "The broker's configuration, one JSON file",
-        Required = true,
-    };
-
-    private readonly Option<string[]> _set = new("--set")
-    {
-        Description = "KEY=VALUE, as often as needed: overrides the file and the environment (BROKER__KEY)",
-    };
+    private readonly ConfigOptions _config = new();
 
     public ServeCommand()
-        : base("serve", "Run one broker of a cluster until it is told to stop")
+        : base("serve", "Run one broker of a cluster")
     {
-        Options.Add(_config);
-        Options.Add(_set);
-        SetAction((parsed, stop) => RunAsync(parsed.GetRequiredValue(_config), parsed.GetValue(_set) ?? [], stop));
+        _config.AddTo(this);
+        SetAction(RunAsync);
     }
 
-    private static async Task RunAsync(FileInfo config, string[] settings, CancellationToken stop)
+    private async Task RunAsync(ParseResult parsed, CancellationToken stop)
     {
-        using IHost host = Build(Load(config, settings));
+        using IHost host = Build(_config.Load(parsed, out IReadOnlyList<string> warnings));
+        ILogger logger = host.Services.GetRequiredService<ILogger<BrokerOptions>>();
+        foreach (string warning in warnings)
+            LogConfigWarning(logger, warning);
         BrokerService service = host.Services.GetRequiredService<BrokerService>();
 
         // Disposes the host at its end: what it held has to be asked for before.
         await host.RunAsync(stop);
         if (service.Failure is { } failure)
             ExceptionDispatchInfo.Throw(failure);
-    }
-
-    internal static BrokerOptions Load(FileInfo config, string[] settings)
-    {
-        string json = File.ReadAllText(config.FullName);
-        IEnumerable<KeyValuePair<string, string>> environment = Environment.GetEnvironmentVariables()
-            .Cast<DictionaryEntry>()
-            .Select(variable => KeyValuePair.Create((string)variable.Key, variable.Value as string ?? ""));
-        return BrokerOptionsLoader.Load(
-            config.Name, json, environment, [.. settings.Select(setting => "--" + setting)]);
     }
 
     private static IHost Build(BrokerOptions options)
@@ -68,6 +50,10 @@ internal sealed class ServeCommand : Command
                 new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information))));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
+        builder.Services.AddHostedService<SystemdNotifier>();
         return builder.Build();
     }
+
+    [LoggerMessage(LogLevel.Warning, "{Warning}")]
+    private static partial void LogConfigWarning(ILogger logger, string warning);
 }

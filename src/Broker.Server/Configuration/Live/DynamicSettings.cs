@@ -69,9 +69,9 @@ public static class DynamicSettings
                 + $"can be changed while brokers run is {string.Join(", ", All.Select(one => one.Key))}.";
         }
 
-        string nearest = NearestName.Of(
+        string suggestion = NearestName.Suggestion(
             key, Settings.All.Select(one => one.Key).Concat(Throttles.Select(one => one.Key)));
-        return $"There is no broker config '{key}'. Did you mean '{nearest}'?";
+        return $"There is no broker config '{key}'.{suggestion}";
     }
 
     /// <summary>Null if a broker would go by these values, or what is wrong with them.</summary>

@@ -1,0 +1,55 @@
+using System.Net.Sockets;
+using System.Text;
+using Broker.Server;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Cli.Commands.Serving;
+
+/// <summary>
+/// Reports the broker's state to systemd (sd_notify). The hosting library's integration reports readiness when the host
+/// has started, which is before the broker has recovered its logs and joined the cluster.
+/// </summary>
+internal sealed partial class SystemdNotifier(BrokerNode node, ILogger<SystemdNotifier> logger) : BackgroundService
+{
+    private const int SendTimeoutMs = 5_000;
+
+    private readonly string? _socket = Environment.GetEnvironmentVariable("NOTIFY_SOCKET");
+
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken);
+        Notify("STOPPING=1\nSTATUS=Transferring leadership and flushing logs");
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        Notify("STATUS=Recovering logs and waiting for the metadata quorum");
+
+        // BrokerService reports a failed start.
+        await node.Ready.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (node.Ready.IsCompletedSuccessfully)
+            Notify("READY=1\nSTATUS=Serving clients");
+    }
+
+    private void Notify(string state)
+    {
+        if (_socket is not ['/' or '@', ..])
+            return;
+
+        try
+        {
+            using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+            socket.SendTimeout = SendTimeoutMs;
+            var address = new UnixDomainSocketEndPoint(_socket[0] == '@' ? $"\0{_socket[1..]}" : _socket);
+            socket.SendTo(Encoding.UTF8.GetBytes(state), address);
+        }
+        catch (Exception failure) when (failure is SocketException or ArgumentException)
+        {
+            LogFailed(logger, _socket, failure.Message);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Cannot notify systemd at {Socket}: {Reason}")]
+    private static partial void LogFailed(ILogger logger, string socket, string reason);
+}

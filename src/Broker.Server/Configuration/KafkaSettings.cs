@@ -1,0 +1,59 @@
+namespace Broker.Server.Configuration;
+
+/// <summary>
+/// Replaces the Kafka settings that have another name or shape here. A replacement takes the position of the original,
+/// so the precedence of the sources holds across both spellings.
+/// </summary>
+internal static class KafkaSettings
+{
+    private const string SelectorPackage = "org.apache.kafka.common.replica.";
+
+    public static readonly IReadOnlyList<string> Keys =
+    [
+        "node.id", "log.dirs", "log.dir", "replica.selector.class", "process.roles", "listeners",
+        "advertised.listeners", "controller.listener.names", "inter.broker.listener.name", "controller.quorum.voters",
+        "controller.quorum.bootstrap.servers",
+    ];
+
+    /// <param name="sources">In rising order of precedence.</param>
+    public static IReadOnlyList<SettingText> Translate(
+        IEnumerable<IReadOnlyList<SettingText>> sources, List<string> errors, List<string> warnings)
+    {
+        var settings = new SettingList(sources.SelectMany(source => Rename(source, errors)));
+        if (settings.Find(Settings.DataDirectory.Key) is { WrittenKey: "log.dirs" or "log.dir" } directories
+            && directories.Value.Contains(',', StringComparison.Ordinal))
+        {
+            errors.Add(directories.Invalid("one directory; combine several disks with RAID or LVM"));
+        }
+
+        new KafkaListeners(settings, errors, warnings).Translate();
+        return [.. settings.All.Where(setting => !Keys.Contains(setting.Key))];
+    }
+
+    private static List<SettingText> Rename(IReadOnlyList<SettingText> source, List<string> errors)
+    {
+        bool hasLogDirs = source.Any(text => text.Key == "log.dirs");
+        List<SettingText> renamed = [.. source.Where(text => !(hasLogDirs && text.Key == "log.dir")).Select(Rename)];
+        errors.AddRange(
+            from kafka in renamed
+            where kafka.WrittenKey is not null
+            from own in source
+            where own.Key == kafka.Key && own.Value != kafka.Value
+            select $"{kafka.WrittenKey}: conflicts with {own.Key} in {own.Origin}; set only one of them.");
+        return renamed;
+    }
+
+    private static SettingText Rename(SettingText text) => text.Key switch
+    {
+        "node.id" => text.As(Settings.BrokerId.Key, text.Value),
+        "log.dirs" or "log.dir" => text.As(Settings.DataDirectory.Key, text.Value.TrimEnd(',')),
+        "controller.quorum.voters" when text.Value.Length > 0 => text.As(Settings.Voters.Key, text.Value),
+        "replica.selector.class" => text.As(Settings.ReplicaSelector.Key, text.Value switch
+        {
+            "" => "leader",
+            SelectorPackage + "RackAwareReplicaSelector" => "rack",
+            _ => text.Value,
+        }),
+        _ => text,
+    };
+}
