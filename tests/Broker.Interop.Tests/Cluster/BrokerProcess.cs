@@ -6,7 +6,7 @@ using System.Text;
 namespace Broker.Interop.Tests.Cluster;
 
 /// <summary>One "broker serve" process: its configuration file, its addresses and what it has printed.</summary>
-internal sealed partial class BrokerProcess(int id, string configuration, string client, string http) : IDisposable
+internal sealed partial class BrokerProcess(int id, string? configuration, string client, string http) : IDisposable
 {
     private const int Term = 15;
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(30);
@@ -40,7 +40,8 @@ internal sealed partial class BrokerProcess(int id, string configuration, string
     /// <param name="executable">Of which version; this one if not said.</param>
     public void Start(string? executable = null)
     {
-        string[] command = [.. Launcher, executable ?? Tree.Executable, "serve", "--config", configuration];
+        string[] config = configuration is null ? [] : ["--config", configuration];
+        string[] command = [.. Launcher, executable ?? Tree.Executable, "serve", .. config];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardOutput = true,
