@@ -51,7 +51,7 @@ def wait_for(what, seconds, check, pause=0.05):
         if found:
             return found
         if time.monotonic() > deadline:
-            raise ClusterError(f"waited {seconds} s in vain for {what}")
+            raise ClusterError(f"timed out after {seconds} s waiting for {what}")
         time.sleep(pause)
 
 
@@ -111,7 +111,7 @@ class Process:
 
     def start(self, settings=()):
         if self.pid is not None:
-            raise ClusterError(f"broker {self.number} is running already (pid {self.pid})")
+            raise ClusterError(f"broker {self.number} is already running (pid {self.pid})")
         command = [BROKER, "serve", "--config", self.config_file]
         for setting in settings:
             command += ["--set", setting]
@@ -138,11 +138,11 @@ class Process:
         if self.state() == "paused":
             self.signal(signal.SIGCONT)
         self.signal(signal.SIGTERM)
-        wait_for(f"broker {self.number} to end after SIGTERM", STOP_SECONDS, self.ended)
+        wait_for(f"broker {self.number} to exit after SIGTERM", STOP_SECONDS, self.ended)
 
     def kill(self):
         self.signal(signal.SIGKILL)
-        wait_for(f"broker {self.number} to be gone", 10, self.ended, 0.005)
+        wait_for(f"broker {self.number} to exit", 10, self.ended, 0.005)
 
     def pause(self):
         self.signal(signal.SIGSTOP)
@@ -152,7 +152,7 @@ class Process:
 
     def is_ready(self):
         if self.ended():
-            raise ClusterError(f"broker {self.number} ended while starting; the end of {self.log_file}:\n"
+            raise ClusterError(f"broker {self.number} exited on startup; the end of {self.log_file}:\n"
                                + self.end_of_log())
         url = f"http://{self.config['http.bind']}/health/ready"
         try:
@@ -287,7 +287,7 @@ class Cluster:
                 late.append(broker.number)
                 broker.kill()
         if late:
-            raise ClusterError(f"brokers {late} did not end within {STOP_SECONDS} s of SIGTERM and were killed")
+            raise ClusterError(f"brokers {late} did not exit within {STOP_SECONDS} s of SIGTERM and were killed")
 
     def kill(self):
         """All at the same moment."""
@@ -295,4 +295,4 @@ class Cluster:
         for pid in [broker.pid for broker in alive]:
             os.kill(pid, signal.SIGKILL)
         for broker in alive:
-            wait_for(f"broker {broker.number} to be gone", 10, broker.ended, 0.005)
+            wait_for(f"broker {broker.number} to exit", 10, broker.ended, 0.005)

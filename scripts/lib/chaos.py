@@ -66,9 +66,9 @@ class Load:
             output, _ = self.process.communicate(timeout=seconds)
         except subprocess.TimeoutExpired:
             self.process.kill()
-            raise CheckFailed(f"the load did not end within {seconds} s") from None
+            raise CheckFailed(f"the load did not finish within {seconds} s") from None
         if not output.strip():
-            raise CheckFailed(f"the load driver ended with {self.process.returncode} and no result")
+            raise CheckFailed(f"the load driver exited with {self.process.returncode} and no result")
         return json.loads(output)
 
     def end(self):

@@ -13,7 +13,7 @@ as_root() {
 # need_packages PACKAGE...: Debian packages that are missing are installed.
 need_packages() {
     local missing=() package
-    command -v dpkg-query >/dev/null || die "install these by hand, this is no Debian: $*"
+    command -v dpkg-query >/dev/null || die "this is not a Debian system; install these manually: $*"
     for package in "$@"; do
         [ "$(dpkg-query -W -f='${db:Status-Abbrev}' "$package" 2>/dev/null)" = 'ii ' ] || missing+=("$package")
     done

@@ -47,7 +47,7 @@ class LoopFileSystem:
     def unmount(self):
         if self.mounted:
             subprocess.run(["umount", self.path], check=True)
-            wait_for(f"{self.image} to be let go of", 10, self.is_free)
+            wait_for(f"{self.image} to be detached", 10, self.is_free)
             self.mounted = False
 
     def is_free(self):

@@ -88,7 +88,7 @@ collect_job() {
     fi
     tail -60 "$log"
     case $code in
-        124 | 137) fail_job "$name" "did not end within $job_limit s" ;;
+        124 | 137) fail_job "$name" "timed out after $job_limit s" ;;
         *) fail_job "$name" "crashed with exit code $code (see $log)" ;;
     esac
 }
@@ -107,7 +107,7 @@ count_job() {
     if [ "$total" -eq 0 ] && [ -z "$job_filter" ]; then
         fail_job "$name" "ran no test"
     elif [ "$code" != 0 ] && [ $bad -eq 0 ] && [ "$total" -gt 0 ]; then
-        fail_job "$name" "ended with exit code $code"
+        fail_job "$name" "exited with code $code"
     fi
 }
 

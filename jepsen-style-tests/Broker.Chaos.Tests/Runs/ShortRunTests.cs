@@ -50,12 +50,12 @@ public sealed class ShortRunTests
     }
 
     [Theory]
-    [InlineData("there is no fault 'earthquake'; there are kill, pause", "--faults", "kill,earthquake")]
-    [InlineData("no cluster works with 'kill' all the time; with loss, latency", "--throughout", "kill")]
-    [InlineData("'10' is no time; write a number with s, m or h behind it", "--time", "10")]
-    [InlineData("--longest-fault: every fault lasts 2s at least", "--longest-fault", "1s")]
-    [InlineData("nobody is called 'me'; there are leader, metadata-leader", "--aim", "me")]
-    [InlineData("a broker has one replica of a partition at most; give --nodes 5, too", "--replicas", "5")]
+    [InlineData("unknown fault 'earthquake'; use one of kill, pause", "--faults", "kill,earthquake")]
+    [InlineData("'kill' cannot be active for the whole run; use loss, latency", "--throughout", "kill")]
+    [InlineData("'10' is not a duration; use a number followed by s, m or h", "--time", "10")]
+    [InlineData("--longest-fault: must be at least 2s", "--longest-fault", "1s")]
+    [InlineData("unknown target 'me'; use one of leader, metadata-leader", "--aim", "me")]
+    [InlineData("the replication factor exceeds the number of brokers; add --nodes 5", "--replicas", "5")]
     public async Task What_makes_no_sense_is_refused_with_what_would(string reason, params string[] arguments)
     {
         using var chaos = new ChaosScript(arguments);

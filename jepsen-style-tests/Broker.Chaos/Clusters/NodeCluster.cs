@@ -57,7 +57,7 @@ public sealed class NodeCluster : IAsyncDisposable
         $"broker {node.Id} to be ready",
         ReadyLimit,
         () => node.EndedByItself is { } code
-            ? throw new ClusterException($"broker {node.Id} ended with {code} while starting; see {node.LogFile}")
+            ? throw new ClusterException($"broker {node.Id} exited with code {code} while starting; see {node.LogFile}")
             : IsReadyAsync(node),
         token);
 

@@ -20,7 +20,7 @@ internal static class AimNames
         string[] names = [.. result.Tokens.SelectMany(token => token.Value.Split(',', Tidy)).Distinct()];
         foreach (string name in names.Where(name => !Known.ContainsKey(name)))
         {
-            result.AddError($"nobody is called '{name}'; there are {Allowed}");
+            result.AddError($"unknown target '{name}'; use one of {Allowed}");
         }
 
         return [.. names.Where(Known.ContainsKey).Select(name => Known[name])];

@@ -10,13 +10,13 @@ internal sealed class CheckCommand : Command
 {
     private readonly Argument<FileSystemInfo> _history = new Argument<FileSystemInfo>("history")
     {
-        Description = $"A {HistoryFile.JsonName}, or the folder that a run left it in",
+        Description = $"A {HistoryFile.JsonName}, or the report folder that contains it",
     }.AcceptExistingOnly();
 
     private readonly Option<TimeSpan?> _unavailability = RunCommand.UnavailabilityOption();
 
     public CheckCommand()
-        : base("check", "Judges a recorded history again, and writes verdict and report beside it.")
+        : base("check", "Check a recorded history again, and write the verdict and report next to it.")
     {
         Arguments.Add(_history);
         Options.Add(_unavailability);

@@ -5,7 +5,7 @@ namespace Broker.Chaos.Commands;
 /// <summary>A time as people write it: 90s, 10m, 2h.</summary>
 internal static class Duration
 {
-    public const string Allowed = "a number with s, m or h behind it, such as 90s, 10m or 2h";
+    public const string Allowed = "a number followed by s, m or h, such as 90s, 10m or 2h";
 
     public static bool TryParse(string text, out TimeSpan time)
     {

@@ -16,20 +16,20 @@ internal sealed class FailoverCommand : Command
 
     private readonly Option<int> _samples = new("--samples")
     {
-        Description = "How often each fault is measured",
+        Description = "The number of measurements per fault",
         DefaultValueFactory = _ => 30,
     };
 
     private readonly Option<Aim[]> _missed = new("--missed")
     {
-        Description = "Whom clients wait for",
+        Description = "The broker roles to target",
         DefaultValueFactory = _ => [.. Failover.Missed],
         AllowMultipleArgumentsPerToken = true,
     };
 
     private readonly Option<string[]> _faults = new("--faults")
     {
-        Description = "What happens to them",
+        Description = "The faults to inject",
         DefaultValueFactory = _ => [.. Failover.Faults],
         AllowMultipleArgumentsPerToken = true,
     };
@@ -37,7 +37,7 @@ internal sealed class FailoverCommand : Command
     public FailoverCommand()
         : base(
             "failover",
-            "Measures how long clients wait when a leader or a coordinator is killed, paused, cut off or stopped")
+            "Measure failover time when a leader or coordinator is killed, paused, isolated or stopped")
     {
         _missed.AcceptOnlyFromAmong([.. Failover.Missed.Select(aim => aim.ToString())]);
         _faults.AcceptOnlyFromAmong([.. Failover.Faults]);
@@ -57,7 +57,7 @@ internal sealed class FailoverCommand : Command
                 : await ProxyNetwork.CreateAsync(Nodes);
             await using NodeCluster cluster = new(folder.FullName, Nodes, network, Tree.Broker);
             MortalLibrary clients = new(new SdkLibrary(cluster.Bootstrap));
-            Console.WriteLine("longest time between two answers, in ms\n");
+            Console.WriteLine("longest time between two responses, in ms\n");
             Console.WriteLine("| missed | fault | client | samples | p50 | p90 | max |\n|---|---|---|---|---|---|---|");
             await new Failover(new Rig(cluster, network, clients), Print).MeasureAsync(
                 parsed.GetRequiredValue(_missed),

@@ -20,7 +20,7 @@ internal static class FaultNames
         foreach (string name in names.Except(FaultCatalogue.Bearable))
         {
             string bearable = string.Join(", ", FaultCatalogue.Bearable);
-            result.AddError($"no cluster works with '{name}' all the time; with {bearable} it does");
+            result.AddError($"'{name}' cannot be active for the whole run; use {bearable}");
         }
 
         return names;
@@ -32,7 +32,7 @@ internal static class FaultNames
         string[] known = [.. FaultCatalogue.Descriptions.Select(fault => fault.Name)];
         foreach (string name in names.Except(known).Where(name => name != None))
         {
-            result.AddError($"there is no fault '{name}'; there are {string.Join(", ", known)}, and {None}");
+            result.AddError($"unknown fault '{name}'; use {string.Join(", ", known)}, or {None}");
         }
 
         return [.. names.Intersect(known)];

@@ -16,13 +16,13 @@ internal sealed class RunCommand : RootCommand
 {
     private readonly Option<string> _workload = new("--workload", "-w")
     {
-        Description = "What clients do",
+        Description = "The client workload",
         DefaultValueFactory = _ => "queue",
     };
 
     private readonly Option<string[]> _faults = new("--faults", "-f")
     {
-        Description = $"What is done to the cluster: names with commas between them, or none.\n{FaultNames.Help}",
+        Description = $"The faults to inject, separated by commas, or none.\n{FaultNames.Help}",
         AllowMultipleArgumentsPerToken = true,
         CustomParser = FaultNames.Parse,
         DefaultValueFactory = _ => ["kill"],
@@ -30,7 +30,7 @@ internal sealed class RunCommand : RootCommand
 
     private readonly Option<string[]> _throughout = new("--throughout")
     {
-        Description = $"What all brokers have during the whole run: {string.Join(", ", FaultCatalogue.Bearable)}",
+        Description = $"Faults active on all brokers for the whole run: {string.Join(", ", FaultCatalogue.Bearable)}",
         AllowMultipleArgumentsPerToken = true,
         CustomParser = FaultNames.ParseBearable,
         DefaultValueFactory = _ => [],
@@ -38,7 +38,7 @@ internal sealed class RunCommand : RootCommand
 
     private readonly Option<Aim[]> _aims = new("--aim", "-a")
     {
-        Description = $"Who is hit: {AimNames.Allowed}; by chance if not given",
+        Description = $"The target of faults: {AimNames.Allowed}; random by default",
         AllowMultipleArgumentsPerToken = true,
         CustomParser = AimNames.Parse,
         DefaultValueFactory = _ => [],
@@ -46,51 +46,51 @@ internal sealed class RunCommand : RootCommand
 
     private readonly Option<TimeSpan> _longestFault = new("--longest-fault")
     {
-        Description = "No fault lasts longer; 2s at least",
+        Description = "The maximum fault duration; at least 2s",
         CustomParser = TimeOfFault,
         DefaultValueFactory = _ => Schedule.UsualLongestFault,
     };
 
     private readonly Option<TimeSpan> _time = new("--time", "-t")
     {
-        Description = $"For how long clients play: {Duration.Allowed}",
+        Description = $"The workload duration: {Duration.Allowed}",
         CustomParser = Time,
         DefaultValueFactory = _ => TimeSpan.FromMinutes(1),
     };
 
     private readonly Option<int> _nodes = new("--nodes", "-n")
     {
-        Description = "How many brokers there are: 3 or 5",
+        Description = "The number of brokers: 3 or 5",
         DefaultValueFactory = _ => 3,
     };
 
     private readonly Option<int> _replicas = new("--replicas")
     {
-        Description = "How many replicas each partition has: 3 or 5",
+        Description = "The replication factor: 3 or 5",
         DefaultValueFactory = _ => NodeCluster.DefaultReplicas,
     };
 
     private readonly Option<int> _seed = new("--seed", "-s")
     {
-        Description = "Decides when what is done to whom; another one each time if not given",
+        Description = "The seed of the fault schedule; random by default",
         DefaultValueFactory = _ => Random.Shared.Next(1, 1_000_000),
     };
 
     private readonly Option<double> _rate = new("--rate", "-r")
     {
-        Description = "Operations that clients begin in a second, all together",
+        Description = "Operations per second, across all clients",
         DefaultValueFactory = _ => 200,
     };
 
     private readonly Option<string> _client = new("--client", "-c")
     {
-        Description = "With which library",
+        Description = "The client library",
         DefaultValueFactory = _ => "native",
     };
 
     private readonly Option<TimeSpan> _patience = new("--patience")
     {
-        Description = "For how long a client tries to have a record written before it gives up: 10s if not given",
+        Description = "The producer's delivery timeout; 10s by default",
         CustomParser = Time,
         DefaultValueFactory = _ => TimeSpan.FromSeconds(10),
     };
@@ -105,19 +105,19 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<string> _network = new("--network")
     {
         Description =
-            "namespaces: each broker has a network and an address of its own; proxy: they are on loopback, and "
-            + "reach each other through the harness",
+            "namespaces: each broker has its own network namespace; proxy: brokers run on loopback and connect through "
+            + "the harness",
         DefaultValueFactory = _ => Sandbox.IsThere ? "namespaces" : "proxy",
     };
 
     private readonly Option<string> _report = new("--report")
     {
-        Description = "The folder for the report; a new one in .build/chaos if not given",
+        Description = "The report folder; by default a new one in .build/chaos",
     };
 
     private readonly Option<string> _broker = new("--broker")
     {
-        Description = "The program that is a broker",
+        Description = "The broker executable",
         DefaultValueFactory = _ => Tree.Broker,
         Hidden = true,
     };
@@ -125,7 +125,7 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<TimeSpan?> _unavailability = UnavailabilityOption();
 
     public RunCommand()
-        : base("Breaks a cluster of real broker processes while clients use it, and judges what came of it.")
+        : base("Inject faults into a cluster of broker processes under load, and check the history.")
     {
         _workload.AcceptOnlyFromAmong([.. Choices.Workloads]);
         _client.AcceptOnlyFromAmong([.. Choices.Clients]);
@@ -142,7 +142,7 @@ internal sealed class RunCommand : RootCommand
         {
             if (result.GetValue(_replicas) > result.GetValue(_nodes))
             {
-                result.AddError("a broker has one replica of a partition at most; give --nodes 5, too");
+                result.AddError("the replication factor exceeds the number of brokers; add --nodes 5");
             }
         });
 
@@ -154,7 +154,7 @@ internal sealed class RunCommand : RootCommand
     /// <summary>What a history is judged by besides what is always wrong.</summary>
     public static Option<TimeSpan?> UnavailabilityOption() => new("--unavailability")
     {
-        Description = $"The longest time for which a partition may take nothing: {Duration.Allowed}; any if not given",
+        Description = $"The maximum write unavailability of a partition: {Duration.Allowed}; no limit by default",
         CustomParser = result => Time(result),
     };
 
@@ -206,7 +206,7 @@ internal sealed class RunCommand : RootCommand
         TimeSpan time = Time(result);
         if (time > TimeSpan.Zero && time < Schedule.ShortestFault)
         {
-            result.AddError($"--longest-fault: every fault lasts {Schedule.ShortestFault.TotalSeconds}s at least");
+            result.AddError($"--longest-fault: must be at least {Schedule.ShortestFault.TotalSeconds}s");
         }
 
         return time;
@@ -217,7 +217,7 @@ internal sealed class RunCommand : RootCommand
         string text = result.Tokens.Single().Value;
         if (!Duration.TryParse(text, out TimeSpan time))
         {
-            result.AddError($"'{text}' is no time; write {Duration.Allowed}");
+            result.AddError($"'{text}' is not a duration; use {Duration.Allowed}");
         }
 
         return time;

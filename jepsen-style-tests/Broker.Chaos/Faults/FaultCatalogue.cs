@@ -31,5 +31,5 @@ public static class FaultCatalogue
     /// <exception cref="ClusterException">There is none of this name.</exception>
     public static Fault Make(string name) => All.Select(make => make()).FirstOrDefault(fault => fault.Name == name)
         ?? throw new ClusterException(
-            $"there is no fault '{name}'; there are {string.Join(", ", Descriptions.Select(fault => fault.Name))}");
+            $"unknown fault '{name}'; use one of {string.Join(", ", Descriptions.Select(fault => fault.Name))}");
 }

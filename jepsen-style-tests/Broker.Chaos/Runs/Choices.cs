@@ -51,5 +51,5 @@ public static class Choices
 
     private static T Find<T>((string Name, T Make)[] table, string name) =>
         Array.Find(table, each => each.Name == name).Make
-        ?? throw new ClusterException($"'{name}' is none of {string.Join(", ", table.Select(each => each.Name))}");
+        ?? throw new ClusterException($"'{name}' is not one of {string.Join(", ", table.Select(each => each.Name))}");
 }

@@ -37,7 +37,7 @@ internal sealed class Observer(NodeCluster cluster, KeyTable keys, IRecorder rec
     {
         if (node.EndedByItself is { } code)
         {
-            string what = $"broker {node.Id} ended with {code} though nobody told it to; its log says why";
+            string what = $"broker {node.Id} exited unexpectedly with code {code}; see its log";
             recorder.Record(
                 Operation.Nemesis, OperationType.Info, Functions.Ended, new Told($"broker {node.Id}"), what);
             await node.StartAsync();

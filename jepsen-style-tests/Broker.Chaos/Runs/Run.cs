@@ -56,7 +56,7 @@ public sealed class Run
 
         if (workload.ReasonAgainst(stage.Library) is { } reason)
         {
-            throw new ClusterException($"'{workload.Name}' can't be played: {reason}");
+            throw new ClusterException($"cannot run workload '{workload.Name}': {reason}");
         }
 
         _progress.Say($"starting {_options.Nodes} brokers");
@@ -84,7 +84,7 @@ public sealed class Run
 
         IEnumerable<string> always = _options.Throughout.Select(fault => $"always {fault}");
         string faults = string.Join(", ", always.Concat(_options.Faults));
-        _progress.Say($"{_options.Clients} clients play {workload.Name}; faults: {faults}");
+        _progress.Say($"{_options.Clients} clients run {workload.Name}; faults: {faults}");
         end.CancelAfter(_options.Time);
         Task playing = Task.WhenAll(
             Enumerable.Range(0, _options.Clients).Select(client => workload.PlayAsync(stage, client, end.Token)));
@@ -93,9 +93,9 @@ public sealed class Run
         token.ThrowIfCancellationRequested();
         _nemesis.ReportUnfired(_options.Faults.Concat(_options.Throughout));
 
-        _progress.Say("all is healed; waiting until all replicas are in sync");
+        _progress.Say("all faults healed; waiting until all replicas are in sync");
         bool isHealed = await HealAsync(cluster, token);
-        _progress.Say("reading everything back");
+        _progress.Say("running the final reads");
         await workload.ReadBackAsync(stage, token);
 
         // What nobody had read before may have been found damaged now.

@@ -23,7 +23,7 @@ int create(void) {
     rd_kafka_queue_t *queue = rd_kafka_queue_new(client);
     rd_kafka_CreateTopics(client, &topic, 1, how, queue);
     rd_kafka_event_t *event = rd_kafka_queue_poll(queue, 60000);
-    if (!event) fail("no answer to the creation of %s", options.topic);
+    if (!event) fail("timed out creating topic %s", options.topic);
     if (rd_kafka_event_error(event)) fail("creating %s: %s", options.topic, rd_kafka_event_error_string(event));
     size_t count;
     const rd_kafka_topic_result_t **results =

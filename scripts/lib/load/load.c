@@ -17,26 +17,26 @@ struct options options = {
 static const char USAGE[] =
     "usage: scripts/load MODE -b HOST:PORT,... -t TOPIC [options]        prints one line of JSON\n"
     "\n"
-    "  create    makes the topic: --partitions N --replicas N --config NAME=VALUE\n"
-    "  produce   as fast as it goes: -n RECORDS\n"
+    "  create    creates the topic: --partitions N --replicas N --config NAME=VALUE\n"
+    "  produce   unthrottled: -n RECORDS\n"
     "  paced     at a fixed rate, latency from the intended send time: -r PER_SECOND -d SECONDS;\n"
-    "            after SIGUSR1 the rest goes as fast as it can\n"
+    "            after SIGUSR1 the rest is unthrottled\n"
     "  consume   all partitions from the beginning: -n RECORDS, or to the end without it\n"
     "  verify    reads everything and compares it with what was acknowledged: -f FILE [--strict]\n"
     "\n"
     "  -s BYTES            size of a record (1024)\n"
     "  -a ACKS             0, 1 or all (all)\n"
     "  -P PARTITION        this partition only; else the client's partitioner\n"
-    "  --spread            one partition after another\n"
+    "  --spread            round-robin over the partitions\n"
     "  -i                  idempotent producer\n"
     "  --transaction N     produce: N records in each transaction, one after the other\n"
     "  -X KEY=VALUE        a setting of librdkafka (may be repeated)\n"
-    "  -p PID,PID          brokers whose processor time is counted\n"
+    "  -p PID,PID          brokers whose CPU time is measured\n"
     "  -f FILE             produce, paced: writes \"id partition offset\" of each acknowledged record\n"
     "  --times FILE        produce, paced, consume: writes \"seconds partition\" of each record, monotonic clock\n"
     "  --content FILE      records are pieces of this file (the id travels as key) instead of made-up text\n"
     "  -k COMMAND          paced, produce: runs it after some seconds (--after, 4)\n"
-    "  --deadline SECONDS  gives up after this time (300)\n"
+    "  --deadline SECONDS  the overall timeout (300)\n"
     "  --histogram         latencies as counts per bucket, too\n"
     "  --strict            verify: duplicates and records out of order are failures (idempotent producer)\n";
 
@@ -168,7 +168,7 @@ int count_partitions(rd_kafka_t *client) {
 static long number(const char *text, const char *what) {
     char *end;
     long value = strtol(text, &end, 10);
-    if (*end || value < 0) fail("%s wants a number, not \"%s\"", what, text);
+    if (*end || value < 0) fail("%s needs a number, not \"%s\"", what, text);
     return value;
 }
 
@@ -237,7 +237,7 @@ int main(int argc, char **argv) {
     if (options.mode == CONSUME) options.records = 0;
     read_arguments(argc - 1, argv + 1);
     if (!options.brokers) fail("-b HOST:PORT is missing");
-    if (options.size < 24) fail("records have at least 24 bytes, for their id");
+    if (options.size < 24) fail("-s must be at least 24, to hold the record id");
     if (options.mode == PACED) options.records = options.rate * options.seconds;
     prepare_content();
     return verbs[options.mode]();

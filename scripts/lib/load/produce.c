@@ -86,7 +86,7 @@ static void submit(rd_kafka_topic_t *topic, int partitions, long id, char *body)
         sleep_until(now() + 0.002);
         run_command();
         if (now() - started > options.deadline)
-            fail("not done after %ld s: %ld acknowledged", options.deadline, atomic_load(&acked));
+            fail("timed out after %ld s: %ld acknowledged", options.deadline, atomic_load(&acked));
     }
 }
 
@@ -126,7 +126,7 @@ int produce(void) {
     if (options.acked_file && !(acked_file = fopen(options.acked_file, "w")))
         fail("cannot write %s", options.acked_file);
     if (options.transaction) {
-        if (options.records % options.transaction) fail("-n has to be a multiple of --transaction");
+        if (options.records % options.transaction) fail("-n must be a multiple of --transaction");
         check(rd_kafka_init_transactions(client, 30000), "init");
     }
     char *body = malloc(options.size);
@@ -153,6 +153,6 @@ int produce(void) {
     print_result(seconds, own_cpu() - cpu, before);
     if (acked_file) fclose(acked_file);
     long unknown = options.records - acked - failed;
-    if (unknown) fprintf(stderr, "load: %ld records without an answer after %ld s\n", unknown, options.deadline);
+    if (unknown) fprintf(stderr, "load: %ld records unacknowledged after %ld s\n", unknown, options.deadline);
     return failed || unknown ? 1 : 0;
 }

@@ -1,15 +1,15 @@
-"""What a message engine is for: a shop takes more orders at once than can be paid at once.
+"""Demonstrates load leveling: a shop receives orders faster than it can process payments.
 
   scripts/demo-orders [--orders N] [--rate R]
 
 Starts three brokers of its own, and three programs with a stock Kafka client:
 
-  order service     takes a burst of orders, and need not wait for anybody
+  order service     accepts a burst of orders without waiting for the other services
   payment service   three instances that share the orders (point to point), each at its own slow pace;
-                    one of them is killed in the midst of its work
+                    one of them is killed while processing
   analytics         gets every order as well (publish/subscribe)
 
-Then it looks whether every order was paid, and none twice. All is gone when it ends, after less than a minute.
+It then checks that every order was paid exactly once, and cleans up. It takes less than a minute.
 The programs are short, and worth reading: scripts/lib/orders/*_service.py
 """
 
@@ -71,7 +71,7 @@ class Service:
         """None, if all is well."""
         if self.process.poll():
             self.errors.seek(0)
-            raise CheckFailed(f"{self.name} ended by itself:\n{self.errors.read().decode(errors='replace')}")
+            raise CheckFailed(f"{self.name} exited unexpectedly:\n{self.errors.read().decode(errors='replace')}")
 
 
 class Ledger:
@@ -139,7 +139,7 @@ class Shop:
         victim.wait_for_more()
         time.sleep(0.3)  # so it has begun the next ones
         victim.kill()
-        tell("✗", f"{victim.name} is killed (SIGKILL) in the midst of its work. The others will take over.", "31")
+        tell("✗", f"{victim.name} is killed (SIGKILL) while processing. The others will take over.", "31")
 
     def run(self, seconds):
         print("\n   time   ordered  analytics    paid    speed  waiting to be paid")
@@ -168,12 +168,12 @@ def judge(bootstrap, shop, seconds):
     print()
     burst = shop.order.told_at[-1] - shop.order.told_at[0]
     tell("•", f"{shop.orders:,} orders were taken in {burst:.1f} s and paid in {seconds:.0f} s: the rest waited in the "
-              "log, and nobody was overrun.", "0")
+              "log, and no service was overloaded.", "0")
     if len(written) > len(paid):
         tell("•", f"{len(written) - len(paid)} payments were begun and not committed when payment-{VICTIM} died. They "
-                  "count for nobody, and were made anew.", "0")
+                  "were aborted and retried.", "0")
     if twice or missing or amounts != wanted:
-        raise CheckFailed(f"{missing} orders were not paid, {twice} payments are there twice")
+        raise CheckFailed(f"{missing} orders were not paid, {twice} payments are duplicates")
     tell("✓", f"Every order was paid, and none twice: {sum(amounts.values()) / 100:,.2f} € for {len(paid):,} orders.",
          "32")
     tell("✓", f"Analytics got all {shop.analytics.count:,} orders too.", "32")
@@ -198,12 +198,12 @@ def read_orders(bootstrap):
 def main():
     parser = argparse.ArgumentParser(
         prog="scripts/demo-orders", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--orders", type=int, default=2000, metavar="N", help="how many come at once (2000)")
-    parser.add_argument("--rate", type=float, default=40, metavar="R", help="payments a second of each instance (40)")
+    parser.add_argument("--orders", type=int, default=2000, metavar="N", help="the number of orders (2000)")
+    parser.add_argument("--rate", type=float, default=40, metavar="R", help="payments per second per instance (40)")
     arguments = parser.parse_args()
     if arguments.orders < 1 or arguments.rate <= 0:
-        parser.error("there have to be orders, and they have to be paid at some pace")
-    print("Three brokers are started (and built, where the source has changed) ...", flush=True)
+        parser.error("--orders and --rate must be positive")
+    print("Starting three brokers (building first if the source has changed) ...", flush=True)
     # A member that died is missed after 3 s instead of 6, so that nobody has to wait for the end of a demonstration.
     settings = {"group.min.session.timeout.ms": 3000,
                 "group.initial.rebalance.delay.ms": 500}

@@ -135,7 +135,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             string? refusal = Handshake.Refusal(context.Self, hello)
                 ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From);
             if (refusal is null && hello.Lane == PeerLane.Metadata && directory.Streams is null)
-                refusal = "the metadata quorum does not run here";
+                refusal = "the metadata quorum is not running on this broker";
 
             answer = context.Frames.Begin(PeerFrameKind.Welcome);
             Handshake.WriteWelcome(

@@ -113,7 +113,7 @@ internal sealed class PeerChannel(
             or OverflowException)
         {
             return new PeerConnectionException(
-                PeerConnectionError.Protocol, $"{Address} sent a header that cannot be read", failure);
+                PeerConnectionError.Protocol, $"{Address} sent a malformed header", failure);
         }
     }
 }

@@ -9,22 +9,22 @@ public sealed record SimulationOptions
         usage: scripts/simulate [--world {WorldKind.Names}] SEED [--trace] [--seeds N]
                scripts/simulate --hours H [--first SEED] [--world NAME]... [--threads N]
 
-          SEED         plays this seed: one line with the hash of all that happened, and what was found
-          --world      replica (if none is named): the replication side of three brokers; relaxed: the same with
-                       relaxed groups; cluster: whole brokers, and clients; losses: their disks lose what they had;
+          SEED         run this seed, and print its trace hash and any violation
+          --world      the scenario. replica (default): replication on three brokers; relaxed: the same with
+                       relaxed groups; cluster: whole brokers, and clients; losses: disks lose data;
                        groups: offsets are committed and fetched; configs: topics' configs are changed; transactions:
                        clients write in them; compaction: logs are compacted all the time; moves: four brokers, and
-                       replicas that move; gone: one of the four goes for good; draining: brokers are to leave; raft,
+                       replicas that move; gone: one of the four is lost; draining: brokers are decommissioned; raft,
                        raft-members, raft-sleep, raft-relaxed: the consensus core alone, with members that change,
                        with groups that sleep, with relaxed ones
-          --trace      tells everything that happens, to be read
-          --seeds N    plays N seeds from SEED on
-          --hours H    a soak: plays seed after seed of every world (or of those named) for so long, each world for an
-                       equal share of the time; says once a minute how far it is. Ctrl-C ends it with the totals.
-          --first      the first seed of each world in a soak (1000000)
-          --threads    so many worlds beside each other in a soak (all cores)
+          --trace      print every event
+          --seeds N    run N seeds, starting at SEED
+          --hours H    a soak test: run consecutive seeds of all (or the named) scenarios for H hours, each for an
+                       equal share of the time; prints progress every minute. Ctrl-C stops it and prints totals.
+          --first      the first seed of each scenario in a soak (1000000)
+          --threads    the number of parallel runs in a soak (all cores)
 
-        Ends with 1 if anything was found, with 2 if this is not what it was asked for.
+        Exits with 1 if a violation was found, and with 2 on a usage error.
         """;
 
     public IReadOnlyList<WorldKind> Worlds { get; init; } = [];

@@ -102,7 +102,7 @@ internal sealed class Clerk(Stage stage, string name, string requests, Ledger le
         await transaction.CommitOffsetsAsync(_member!);
         if (!commit)
         {
-            throw new RefusedException("it was taken back on purpose");
+            throw new RefusedException("aborted on purpose");
         }
     }
 
