@@ -10,7 +10,7 @@ using Broker.Cli.Commands.Serving;
 using Broker.Cli.Commands.Topics;
 
 RootCommand root = new(
-    "A distributed message engine that speaks the Kafka wire protocol, and the tools to run and use it.")
+    "A distributed message broker that speaks the Kafka wire protocol, and its command-line tools.")
 {
     new ServeCommand(),
     new DevCommand(),
@@ -27,14 +27,14 @@ RootCommand root = new(
     },
     new ProduceCommand(),
     new ConsumeCommand(),
-    new Command("group", "Look at groups of consumers: who is in them, and how far they are; delete or reset them")
+    new Command("group", "List, describe and delete consumer groups, show their lag, and reset offsets")
     {
         new ListGroupsCommand(),
         new DescribeGroupCommand(),
         new DeleteGroupCommand(),
         new ResetGroupCommand(),
     },
-    new Command("cluster", "Look at the cluster, move replicas, change voters and settings, end an update")
+    new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
     {
         new ClusterStatusCommand(),
         new ClusterHealthCommand(),
@@ -60,7 +60,7 @@ RootCommand root = new(
         new ChangeQuotasCommand(sets: true),
         new ChangeQuotasCommand(sets: false),
     },
-    new Command("log", "Look into data directories, with their brokers stopped")
+    new Command("log", "Inspect the data directories of stopped brokers")
     {
         new DumpLogCommand(),
         new VerifyLogCommand(),

@@ -43,56 +43,60 @@ public static class TopicConfigTable
         TopicConfigDefinition.Choice(
             Durability,
             ["flushed", Relaxed],
-            "When acks=all is answered: 'flushed' means on the disks of a majority of the replicas; 'relaxed' in their "
-            + "page caches, which the death of all processes leaves, and a power cut of a majority does not."),
+            "When acks=all is acknowledged: 'flushed', once a majority of the replicas has the write on disk; "
+            + "'relaxed', once it is in their page caches, which survives process crashes but not a power failure of a "
+            + "majority."),
         TopicConfigDefinition.Choices(
             CleanupPolicy,
             ["delete", "compact"],
-            "What becomes of old data: 'delete' drops it by age and size, 'compact' keeps every key's last record."),
+            "The retention policy: 'delete' discards old segments by age and size, 'compact' keeps each key's latest "
+            + "record."),
         TopicConfigDefinition.Choice(
             CompressionType,
             ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"],
-            "How batches are stored; 'producer' keeps what the producer sent."),
+            "The codec of stored batches; 'producer' keeps the producer's codec."),
         TopicConfigDefinition.Whole(
             DeleteRetentionMs,
             Day,
             0,
             long.MaxValue,
-            "How long a compacted topic keeps the marks of deleted keys, from the first time on that it is compacted."),
+            "How long a compacted topic retains a tombstone after first compacting it."),
         TopicConfigDefinition.Whole(
-            MaxMessageBytes, 1_048_588, 0, int.MaxValue, "The largest record batch that is taken, in bytes."),
+            MaxMessageBytes, 1_048_588, 0, int.MaxValue, "The maximum size of a record batch, in bytes."),
         TopicConfigDefinition.Choice(
             MessageTimestampType,
             ["CreateTime", "LogAppendTime"],
-            "Whether records keep the producer's time or get the broker's."),
+            "Whether record timestamps are set by the producer or the broker."),
         TopicConfigDefinition.Ratio(
             MinCleanableDirtyRatio,
             "0.5",
-            "How much of a compacted log must be new before it is compacted again."),
+            "The uncompacted fraction of a log at which it becomes eligible for compaction."),
         TopicConfigDefinition.Whole(
             MinCompactionLagMs,
             0,
             0,
             long.MaxValue,
-            "How long records stay as they are before they are compacted."),
+            "The minimum time that a record remains uncompacted."),
         TopicConfigDefinition.Whole(
             MinInSyncReplicas,
             1,
             1,
             int.MaxValue,
-            "How many replicas must have a write before acks=all is answered; never fewer than a majority."),
+            "The minimum number of in-sync replicas (ISR) that must acknowledge an acks=all write; at least a "
+            + "majority."),
         TopicConfigDefinition.Whole(
-            RetentionBytes, -1, long.MinValue, long.MaxValue, "How many bytes a partition keeps; -1 for no limit."),
+            RetentionBytes, -1, long.MinValue, long.MaxValue,
+            "The maximum bytes retained per partition; -1 for no limit."),
         TopicConfigDefinition.Whole(
-            RetentionMs, Week, -1, long.MaxValue, "How long records are kept; -1 for ever."),
+            RetentionMs, Week, -1, long.MaxValue, "How long records are retained; -1 for no limit."),
         TopicConfigDefinition.Whole(
-            SegmentBytes, 1L << 30, 14, int.MaxValue, "The size at which a new segment file is begun."),
+            SegmentBytes, 1L << 30, 14, int.MaxValue, "The size at which a new log segment is rolled."),
         TopicConfigDefinition.Whole(
-            SegmentMs, Week, 1, long.MaxValue, "The age at which a new segment file is begun."),
+            SegmentMs, Week, 1, long.MaxValue, "The age at which a new log segment is rolled."),
         TopicConfigDefinition.Flag(
             UncleanLeaderElection,
             false,
-            "Taken for compatibility and always false: a leader has every committed record."),
+            "Accepted for compatibility and always false: a leader has every committed record."),
     ];
 
     /// <summary>In ordinal order of their names.</summary>

@@ -57,7 +57,7 @@ public sealed class GroupCommandTests(SharedCluster cluster)
         Assert.Equal((Records, Records), await ResetAsync("1000"));
         Assert.Equal((Records, 2), await ResetAsync("2"));
         Assert.Equal(Records - 2, (long)(await DescribeAsync(group))["partitions"]![0]!["lag"]!);
-        await RefusesAsync("no such topic", "reset", group, "--topic", "others", "--to", "latest");
+        await RefusesAsync("topic or partition does not exist", "reset", group, "--topic", "others", "--to", "latest");
 
         await GroupAsync("delete", group);
         await RefusesAsync("GROUP_ID_NOT_FOUND", "describe", group);
@@ -75,7 +75,7 @@ public sealed class GroupCommandTests(SharedCluster cluster)
     public async Task A_group_that_is_not_there_is_refused_by_name()
     {
         await RefusesAsync("group 'nobody' can't be described: there is no such group", "describe", "nobody");
-        await RefusesAsync("group 'nobody' was not deleted: There is no such group", "delete", "nobody");
+        await RefusesAsync("group 'nobody' was not deleted: The group does not exist", "delete", "nobody");
     }
 
     private async Task RefusesAsync(string reason, params string[] arguments)

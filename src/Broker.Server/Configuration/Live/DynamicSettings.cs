@@ -58,15 +58,15 @@ public static class DynamicSettings
         if (Find(key) is { } setting)
         {
             return setting.IsOfCluster && !ofAllBrokers
-                ? $"{key} is the cluster's: set it for all brokers, by the empty name (`broker cluster config` without "
-                    + "a number)."
+                ? $"{key} is cluster-wide: set it for all brokers with an empty resource name (`broker cluster config` "
+                    + "without a broker id)."
                 : null;
         }
 
         if (Settings.All.Any(one => one.Key == key) || ListenerSettings.Match(key) is not null)
         {
-            return $"{key} is read when a broker starts: write it in that broker's configuration, and restart it. What "
-                + $"can be changed while brokers run is {string.Join(", ", All.Select(one => one.Key))}.";
+            return $"{key} cannot be updated dynamically: set it in the broker's configuration and restart the broker. "
+                + $"The dynamic configs are {string.Join(", ", All.Select(one => one.Key))}.";
         }
 
         string suggestion = NearestName.Suggestion(
