@@ -265,12 +265,25 @@ public sealed class AdminClient
         ];
     }
 
+    /// <summary>Removes the registration of a stopped broker that has no replicas and is not a voter.</summary>
+    /// <exception cref="RequestException">The broker is unknown or still in use.</exception>
+    public async Task UnregisterBrokerAsync(BrokerId broker, CancellationToken token = default)
+    {
+        UnregisterBrokerRequest request = new() { BrokerId = broker };
+        var response = await SendToControllerAsync(request, each => each.ErrorCode, token).ConfigureAwait(false);
+        ThrowIfFailed(response.ErrorCode, $"unregistering broker {broker} failed", response.ErrorMessage);
+    }
+
     /// <summary>What the broker may take; less than this side waits, so that its answer still arrives.</summary>
-    private int TimeoutMs => (int)(_options.RequestTimeout.TotalMilliseconds * 0.8);
+    internal int TimeoutMs => (int)(_options.RequestTimeout.TotalMilliseconds * 0.8);
 
     /// <summary>For questions only: several brokers may get it. Changes go by <see cref="TellAsync"/>.</summary>
-    internal Task<TResponse> AskAnyAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
-        where TResponse : class, IResponse, new() => _metadata.AskAnyAsync(request, token);
+    internal async Task<TResponse> AskAnyAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
+        where TResponse : class, IResponse, new()
+    {
+        await DiscoverAsync(token).ConfigureAwait(false);
+        return await _metadata.AskAnyAsync(request, token).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Sends to the controller, or to the first broker that can be reached, and to no other one afterwards: of two
@@ -317,14 +330,19 @@ public sealed class AdminClient
         }
     }
 
-    private Task<BrokerConnection> ConnectToControllerAsync(CancellationToken token)
+    // A client that connects on first use knows only its bootstrap servers.
+    private Task DiscoverAsync(CancellationToken token) =>
+        _metadata.Current.Brokers.Count == 0 ? _metadata.RefreshAsync(token) : Task.CompletedTask;
+
+    private async Task<BrokerConnection> ConnectToControllerAsync(CancellationToken token)
     {
+        await DiscoverAsync(token).ConfigureAwait(false);
         ClusterSnapshot snapshot = _metadata.Current;
-        return ConnectAsync(
+        return await ConnectAsync(
             snapshot.Brokers.TryGetValue(snapshot.Controller, out HostAndPort controller)
                 ? _metadata.Addresses().Prepend(controller)
                 : _metadata.Addresses(),
-            token);
+            token).ConfigureAwait(false);
     }
 
     /// <summary>The first that can be reached.</summary>

@@ -1,4 +1,5 @@
 using Broker.Client.Access;
+using Broker.Client.Administration;
 using Broker.Client.Configs;
 using Broker.Client.Connections;
 using Broker.Client.Disks;
@@ -37,6 +38,9 @@ public sealed class BrokerClient : IAsyncDisposable
         Draining = new DrainMarks(Admin);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
+        Partitions = new PartitionClient(options, _pool, _metadata, Admin);
+        Transactions = new TransactionClient(new AdminRequests(options, _pool, _metadata));
+        Configs = new ConfigClient(options, _pool, Admin);
         Groups = new GroupClient(options, _pool, Admin);
     }
 
@@ -69,6 +73,15 @@ public sealed class BrokerClient : IAsyncDisposable
 
     /// <summary>Groups of consumers: who is in them, and how far they are.</summary>
     public GroupClient Groups { get; }
+
+    /// <summary>Offset lookups and leader elections.</summary>
+    public PartitionClient Partitions { get; }
+
+    /// <summary>The transactions and state of all producers.</summary>
+    public TransactionClient Transactions { get; }
+
+    /// <summary>The configs of topics, groups, brokers and loggers.</summary>
+    public ConfigClient Configs { get; }
 
     /// <summary>Makes a client and asks the cluster once, so that wrong addresses show here.</summary>
     /// <exception cref="UnreachableException">None of the bootstrap servers answers.</exception>

@@ -114,7 +114,7 @@ public sealed class GroupClient
     /// <param name="topic">All of its partitions are meant.</param>
     /// <param name="to">
     /// The earliest or latest offset, or one offset for all: where a partition begins later or ends earlier, that is
-    /// taken. A time is not supported.
+    /// taken. A time selects the first record at or after it, or the end if there is none.
     /// </param>
     /// <param name="token">Ends the wait.</param>
     /// <exception cref="RequestException">
@@ -141,6 +141,78 @@ public sealed class GroupClient
     /// <exception cref="UnreachableException">No broker answers; the offsets may be committed.</exception>
     public Task ResetAsync(string group, IReadOnlyList<OffsetReset> resets, CancellationToken token = default) =>
         _resets.CommitAsync(group, resets, token);
+
+    /// <summary>A group's committed offsets; empty if the group does not exist.</summary>
+    public Task<IReadOnlyDictionary<TopicPartition, Offset>> ListOffsetsAsync(
+        string group, CancellationToken token = default) =>
+        CommittedAsync(group, $"group '{group}': offset fetch failed", token);
+
+    /// <summary>Deletes committed offsets of topics that no member is subscribed to.</summary>
+    /// <exception cref="RequestException">An offset was not deleted; the others may have been.</exception>
+    public async Task DeleteOffsetsAsync(
+        string group, IEnumerable<TopicPartition> partitions, CancellationToken token = default)
+    {
+        OffsetDeleteRequest request = new() { GroupId = group };
+        foreach (var byTopic in partitions.Distinct().GroupBy(each => each.Topic, each => each.Partition))
+        {
+            var topic = request.Topics.Add();
+            topic.Name = byTopic.Key;
+            foreach (int index in byTopic)
+                topic.Partitions.Add().PartitionIndex = index;
+        }
+
+        string failed = $"group '{group}': offset deletion failed";
+        var result = await _coordinators.AskAsync(group, request, each => each.ErrorCode, token).ConfigureAwait(false);
+        foreach (var topic in result.OrThrow(failed).Topics)
+        {
+            foreach (var each in topic.Partitions)
+                AdminClient.ThrowIfFailed(each.ErrorCode, $"{failed} for {topic.Name}-{each.PartitionIndex}", null);
+        }
+    }
+
+    /// <summary>
+    /// Removes a member without waiting for its session timeout. A member that is still running joins again.
+    /// </summary>
+    /// <exception cref="RequestException">The group has no such member.</exception>
+    public async Task RemoveMemberAsync(string group, MemberDescription member, CancellationToken token = default)
+    {
+        LeaveGroupRequest request = new() { GroupId = group };
+        request.Members.Add(new() { MemberId = member.Id, GroupInstanceId = member.InstanceId });
+        string failed = $"group '{group}': removing member '{member.InstanceId ?? member.Id}' failed";
+        var result = await _coordinators.AskAsync(group, request, each => each.ErrorCode, token).ConfigureAwait(false);
+        ErrorCode code = result.OrThrow(failed).Members.Single().ErrorCode;
+        if (!(code == ErrorCode.UnknownMemberId && result.IsUncertain))
+            AdminClient.ThrowIfFailed(code, failed, null);
+    }
+
+    /// <summary>The epochs, subscriptions and target assignments of a KIP-848 group.</summary>
+    /// <exception cref="RequestException">The group does not exist or uses the classic protocol.</exception>
+    public async Task<ConsumerGroupDescription> DescribeConsumerGroupAsync(
+        string group, CancellationToken token = default)
+    {
+        ConsumerGroupDescribeRequest request = new() { GroupIds = { group } };
+        var result = await _coordinators.AskAsync(group, request, each => each.Groups.Single().ErrorCode, token)
+            .ConfigureAwait(false);
+        var found = (result with { Detail = result.Detail ?? result.Response?.Groups[0].ErrorMessage })
+            .OrThrow($"group '{group}' can't be described").Groups[0];
+        ConsumerGroupMember[] members = [.. found.Members.Select(DescribeConsumer)];
+        return new(group, found.GroupState, found.GroupEpoch, found.AssignmentEpoch, found.AssignorName, members);
+    }
+
+    private static ConsumerGroupMember DescribeConsumer(ConsumerGroupDescribeResponse.Member member)
+    {
+        IEnumerable<TopicPartition> assigned = member.Assignment.TopicPartitions
+            .SelectMany(topic => topic.Partitions.Select(index => new TopicPartition(topic.TopicName, index)));
+        IEnumerable<TopicPartition> target = member.TargetAssignment.TopicPartitions
+            .SelectMany(topic => topic.Partitions.Select(index => new TopicPartition(topic.TopicName, index)));
+        return new ConsumerGroupMember(
+            new(member.MemberId, member.InstanceId, member.ClientId, member.ClientHost, [.. assigned]),
+            member.MemberEpoch,
+            member.RackId,
+            [.. member.SubscribedTopicNames],
+            member.SubscribedTopicRegex,
+            [.. target]);
+    }
 
     private async Task<IReadOnlyDictionary<TopicPartition, Offset>> CommittedAsync(
         string group, string failed, CancellationToken token)

@@ -13,12 +13,6 @@ internal sealed class OffsetResets(AdminClient admin, CoordinatorCalls coordinat
         GroupDescription group, string topic, StartPosition to, CancellationToken token)
     {
         string failed = $"offsets of group '{group.Id}' can't be reset";
-        if (to.Offset is null && to.Timestamp >= 0)
-        {
-            throw new ArgumentException(
-                "a timestamp is not supported; use an offset, earliest or latest", nameof(to));
-        }
-
         if (group.Members.Count > 0)
         {
             throw new RequestException(ErrorCode.NonEmptyGroup, failed, Remedy.ForMembers);
@@ -31,19 +25,25 @@ internal sealed class OffsetResets(AdminClient admin, CoordinatorCalls coordinat
             await bounds.FindAsync(partitions, StartPosition.Earliest, token).ConfigureAwait(false);
         IReadOnlyDictionary<TopicPartition, Offset> ends =
             await bounds.FindAsync(partitions, StartPosition.Latest, token).ConfigureAwait(false);
+
+        // After the ends, so that a record written in between is not skipped.
+        IReadOnlyDictionary<TopicPartition, Offset>? byTime = to is { Offset: null, Timestamp: >= 0 }
+            ? await bounds.FindAsync(partitions, to, token).ConfigureAwait(false)
+            : null;
         Dictionary<TopicPartition, Offset?> committed =
             group.Progress.ToDictionary(each => each.Partition, each => each.Committed);
         List<OffsetReset> resets = [];
         foreach (TopicPartition partition in partitions)
         {
-            if (!starts.TryGetValue(partition, out Offset start) || !ends.TryGetValue(partition, out Offset end))
+            if (!starts.TryGetValue(partition, out Offset start) || !ends.TryGetValue(partition, out Offset end)
+                || byTime?.ContainsKey(partition) == false)
             {
                 throw new RequestException(
                     ErrorCode.LeaderNotAvailable, failed, $"{topic}/{partition.Partition} has no leader at the moment");
             }
 
-            resets.Add(new OffsetReset(
-                partition, committed.GetValueOrDefault(partition), OffsetReset.Target(to, start, end)));
+            Offset target = byTime?[partition] is { Value: >= 0 } first ? first : OffsetReset.Target(to, start, end);
+            resets.Add(new OffsetReset(partition, committed.GetValueOrDefault(partition), target));
         }
 
         return resets;

@@ -1,0 +1,101 @@
+using Broker.Model;
+using Broker.Protocol.Messages;
+
+namespace Broker.Client.Administration;
+
+/// <summary>Inspects and aborts the transactions of other producers (KIP-664). Thread-safe.</summary>
+public sealed class TransactionClient
+{
+    // The coordinator requires a valid timeout, although no transaction follows.
+    private const int FenceTransactionTimeoutMs = 1000;
+
+    private readonly AdminRequests _requests;
+
+    internal TransactionClient(AdminRequests requests) => _requests = requests;
+
+    /// <summary>The transactional ids of all live coordinators, sorted.</summary>
+    public async Task<IReadOnlyList<TransactionListing>> ListAsync(CancellationToken token = default)
+    {
+        ListTransactionsResponse[] responses = await _requests
+            .ToAllBrokersAsync(new ListTransactionsRequest(), each => each.ErrorCode, token).ConfigureAwait(false);
+        return
+        [
+            .. responses.SelectMany(response => response.TransactionStates)
+                .Select(each => new TransactionListing(each.TransactionalId, each.TransactionState, each.ProducerId))
+                .DistinctBy(each => each.Id)
+                .OrderBy(each => each.Id, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>The current or last transaction of a transactional id.</summary>
+    /// <exception cref="RequestException">The id does not exist.</exception>
+    public async Task<TransactionDescription> DescribeAsync(string id, CancellationToken token = default)
+    {
+        DescribeTransactionsRequest request = new() { TransactionalIds = { id } };
+        DescribeTransactionsResponse response = await _requests
+            .ToTransactionCoordinatorAsync(id, request, each => each.TransactionStates.Single().ErrorCode, token)
+            .ConfigureAwait(false);
+        var found = response.TransactionStates[0];
+        return new TransactionDescription(
+            id,
+            found.TransactionState,
+            found.ProducerId,
+            found.ProducerEpoch,
+            TimeSpan.FromMilliseconds(found.TransactionTimeoutMs),
+            TimeOf(found.TransactionStartTimeMs),
+            [.. found.Topics.SelectMany(topic => topic.Partitions.Select(at => new TopicPartition(topic.Topic, at)))]);
+    }
+
+    /// <summary>Fences the producer that uses this transactional id, and aborts its open transaction.</summary>
+    public Task FenceAsync(string id, CancellationToken token = default) => _requests.ToTransactionCoordinatorAsync(
+        id,
+        new InitProducerIdRequest { TransactionalId = id, TransactionTimeoutMs = FenceTransactionTimeoutMs },
+        response => response.ErrorCode,
+        token);
+
+    /// <summary>The idempotent and transactional producers that a partition's leader knows.</summary>
+    /// <exception cref="RequestException">The partition does not exist, or had no leader in time.</exception>
+    public async Task<IReadOnlyList<ProducerDescription>> DescribeProducersAsync(
+        TopicPartition partition, CancellationToken token = default)
+    {
+        DescribeProducersRequest request = new();
+        request.Topics.Add(new() { Name = partition.Topic, PartitionIndexes = { partition.Partition } });
+        DescribeProducersResponse response = await _requests
+            .ToLeaderAsync(partition, request, each => each.Topics.Single().Partitions.Single().ErrorCode, token)
+            .ConfigureAwait(false);
+        return
+        [
+            .. response.Topics[0].Partitions[0].ActiveProducers.Select(each => new ProducerDescription(
+                partition,
+                each.ProducerId,
+                (short)each.ProducerEpoch,
+                each.LastSequence,
+                TimeOf(each.LastTimestamp),
+                each.CoordinatorEpoch,
+                each.CurrentTxnStartOffset < 0 ? null : new Offset(each.CurrentTxnStartOffset))),
+        ];
+    }
+
+    /// <summary>
+    /// Aborts a hanging transaction in one partition, bypassing its coordinator. If the coordinator still knows the
+    /// transaction, use <see cref="FenceAsync"/>: it could otherwise commit in its other partitions.
+    /// </summary>
+    public Task ForceAbortAsync(ProducerDescription producer, CancellationToken token = default)
+    {
+        TopicPartition partition = producer.Partition;
+        if (producer.TransactionStart is null)
+            throw new ArgumentException($"the producer has no open transaction in {partition}", nameof(producer));
+
+        WriteTxnMarkersRequest request = new();
+        var marker = request.Markers.Add();
+        (marker.ProducerId, marker.ProducerEpoch) = (producer.Id, producer.Epoch);
+        marker.CoordinatorEpoch = Math.Max(0, producer.CoordinatorEpoch);
+        marker.Topics.Add(new() { Name = partition.Topic, PartitionIndexes = { partition.Partition } });
+        return _requests.ToLeaderAsync(
+            partition, request, each => each.Markers.Single().Topics.Single().Partitions.Single().ErrorCode, token);
+    }
+
+    private static DateTimeOffset? TimeOf(long milliseconds) => milliseconds < 0 ? null
+        : DateTimeOffset.FromUnixTimeMilliseconds(
+            Math.Min(milliseconds, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
+}
