@@ -27,6 +27,8 @@ internal static class Invocation
         ParseResult parsed = root.Parse(args);
         try
         {
+            if (parsed.Errors.Count == 0 && parsed.Action == parsed.CommandResult.Command.Action)
+                CommandLineChecks.Validate(parsed);
             int code = await parsed.InvokeAsync(new InvocationConfiguration
             {
                 EnableDefaultExceptionHandler = false,

@@ -25,12 +25,13 @@ internal abstract class ClientCommand : Command
     /// <summary>0, unless what was found is to be told to scripts.</summary>
     protected int ExitCode { get; set; }
 
+    /// <summary>The client connects on first use: validate all options before calling it.</summary>
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
 
     private async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
     {
         ClientOptions options = ClientOptions.For(parsed.GetRequiredValue(_bootstrap));
-        await using BrokerClient client = await BrokerClient.ConnectAsync(options, token);
+        await using BrokerClient client = BrokerClient.Create(options);
         await RunAsync(client, parsed, token);
         return ExitCode;
     }

@@ -17,7 +17,7 @@ internal sealed class DescribeGroupCommand : ClientCommand
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public DescribeGroupCommand()
-        : base("describe", "Show a group's members, and of each partition how far it is and who reads it")
+        : base("describe", "Show a group's members, assignments, committed offsets and lag")
     {
         Arguments.Add(_group);
         Options.Add(_format);

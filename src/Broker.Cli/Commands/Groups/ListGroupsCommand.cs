@@ -13,7 +13,7 @@ internal sealed class ListGroupsCommand : ClientCommand
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ListGroupsCommand()
-        : base("list", "List all groups, their states and coordinators, as every broker tells of its own") =>
+        : base("list", "List all groups with their states and coordinators") =>
         Options.Add(_format);
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

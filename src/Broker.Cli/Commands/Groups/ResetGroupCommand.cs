@@ -4,32 +4,31 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
-using Broker.Model;
 
 namespace Broker.Cli.Commands.Groups;
 
-/// <summary><c>broker group reset GROUP --topic T --to earliest|latest|OFFSET</c></summary>
+/// <summary><c>broker group reset GROUP --topic T --to earliest|latest|OFFSET|TIME</c></summary>
 internal sealed class ResetGroupCommand : ClientCommand
 {
     private readonly Argument<string> _group = CommonOptions.Group();
 
     private readonly Option<string> _topic = new("--topic", "-t")
     {
-        Description = "The topic, of which all partitions are meant",
+        Description = "Reset all partitions of this topic",
         Required = true,
     };
 
     private readonly Option<string> _to = new("--to")
     {
-        Description = "`earliest`, `latest`, or an offset: the nearest one where a partition does not hold it",
+        Description = $"{PositionText.Forms}; limited to each partition's range",
         Required = true,
     };
 
-    private readonly Option<bool> _plan = new("--plan") { Description = "Only show what would be committed" };
+    private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only print the new offsets" };
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public ResetGroupCommand()
-        : base("reset", "Let a group that has no members go on elsewhere in a topic")
+        : base("reset", "Reset an empty group's committed offsets")
     {
         Arguments.Add(_group);
         Options.Add(_topic);
@@ -41,7 +40,7 @@ internal sealed class ResetGroupCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
-        StartPosition to = PositionOf(parsed.GetRequiredValue(_to));
+        StartPosition to = PositionText.Parse("--to", parsed.GetRequiredValue(_to));
         IReadOnlyList<OffsetReset> resets = await client.Groups.PlanResetAsync(
             group, parsed.GetRequiredValue(_topic), to, token);
         bool isPlan = parsed.GetValue(_plan);
@@ -60,17 +59,8 @@ internal sealed class ResetGroupCommand : ClientCommand
         }
 
         TextTable.Print(["TOPIC", "PARTITION", "FROM", "TO"], resets.Select(Row));
-        Console.WriteLine(isPlan ? $"group '{group}' was not changed" : $"group '{group}' goes on from there");
+        Console.WriteLine(isPlan ? $"group '{group}' was not changed" : $"reset the offsets of group '{group}'");
     }
-
-    private static StartPosition PositionOf(string text) => text switch
-    {
-        "earliest" => StartPosition.Earliest,
-        "latest" => StartPosition.Latest,
-        _ => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
-            ? StartPosition.At(new Offset(offset))
-            : throw new UsageException($"--to: '{text}' is no offset; write `earliest`, `latest` or a number"),
-    };
 
     private static JsonObject ForMachines(OffsetReset reset) => new()
     {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
@@ -10,101 +9,115 @@ namespace Broker.Cli.Commands.Records;
 internal sealed class ConsumeCommand : ClientCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
-    private readonly Option<string> _from = new("--from")
+    private readonly Option<string?> _from = new("--from")
     {
-        Description = "beginning, end, an offset, or a time (2026-01-31T12:00:00Z)",
-        DefaultValueFactory = _ => "end",
+        Description = $"Start at {PositionText.Forms}, or -N records before the end; default: latest. "
+            + "With --group: earliest (default) or latest, for partitions without a committed offset",
     };
 
-    private readonly Option<long?> _count = new("--count", "-n") { Description = "End after this many records" };
-    private readonly Option<int?> _partition = new("--partition") { Description = "Only this one; default: all" };
+    private readonly Option<string?> _group = new("--group", "-g")
+    {
+        Description = "Join this consumer group, and commit the offsets of printed records",
+    };
+
+    private readonly Option<string> _isolation = new("--isolation", "--isolation-level")
+    {
+        Description = "read_committed hides aborted and open transactions",
+        DefaultValueFactory = _ => "read_uncommitted",
+    };
+
+    private readonly Option<long?> _last = new("--last")
+    {
+        Description = "Print the last N records of each partition and exit",
+    };
+
+    private readonly Option<long?> _count = new("--count", "-n") { Description = "Exit after this many records" };
+    private readonly Option<int?> _partition = new("--partition") { Description = "Read only this partition" };
     private readonly Option<bool> _untilEnd = new("--until-end", "-e")
     {
-        Description = "End at what is the last record now, instead of waiting for more",
+        Description = "Exit at the current end of the topic instead of waiting for more records",
     };
 
-    private readonly Option<ConsumeFormat> _format = new("--format") { Description = "json prints a line for each" };
+    private readonly Option<ConsumeFormat> _format = new("--format") { Description = "How to print each record" };
     private readonly Option<string> _separator = new("--key-separator", "-k")
     {
-        Description = "Between key and value with --format keyvalue",
-        DefaultValueFactory = _ => "\t",
+        Description = "Text between key and value with --format keyvalue",
+        DefaultValueFactory = _ => @"\t",
     };
 
     public ConsumeCommand()
         : base("consume", "Print the records of a topic")
     {
         Arguments.Add(_topic);
-        foreach (Option option in new Option[] { _from, _count, _partition, _untilEnd, _format, _separator })
-        {
-            Options.Add(option);
-        }
+        Option[] options = [_from, _last, _count, _untilEnd, _partition, _group, _isolation, _format, _separator];
+        Array.ForEach(options, Options.Add);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        StartPosition start = Position(parsed.GetRequiredValue(_from));
-        await using Consumer consumer = client.CreateConsumer();
-        long limit = parsed.GetValue(_count) ?? long.MaxValue;
-        Dictionary<TopicPartition, Offset>? ends = parsed.GetValue(_untilEnd) ? [] : null;
-        Dictionary<TopicPartition, StartPosition> positions = [];
-        foreach (TopicPartition partition in await PartitionsAsync(consumer, parsed, token))
-        {
-            Offset first = await consumer.ResolveAsync(partition, start, token);
-            positions[partition] = StartPosition.At(first);
-            if (ends is not null)
-            {
-                ends[partition] = await consumer.ResolveAsync(partition, StartPosition.Latest, token);
-            }
-        }
+        ConsumeRange range = RangeOf(parsed);
+        ConsumerOptions options = OptionsOf(parsed, range);
+        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator));
+        await using var consumer = client.CreateConsumer<byte[], byte[]>(options);
+        TopicPartition[] partitions = range.Partition is { } only
+            ? [new TopicPartition(range.Topic, only)]
+            : [.. Enumerable.Range(0, await consumer.PartitionCountAsync(range.Topic, token))
+                .Select(index => new TopicPartition(range.Topic, index))];
+        if (range.Count == 0)
+            return;
 
-        if (limit > 0)
-        {
-            await consumer.AssignAsync(positions, token);
-            RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator));
-            await StandardOutput.WhileOpenAsync(
-                open => PrintAsync(
-                    ends is null ? consumer.ReadAsync(open) : consumer.ReadUntilAsync(ends, open), limit, printer),
-                token);
-        }
+        Dictionary<TopicPartition, Offset> ends = [];
+        foreach (TopicPartition partition in range.StopsAtEnd || range.Last is not null ? partitions : [])
+            ends[partition] = await consumer.ResolveAsync(partition, StartPosition.Latest, token);
+        await StandardOutput.WhileOpenAsync(
+            open => options.GroupId is null
+                ? new AssignedRead(consumer, range, ends).PrintAsync(partitions, printer, open)
+                : new GroupRead(consumer, range, ends).PrintAsync(printer, open),
+            token);
     }
 
-    private async Task<TopicPartition[]> PartitionsAsync(Consumer consumer, ParseResult parsed, CancellationToken token)
+    private ConsumeRange RangeOf(ParseResult parsed)
     {
-        string topic = parsed.GetRequiredValue(_topic);
-        return parsed.GetValue(_partition) is { } only
-            ? [new TopicPartition(topic, only)]
-            : [.. Enumerable.Range(0, await consumer.PartitionCountAsync(topic, token))
-                .Select(index => new TopicPartition(topic, index))];
+        string? from = parsed.GetValue(_from);
+        long? last = parsed.GetAtLeast(_last, 0L);
+        if (from is not null && last is not null)
+            throw new UsageException("use either --from or --last");
+
+        long? beforeEnd = from is ['-', .. var digits] ? PositionText.Number(digits) : null;
+        StartPosition byDefault = parsed.GetValue(_group) is null ? StartPosition.Latest : StartPosition.Earliest;
+        return new ConsumeRange(
+            parsed.GetRequiredValue(_topic),
+            parsed.GetAtLeast(_partition, 0),
+            from is null || beforeEnd is not null ? byDefault : PositionText.Parse("--from", from, allowsAnyDate: true),
+            last ?? beforeEnd,
+            parsed.GetAtLeast(_count, 0L) ?? long.MaxValue,
+            parsed.GetValue(_untilEnd) || last is not null);
     }
 
-    private static async Task PrintAsync(IAsyncEnumerable<ConsumedRecord> records, long limit, RecordPrinter printer)
+    private ConsumerOptions OptionsOf(ParseResult parsed, ConsumeRange range)
     {
-        await foreach (ConsumedRecord record in records)
+        string level = parsed.GetRequiredValue(_isolation);
+        Isolation isolation = string.Concat(level.Split('_', '-')).ToLowerInvariant() switch
         {
-            printer.Print(record);
-            if (--limit == 0)
-            {
-                break;
-            }
-        }
-    }
+            "readcommitted" or "committed" => Isolation.ReadCommitted,
+            "readuncommitted" or "uncommitted" => Isolation.ReadUncommitted,
+            _ => throw new UsageException($"--isolation {level}: use read_committed or read_uncommitted"),
+        };
+        if (parsed.GetValue(_group) is not { } group)
+            return new() { Isolation = isolation, OffsetReset = OffsetResetPolicy.Error };
 
-    private static StartPosition Position(string text)
-    {
-        if (text is "beginning" or "end")
+        if (string.IsNullOrWhiteSpace(group))
+            throw new UsageException("--group needs a group id");
+        if (range.Partition is not null)
+            throw new UsageException("use either --group or --partition: the group assigns the partitions");
+        if (range.Last is not null || (range.Start != StartPosition.Earliest && range.Start != StartPosition.Latest))
+            throw new UsageException("--group resumes at its committed offsets; move them with `broker group reset`");
+        return new()
         {
-            return text == "end" ? StartPosition.Latest : StartPosition.Earliest;
-        }
-
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
-        {
-            return StartPosition.At(new Offset(offset));
-        }
-
-        const DateTimeStyles utc = DateTimeStyles.AssumeUniversal;
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, utc, out DateTimeOffset time)
-            ? StartPosition.From(time)
-            : throw new UsageException(
-                $"--from {text}: write beginning, end, an offset, or a time such as 2026-01-31T12:00:00Z");
+            GroupId = group,
+            Isolation = isolation,
+            AutoStoreOffsets = false,
+            OffsetReset = range.Start == StartPosition.Latest ? OffsetResetPolicy.Latest : OffsetResetPolicy.Earliest,
+        };
     }
 }

@@ -32,7 +32,7 @@ internal sealed class ProduceCommand : ClientCommand
     private readonly Option<CompressionType> _compression = new("--compression") { Description = "Default: none" };
     private readonly Option<string[]> _headers = new("--header")
     {
-        Description = "name=value, for every record; may be given several times",
+        Description = "name=value, for every record; may be repeated",
     };
 
     private readonly Option<string[]> _files = new("--file", "-f")
@@ -77,6 +77,9 @@ internal sealed class ProduceCommand : ClientCommand
     {
         RecordInput input = InputOf(parsed);
         OutputFormat format = parsed.GetValue(_format);
+
+        // Reports an unreachable cluster now, not after the first line and the delivery timeout.
+        await client.Admin.DescribeClusterAsync(token);
         await using Producer producer = client.CreateProducer(new ProducerOptions
         {
             Acks = parsed.GetValue(_acks),
@@ -98,7 +101,7 @@ internal sealed class ProduceCommand : ClientCommand
         ProducerRecord template = new()
         {
             Topic = parsed.GetRequiredValue(_topic),
-            Partition = parsed.GetValue(_partition),
+            Partition = parsed.GetAtLeast(_partition, 0),
             Headers =
             [
                 .. (parsed.GetValue(_headers) ?? []).SelectMany(header => CommonOptions.Pairs([header], "--header"))

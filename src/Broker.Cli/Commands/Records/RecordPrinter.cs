@@ -11,10 +11,10 @@ namespace Broker.Cli.Commands.Records;
 /// </summary>
 internal sealed class RecordPrinter(ConsumeFormat format, string separator)
 {
-    private readonly Stream _output = Console.OpenStandardOutput();
+    private readonly Stream _output = new BufferedStream(Console.OpenStandardOutput());
     private readonly byte[] _separator = KeySeparator.Parse(separator);
 
-    public void Print(ConsumedRecord record)
+    public void Print(ConsumedRecord<byte[], byte[]> record)
     {
         if (format == ConsumeFormat.Json)
         {
@@ -32,9 +32,10 @@ internal sealed class RecordPrinter(ConsumeFormat format, string separator)
         }
 
         _output.WriteByte((byte)'\n');
+        _output.Flush();
     }
 
-    private static JsonObject ForMachines(ConsumedRecord record) =>
+    private static JsonObject ForMachines(ConsumedRecord<byte[], byte[]> record) =>
         new()
         {
             ["topic"] = record.Partition.Topic,

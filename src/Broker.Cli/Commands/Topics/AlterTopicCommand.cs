@@ -11,18 +11,18 @@ internal sealed class AlterTopicCommand : ClientCommand
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<string[]> _configs = new("--config", "-c")
     {
-        Description = "name=value; may be given several times",
+        Description = "name=value; may be repeated",
     };
 
     private readonly Option<string[]> _deleted = new("--delete-config")
     {
-        Description = "name: back to its default; may be given several times",
+        Description = "Reset this config to its default; may be repeated",
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public AlterTopicCommand()
-        : base("alter", "Change a topic's configs; what is not named stays as it is")
+        : base("alter", "Set or reset individual topic configs")
     {
         Arguments.Add(_topic);
         Options.Add(_configs);
@@ -36,9 +36,9 @@ internal sealed class AlterTopicCommand : ClientCommand
         Dictionary<string, string?> configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config");
         string[] deleted = parsed.GetValue(_deleted) ?? [];
         if (configs.Count + deleted.Length == 0)
-            throw new UsageException("Nothing is to be changed: write --config name=value or --delete-config name");
+            throw new UsageException("no change given; use --config name=value or --delete-config name");
         if (deleted.FirstOrDefault(configs.ContainsKey) is { } both)
-            throw new UsageException($"--delete-config {both}: it is set by --config too; write one of the two");
+            throw new UsageException($"--delete-config {both}: also set by --config; use only one of them");
 
         await client.Admin.AlterTopicConfigsAsync(name, configs, [.. deleted.Distinct()], token);
         IReadOnlyDictionary<string, string?> now = await client.Admin.DescribeTopicConfigsAsync(name, token);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Broker.Client;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -20,7 +21,12 @@ internal sealed class CreateTopicCommand : ClientCommand
 
     private readonly Option<string[]> _configs = new("--config", "-c")
     {
-        Description = "name=value; may be given several times",
+        Description = "name=value; may be repeated",
+    };
+
+    private readonly Option<bool> _ifNotExists = new("--if-not-exists")
+    {
+        Description = "Succeed without changes if the topic exists",
     };
 
     public CreateTopicCommand()
@@ -30,6 +36,7 @@ internal sealed class CreateTopicCommand : ClientCommand
         Options.Add(_partitions);
         Options.Add(_replication);
         Options.Add(_configs);
+        Options.Add(_ifNotExists);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -37,11 +44,19 @@ internal sealed class CreateTopicCommand : ClientCommand
         string name = parsed.GetRequiredValue(_topic);
         TopicSettings settings = new()
         {
-            Partitions = parsed.GetValue(_partitions),
-            ReplicationFactor = parsed.GetValue(_replication),
+            // -1 is the protocol's value for the cluster default.
+            Partitions = parsed.GetValue(_partitions) == -1 ? null : parsed.GetAtLeast(_partitions, 1),
+            ReplicationFactor = parsed.GetValue(_replication) == -1 ? null : parsed.GetAtLeast(_replication, (short)1),
             Configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config"),
         };
-        TopicId id = await client.Admin.CreateTopicAsync(name, settings, token);
-        Console.WriteLine($"created topic '{name}' ({id})");
+        try
+        {
+            TopicId id = await client.Admin.CreateTopicAsync(name, settings, token);
+            Console.WriteLine($"created topic '{name}' ({id})");
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.TopicAlreadyExists && parsed.GetValue(_ifNotExists))
+        {
+            Console.WriteLine($"topic '{name}' already exists");
+        }
     }
 }

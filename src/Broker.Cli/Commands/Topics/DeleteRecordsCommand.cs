@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -10,20 +9,18 @@ namespace Broker.Cli.Commands.Topics;
 /// <summary><c>broker topic delete-records</c></summary>
 internal sealed class DeleteRecordsCommand : ClientCommand
 {
-    private const string End = "end";
-
     private readonly Argument<string> _partition = new("partition") { Description = PartitionName.Description };
 
     private readonly Option<string> _before = new("--before")
     {
-        Description = "The offset of the first record that stays, or `end`: none that is committed now",
+        Description = $"The first record to keep: {PositionText.Forms}",
         Required = true,
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public DeleteRecordsCommand()
-        : base("delete-records", "Delete a partition's records below an offset, for good")
+        : base("delete-records", "Permanently delete a partition's records before an offset or time")
     {
         Arguments.Add(_partition);
         Options.Add(_before);
@@ -33,21 +30,15 @@ internal sealed class DeleteRecordsCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string topic, int index) = PartitionName.Parse(parsed.GetRequiredValue(_partition));
-        Offset? before = OffsetOf(parsed.GetRequiredValue(_before));
+        StartPosition position = PositionText.Parse("--before", parsed.GetRequiredValue(_before));
         var partition = new TopicPartition(topic, index);
+        Offset? before = position == StartPosition.Latest
+            ? null
+            : (await client.Partitions.ListOffsetsAsync([partition], position, token: token))[partition];
         Offset start = await client.Admin.DeleteRecordsAsync(partition, before, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value });
         else
-            Console.WriteLine($"{topic}/{index} begins at offset {start} now");
-    }
-
-    private static Offset? OffsetOf(string text)
-    {
-        if (text == End)
-            return null;
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
-            ? new Offset(offset)
-            : throw new UsageException($"--before: '{text}' is no offset; write a number or `{End}`");
+            Console.WriteLine($"{topic}/{index} now starts at offset {start}");
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Broker.Client;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -7,14 +8,26 @@ namespace Broker.Cli.Commands.Topics;
 internal sealed class DeleteTopicCommand : ClientCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
+    private readonly Option<bool> _ifExists = new("--if-exists") { Description = "Succeed if the topic is missing" };
 
     public DeleteTopicCommand()
-        : base("delete", "Delete a topic with all its records") => Arguments.Add(_topic);
+        : base("delete", "Delete a topic with all its records")
+    {
+        Arguments.Add(_topic);
+        Options.Add(_ifExists);
+    }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
-        await client.Admin.DeleteTopicAsync(name, token);
-        Console.WriteLine($"deleted topic '{name}'");
+        try
+        {
+            await client.Admin.DeleteTopicAsync(name, token);
+            Console.WriteLine($"deleted topic '{name}'");
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.UnknownTopicOrPartition && parsed.GetValue(_ifExists))
+        {
+            Console.WriteLine($"topic '{name}' does not exist");
+        }
     }
 }

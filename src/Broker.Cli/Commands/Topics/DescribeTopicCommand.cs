@@ -14,7 +14,7 @@ internal sealed class DescribeTopicCommand : ClientCommand
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public DescribeTopicCommand()
-        : base("describe", "Show a topic's partitions, leaders, replicas and settings")
+        : base("describe", "Show a topic's configs, leaders, replicas, offsets and sizes")
     {
         Arguments.Add(_topic);
         Options.Add(_format);
@@ -25,6 +25,7 @@ internal sealed class DescribeTopicCommand : ClientCommand
         string name = parsed.GetRequiredValue(_topic);
         TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token);
         IReadOnlyDictionary<string, string?> configs = await client.Admin.DescribeTopicConfigsAsync(name, token);
+        PartitionLog[] logs = await PartitionLog.DescribeAsync(client, topic, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             Json.Print(new JsonObject
@@ -32,7 +33,7 @@ internal sealed class DescribeTopicCommand : ClientCommand
                 ["name"] = topic.Name,
                 ["id"] = topic.Id.ToString(),
                 ["configs"] = configs.ToJson(),
-                ["partitions"] = topic.Partitions.Select(ForMachines).ToJson(),
+                ["partitions"] = topic.Partitions.Zip(logs, ForMachines).ToJson(),
             });
             return;
         }
@@ -41,11 +42,11 @@ internal sealed class DescribeTopicCommand : ClientCommand
         Console.WriteLine($"topic {topic.Name}  id {topic.Id}");
         Console.WriteLine($"configs  {(configs.Count == 0 ? "(defaults)" : settings)}");
         TextTable.Print(
-            ["PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "OFFLINE"],
-            topic.Partitions.Select(Row));
+            ["PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "OFFLINE", "START", "END", "SIZE"],
+            topic.Partitions.Zip(logs, Row));
     }
 
-    private static JsonObject ForMachines(PartitionDescription partition) => new()
+    private static JsonObject ForMachines(PartitionDescription partition, PartitionLog log) => new()
     {
         ["index"] = partition.Index,
         ["leader"] = partition.Leader.Value,
@@ -53,15 +54,21 @@ internal sealed class DescribeTopicCommand : ClientCommand
         ["replicas"] = partition.Replicas.Select(replica => replica.Value).ToJson(),
         ["inSync"] = partition.InSync.Select(replica => replica.Value).ToJson(),
         ["offline"] = partition.Offline.Select(replica => replica.Value).ToJson(),
+        ["logStart"] = log.Start,
+        ["logEnd"] = log.End,
+        ["sizeBytes"] = log.Bytes,
     };
 
-    private static string[] Row(PartitionDescription partition) =>
+    private static string[] Row(PartitionDescription partition, PartitionLog log) =>
     [
         partition.Index.ToString(CultureInfo.InvariantCulture),
         partition.Leader == BrokerId.None ? "none" : partition.Leader.ToString(),
         partition.LeaderEpoch.ToString(),
         string.Join(',', partition.Replicas),
         string.Join(',', partition.InSync),
-        string.Join(',', partition.Offline),
+        partition.Offline.Count == 0 ? "-" : string.Join(',', partition.Offline),
+        log.Start?.ToString(CultureInfo.InvariantCulture) ?? "-",
+        log.End?.ToString(CultureInfo.InvariantCulture) ?? "-",
+        log.Bytes is { } bytes ? ByteText.Of(bytes) : "-",
     ];
 }

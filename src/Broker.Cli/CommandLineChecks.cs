@@ -1,0 +1,31 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+
+namespace Broker.Cli;
+
+/// <summary>Rejects, for every command, the mistakes that the parser accepts.</summary>
+internal static class CommandLineChecks
+{
+    public static void Validate(ParseResult parsed)
+    {
+        // The parser takes an unknown option for an argument: `topic create --typo` would create that topic.
+        Token[] unescaped = [.. parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)];
+        foreach (Token token in parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(each => each.Tokens))
+        {
+            if (token.Value is ['-', _, ..] && unescaped.Contains(token))
+                throw new UsageException($"unknown option {token.Value}; see --help, or put -- before such a name");
+        }
+
+        // It also converts any number to an enum.
+        foreach (OptionResult option in parsed.CommandResult.Children.OfType<OptionResult>())
+        {
+            object? value = option.GetValueOrDefault<object>();
+            foreach (Enum choice in (value as Array ?? new[] { value }).OfType<Enum>())
+            {
+                string names = string.Join(", ", Enum.GetNames(choice.GetType())).ToLowerInvariant();
+                if (!Enum.IsDefined(choice.GetType(), choice))
+                    throw new UsageException($"{option.Option.Name} {choice}: use one of {names}");
+            }
+        }
+    }
+}

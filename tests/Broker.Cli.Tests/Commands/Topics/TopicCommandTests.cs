@@ -1,0 +1,32 @@
+using System.Text.Json.Nodes;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Topics;
+
+public sealed class TopicCommandTests(CliFixture cli)
+{
+    [Fact]
+    public async Task Describe_shows_added_partitions_with_offsets_and_sizes()
+    {
+        string topic = await cli.NewTopicAsync();
+        (await cli.PipeAsync("a\nb\nc\n", "produce", topic)).Success();
+        (await cli.RunAsync("topic", "add-partitions", topic, "-p", "2")).Success();
+        (await cli.RunAsync("topic", "delete-records", $"{topic}-0", "--before", "1")).Success();
+
+        string json = (await cli.RunAsync("topic", "describe", topic, "--format", "json")).Success();
+
+        JsonArray partitions = JsonNode.Parse(json)!["partitions"]!.AsArray();
+        Assert.Equal([(1, 3), (0, 0)], partitions.Select(each => ((int)each!["logStart"]!, (int)each["logEnd"]!)));
+        Assert.True((long)partitions[0]!["sizeBytes"]! > 0);
+    }
+
+    [Fact]
+    public async Task Create_and_delete_can_be_repeated_on_request()
+    {
+        string topic = await cli.NewTopicAsync();
+
+        Assert.Equal(1, (await cli.RunAsync("topic", "create", topic)).Code);
+        Assert.Contains("exists", (await cli.RunAsync("topic", "create", topic, "--if-not-exists")).Success());
+        Assert.Contains("not exist", (await cli.RunAsync("topic", "delete", "--if-exists", "--", "-x")).Success());
+    }
+}
