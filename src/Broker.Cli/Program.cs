@@ -22,6 +22,7 @@ RootCommand root = new(
         new ListTopicsCommand(),
         new DescribeTopicCommand(),
         new AlterTopicCommand(),
+        new AddPartitionsCommand(),
         new DeleteTopicCommand(),
         new DeleteRecordsCommand(),
     },

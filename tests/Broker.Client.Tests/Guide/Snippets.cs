@@ -124,6 +124,20 @@ internal static partial class Snippets
         // </snippet>
     }
 
+    public static async Task AdministerAsync(BrokerClient client, CancellationToken token)
+    {
+        // <snippet>
+        await client.Admin.CreateTopicAsync("orders", new() { Partitions = 6 }, token);
+
+        var yesterday = StartPosition.From(DateTimeOffset.UtcNow.AddDays(-1));
+        var plan = await client.Groups.PlanResetAsync("fees", "ledger", yesterday, token);
+        await client.Groups.ResetAsync("fees", plan, token);
+
+        foreach (var transaction in await client.Transactions.ListAsync(token))
+            Console.WriteLine($"{transaction.Id}: {transaction.State}");
+        // </snippet>
+    }
+
     public static async Task ConfigureAsync(IConfiguration configuration, ILoggerFactory loggers)
     {
         // <snippet>
