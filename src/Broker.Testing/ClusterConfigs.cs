@@ -41,9 +41,7 @@ internal static class ClusterConfigs
         {
             ["auto.create.topics.enable"] = "true",
             ["default.replication.factor"] = replicas,
-            ["offsets.topic.replication.factor"] = replicas,
             ["offsets.topic.num.partitions"] = "3",
-            ["transaction.state.log.replication.factor"] = replicas,
             ["transaction.state.log.num.partitions"] = "3",
             ["group.initial.rebalance.delay.ms"] = "0",
             ["group.min.session.timeout.ms"] = "1000",

@@ -12,7 +12,7 @@ using Xunit;
 namespace Broker.Server.Tests.Partitions.Reading;
 
 /// <summary>Retention, lookups and reads over batches stored with unchecked headers, as older brokers did.</summary>
-public sealed class StoredBatchTests : IDisposable
+public sealed class ReleasedBatchTests : IDisposable
 {
     private const long Day = 86_400_000;
     private static readonly Incarnation Life = new(new Guid(9, 8, 7, 6, 5, 4, 3, 2, 1, 0, 1));
@@ -21,7 +21,7 @@ public sealed class StoredBatchTests : IDisposable
     private readonly LogResources _resources;
     private PartitionLog _log;
 
-    public StoredBatchTests()
+    public ReleasedBatchTests()
     {
         var disk = new SimulatedFileSystem(new Random(1));
         disk.CreateDirectory("/votes");
