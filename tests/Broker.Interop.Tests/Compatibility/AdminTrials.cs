@@ -7,7 +7,7 @@ namespace Broker.Interop.Tests.Compatibility;
 /// <summary>Topics and groups are looked after.</summary>
 internal static class AdminTrials
 {
-    public const string Describe = "groups are listed and described";
+    public const string Describe = "list and describe groups";
 
     private const string Retention = "retention.ms";
     private const string Pace = "leader.rebalance.rate";
@@ -16,12 +16,12 @@ internal static class AdminTrials
 
     public static IEnumerable<Capability> All { get; } =
     [
-        new("topics are created, widened and deleted", ChangeTopicAsync),
-        new("configs of topics are shown and changed", ChangeConfigsAsync),
-        new("settings of a running broker are shown and changed", ChangeBrokerAsync),
-        new("records are deleted", DeleteRecordsAsync),
+        new("create, expand and delete topics", ChangeTopicAsync),
+        new("describe and alter topic configs", ChangeConfigsAsync),
+        new("describe and alter broker configs", ChangeBrokerAsync),
+        new("delete records", DeleteRecordsAsync),
         new(Describe, DescribeGroupAsync),
-        new("groups are deleted", DeleteGroupAsync),
+        new("delete groups", DeleteGroupAsync),
     ];
 
     private static async Task ChangeTopicAsync(Trial trial)

@@ -10,11 +10,11 @@ internal static class GroupTrials
 
     public static IEnumerable<Capability> All { get; } =
     [
-        new("two members share the work, and one of them dies", LoseMemberAsync),
-        new("eager rebalance: all is given back, and shared out anew", RebalanceEagerlyAsync),
-        new("cooperative rebalance: what stays is kept", RebalanceCooperativelyAsync),
-        new("a static member comes back, and nobody notices", ReturnAsync),
-        new("the newer group protocol (KIP-848)", ShareByCoordinatorAsync),
+        new("rebalance after a member fails", LoseMemberAsync),
+        new("eager rebalance", RebalanceEagerlyAsync),
+        new("cooperative rebalance", RebalanceCooperativelyAsync),
+        new("static membership", ReturnAsync),
+        new("consumer protocol (KIP-848)", ShareByCoordinatorAsync),
     ];
 
     private static async Task LoseMemberAsync(Trial trial)

@@ -9,7 +9,7 @@ namespace Broker.Interop.Tests.Compatibility;
 /// </summary>
 internal static class MortalTrials
 {
-    public const string Transfer = "transactions go on, each exactly once, when their coordinator is killed";
+    public const string Transfer = "transaction coordinator failover";
 
     private const int Partitions = 3;
     private const int BatchSize = 20;
@@ -17,8 +17,8 @@ internal static class MortalTrials
 
     public static IEnumerable<Capability> All { get; } =
     [
-        new("writes go on when a leader is killed", WriteOnAsync),
-        new("a group goes on when its coordinator is killed", ReadOnAsync),
+        new("partition leader failover", WriteOnAsync),
+        new("group coordinator failover", ReadOnAsync),
         new(Transfer, TransferOnAsync),
     ];
 

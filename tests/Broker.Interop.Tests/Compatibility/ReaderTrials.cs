@@ -13,7 +13,7 @@ internal static class ReaderTrials
 
     public static IEnumerable<Capability> All { get; } =
     [
-        new("commits by hand", CommitByHandAsync),
+        new("manual commits", CommitByHandAsync),
         new("automatic commits", CommitAloneAsync),
         new("seek", SeekAsync),
         new("pause and resume", PauseAsync),

@@ -12,9 +12,9 @@ internal static class RecordTrials
         .. new[] { "gzip", "snappy", "lz4", "zstd" }.Select(codec =>
             new Capability($"compression with {codec}", trial => WriteAsync(trial, new ProduceSettings(Codec: codec)))),
         new("idempotent writes", trial => WriteAsync(trial, new ProduceSettings(Idempotent: true))),
-        new("the offset for a time", FindByTimeAsync),
+        new("offset lookup by timestamp", FindByTimeAsync),
         new("transactions", TransactAsync),
-        new("read, write and commit in one transaction", TransferAsync),
+        new("consume-transform-produce", TransferAsync),
     ];
 
     private static async Task WriteAsync(Trial trial, ProduceSettings settings)
