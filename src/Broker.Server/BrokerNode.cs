@@ -39,11 +39,14 @@ public sealed class BrokerNode
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
         _options = DerivedDefaults.Apply(options, environment.Limits);
-        _environment = environment;
+        Security = new NodeSecurity(_options, environment, () => Cluster!);
+        _environment = environment with { PeerNetwork = Security.PeerNetwork };
         _shutdown = new ControlledShutdown(new ShutdownOptions(), environment.Time);
         _logger = environment.Loggers.CreateLogger("Broker.Node");
         ResourceLog.Report(_logger, options, _options);
     }
+
+    internal NodeSecurity Security { get; }
 
     /// <summary>Completes when clients are served and every partition that this broker leads can answer.</summary>
     public Task Ready => _ready.Task;
@@ -204,7 +207,7 @@ public sealed class BrokerNode
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
-        parts.Listeners.Serve(HandlersOf(parts, control, replicas), work, _shutdown.Options.RequestTimeout);
+        parts.Listeners.Serve(HandlersOf(parts, control, replicas), Security, work, _shutdown.Options.RequestTimeout);
         await rejoined;
         await replicas.UntilLedAreReadyAsync(stop);
         _isReady = true;

@@ -51,6 +51,7 @@ internal static class ProjectTable
             ["MessagePack", "DotNext.Net.Cluster", "Microsoft.Extensions.Logging.Abstractions"],
         ["Broker.Server"] =
         [
+            "Microsoft.IdentityModel.JsonWebTokens",
             "prometheus-net.AspNetCore", "OpenTelemetry.Extensions.Hosting",
             "OpenTelemetry.Exporter.OpenTelemetryProtocol", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
             "Microsoft.Extensions.Hosting",

@@ -5,13 +5,14 @@ using MessagePack;
 
 namespace Broker.Metadata;
 
-/// <summary>Adds and removes ACLs, and sets client quotas. Applying it twice changes nothing more.</summary>
+/// <summary>Changes ACLs, client quotas and SCRAM credentials. Applying it twice changes nothing more.</summary>
 /// <param name="Quotas">A value of 0 removes the quota.</param>
 [MessagePackObject]
 public sealed record AccessChanged(
     [property: Key(0)] ImmutableArray<AclBinding> Added,
     [property: Key(1)] ImmutableArray<AclBinding> Removed,
-    [property: Key(2)] ImmutableArray<ClientQuota> Quotas) : MetadataRecord
+    [property: Key(2)] ImmutableArray<ClientQuota> Quotas,
+    [property: Key(3)] CredentialChanges? Credentials = null) : MetadataRecord
 {
     [IgnoreMember]
     public override int RequiredLevel => FeatureLevel.AccessControl;

@@ -9,4 +9,5 @@ public enum TopicConfigType
     Long = 5,
     Double = 6,
     List = 7,
+    Password = 9,
 }

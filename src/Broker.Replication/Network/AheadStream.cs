@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>A stream of which some bytes had been read already: gives those first.</summary>
-internal sealed class AheadStream(ReadOnlyMemory<byte> ahead, Stream rest) : Stream
+public sealed class AheadStream(ReadOnlyMemory<byte> ahead, Stream rest) : Stream
 {
     private ReadOnlyMemory<byte> _ahead = ahead;
 

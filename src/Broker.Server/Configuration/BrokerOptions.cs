@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Compaction;
+using Broker.Server.Configuration.Authentication;
 using Broker.Server.Groups;
 using Broker.Server.Transactions;
 
@@ -74,4 +75,6 @@ public sealed record BrokerOptions
     internal IReadOnlyDictionary<string, string>? Derived { get; init; }
 
     public AuthorizationOptions Authorization { get; init; } = new();
+
+    internal SecurityOptions Security { get; init; } = new();
 }

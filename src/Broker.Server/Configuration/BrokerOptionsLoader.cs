@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Compaction;
+using Broker.Server.Configuration.Authentication;
 using Broker.Server.Groups;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Transactions;
@@ -77,6 +78,7 @@ public static class BrokerOptionsLoader
             Transactions = Transactions(values),
             Groups = Groups(values),
             Authorization = AuthorizationSettings.Read(values),
+            Security = new SecurityOptionsReader(values, errors).Read(),
             TailCacheBytes = values.Get(Settings.TailCacheBytes),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
             Given = values.Given,

@@ -1,4 +1,6 @@
+using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Configuration.Authentication;
 
 namespace Broker.Server.Configuration;
 
@@ -26,7 +28,7 @@ internal sealed class SettingValues(List<string> errors)
         {
             SettingDefinition? setting = Find(text.Key);
             if (setting?.Read(text.Value) is { } value)
-                (_values[text.Key], _texts[text.Key]) = (value, text.Value);
+                (_values[text.Key], _texts[text.Key]) = (value, Shown(setting, text.Value));
             else if (setting is not null)
                 errors.Add(text.Invalid(setting.Allowed));
             else if (UnknownSettings.ErrorFor(text) is { } error)
@@ -44,7 +46,7 @@ internal sealed class SettingValues(List<string> errors)
     public HostAndPort? ListenerAddress(string key, int pattern) =>
         Get(key, ListenerSettings.Patterns[pattern]) as HostAndPort?;
 
-    private object? Get(string key, SettingDefinition setting)
+    public object? Get(string key, SettingDefinition setting)
     {
         if (SettingAlias.NamesOf(key).FirstOrDefault(_values.ContainsKey) is { } name)
             return _values[name];
@@ -58,8 +60,13 @@ internal sealed class SettingValues(List<string> errors)
         return null;
     }
 
+    private static string Shown(SettingDefinition setting, string text) =>
+        setting.Type == TopicConfigType.Password ? "[hidden]" : text;
+
     private SettingDefinition? Find(string key)
     {
+        if (SecuritySettings.MatchOverride(key) is { } scoped)
+            return scoped.Setting;
         if (ListenerSettings.Match(key) is not { } listener)
             return Settings.All.FirstOrDefault(setting => setting.Key == key);
 

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Configuration.Authentication;
 using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Configuration;
@@ -350,5 +351,6 @@ public static class Settings
         ConsumerMigration,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
         .. AuthorizationSettings.All,
+        .. SecuritySettings.All,
     ];
 }

@@ -56,7 +56,7 @@ public sealed class HttpServer : IAsyncDisposable
         HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers, CancellationToken cancellation)
     {
         Socket socket = Bind(bind);
-        WebApplication application = Build(socket, loggers);
+        WebApplication application = Build(socket, node, loggers);
         if (node is not null)
             application.MapGet("/health/quorum", context => QuorumProbe.RespondAsync(node, context));
         application.MapGet("/health/live", Results.Text("live\n").ExecuteAsync);
@@ -96,7 +96,7 @@ public sealed class HttpServer : IAsyncDisposable
         }
     }
 
-    private static WebApplication Build(Socket socket, ILoggerFactory loggers)
+    private static WebApplication Build(Socket socket, BrokerNode? node, ILoggerFactory loggers)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
@@ -104,7 +104,7 @@ public sealed class HttpServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen((IPEndPoint)socket.LocalEndPoint!);
+            kestrel.Listen((IPEndPoint)socket.LocalEndPoint!, listen => KestrelTls.Configure(listen, node?.Security));
         });
 
         // Kestrel owns the socket once it has started.

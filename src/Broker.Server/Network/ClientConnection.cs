@@ -1,5 +1,7 @@
 using Broker.Server.Configuration;
 using Broker.Server.Network.Frames;
+using Broker.Server.Network.Secure;
+using Broker.Server.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Network;
@@ -25,6 +27,7 @@ public sealed class ClientConnection : IDisposable
     private readonly ResponseSender _sender;
     private readonly ILogger _logger;
     private readonly List<ResponseFrame> _sending = [];
+    private readonly ListenerSecurity? _security;
     private string? _cutOff;
 
     internal ClientConnection(IClientTransport transport, string listener, ClientResources resources)
@@ -32,6 +35,9 @@ public sealed class ClientConnection : IDisposable
         BrokerOptions options = resources.Options;
         ConnectionLimits limits = options.Connections;
         _time = resources.Time;
+        _security = resources.Security.GetValueOrDefault(listener);
+        if (_security?.Tls is not null)
+            transport = new TlsTransport(transport, _security);
         _transport = transport;
         _logger = resources.Logger;
         _session = new ClientSession(
@@ -60,6 +66,9 @@ public sealed class ClientConnection : IDisposable
         Task writing = WriteAsync();
         try
         {
+            if (_security is not null)
+                await new ClientHandshake(_security, _transport, _session, _reader).RunAsync(CutOff);
+
             long turnStart = _time.GetTimestamp();
             while (await _reader.ReadAsync() is { } frame)
             {

@@ -1,5 +1,6 @@
 using Broker.Server.Configuration;
 using Broker.Server.Network.Frames;
+using Broker.Server.Security;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -34,6 +35,9 @@ public sealed class ClientResources
     internal ILogger Logger { get; }
 
     internal RequestMemory RequestMemory { get; }
+
+    /// <summary>By listener name. A listener without an entry is plaintext.</summary>
+    internal Dictionary<string, ListenerSecurity> Security { get; init; } = [];
 
     internal ConnectionCounts Counts { get; } = new();
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Broker.Server.Network.Frames;
+using Broker.Server.Security.Sasl;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -49,6 +50,9 @@ public sealed class ClientSession : IDisposable
     public bool IsOfSdk { get; set; }
 
     internal ConnectionMute Mute { get; } = new();
+
+    /// <summary>Null on a listener without SASL.</summary>
+    internal SaslSession? Sasl { get; set; }
 
     public bool IsIdle => InFlight == 0;
 
@@ -146,6 +150,13 @@ public sealed class ClientSession : IDisposable
         // Waiting here too leaves the next request in the socket, where it holds no memory of the broker.
         if (Mute.RemainingMs > 0)
             await Mute.WaitAsync(Closed);
+    }
+
+    /// <summary>Waits until every response is sent or dropped. Only for the caller that begins requests.</summary>
+    internal async Task UntilIdleAsync()
+    {
+        while (!IsIdle)
+            await _roomForRequest.WaitAsync();
     }
 
     /// <summary>No more requests will begin; the responses of those that did still come.</summary>

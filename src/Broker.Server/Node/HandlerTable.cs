@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Broker.Server.Configuration;
 using Broker.Server.Handlers;
 using Broker.Server.Handlers.Acls;
+using Broker.Server.Handlers.Authentication;
 using Broker.Server.Handlers.Configs;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
@@ -126,6 +127,10 @@ internal static class HandlerTable
 
     private static ApiHandler[] OfSecurity(NodeServices services) =>
     [
+        new SaslHandshakeHandler(),
+        new SaslAuthenticateHandler(),
+        new DescribeUserScramCredentialsHandler(services.UserService),
+        new AlterUserScramCredentialsHandler(services.UserService),
         new DescribeAclsHandler(services.AclService),
         new CreateAclsHandler(services.AclService),
         new DeleteAclsHandler(services.AclService),

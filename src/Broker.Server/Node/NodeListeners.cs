@@ -49,14 +49,17 @@ internal sealed class NodeListeners : IDisposable
     public static HostAndPort WithPort(HostAndPort told, HostAndPort bound) =>
         told.Port == 0 ? told with { Port = bound.Port } : told;
 
-    public void Serve(IRequestDispatcher dispatcher, NodeWork work, TimeSpan grace)
+    public void Serve(IRequestDispatcher dispatcher, NodeSecurity security, NodeWork work, TimeSpan grace)
     {
         var resources = new ClientResources(
             _options,
             dispatcher,
             _environment.Time,
             Deadlines,
-            _environment.Loggers.CreateLogger("Broker.Network"));
+            _environment.Loggers.CreateLogger("Broker.Network"))
+        {
+            Security = security.Listeners,
+        };
         foreach ((ListenerOptions options, IClientListener listener) in _listeners)
         {
             var kafka = new KafkaListener(options.Name, listener, resources);

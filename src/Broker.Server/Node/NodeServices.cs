@@ -100,6 +100,8 @@ internal sealed class NodeServices
 
     public QuotaService QuotaService => field ??= new(Cluster, Controller, Authorizer, Audit);
 
+    public UserService UserService => field ??= new(Cluster, Controller, Authorizer, Audit);
+
     public QuotaLimiter QuotaLimiter => field ??= new(Cluster, Time);
 
     private LoggerConfigs LoggerConfigs => field ??= new(Loggers as LoggerLevels, Options.Id);

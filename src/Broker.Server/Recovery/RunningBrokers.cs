@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Security.Tls;
 
 namespace Broker.Server.Recovery;
 
@@ -12,10 +13,12 @@ internal static class RunningBrokers
         ClusterImage image, BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation)
     {
         Random random = environment.Random;
+        IPeerNetwork network =
+            TlsPeerNetwork.Over(environment.PeerNetwork, options.Security.Peers, environment.Time, environment.Loggers);
         await using var mesh = new PeerMesh(
             new PeerIdentity(ClusterId.Empty, options.Id, Incarnation.New(random), ProcessIncarnation.New(random)),
             PeerMeshOptions.Default,
-            new PeerMeshEnvironment(environment.PeerNetwork, environment.Time, random, environment.Loggers));
+            new PeerMeshEnvironment(network, environment.Time, random, environment.Loggers));
         Task<PeerIdentity?>[] probes = [.. options.MetadataVoters.Select(voter => (voter.Id, voter.Address))
             .Union(image.Brokers.Values.Select(broker => (broker.Id, Address: broker.Peer)))
             .Where(peer => peer.Id != options.Id)

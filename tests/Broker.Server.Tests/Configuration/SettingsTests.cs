@@ -1,4 +1,5 @@
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Authentication;
 using Xunit;
 
 namespace Broker.Server.Tests.Configuration;
@@ -22,6 +23,7 @@ public sealed class SettingsTests
             typeof(Settings).GetFields().Where(field => typeof(SettingDefinition).IsAssignableFrom(field.FieldType))
                 .Select(field => (SettingDefinition)field.GetValue(null)!)
                 .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
+                .Concat(SecuritySettings.All)
                 .Select(setting => setting.Key).Order(StringComparer.Ordinal),
             Settings.All.Select(setting => setting.Key).Order(StringComparer.Ordinal));
 

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
@@ -38,6 +39,7 @@ internal sealed class DescribeConfigsHandler(ConfigService configs)
         DescribeConfigsResponse.DescribeConfigsResourceResult config = result.Configs.Add();
         (config.Name, config.Value, config.ConfigSource) = (entry.Name, entry.Value, entry.Synonyms[0].Source);
         (config.ConfigType, config.ReadOnly) = ((sbyte)entry.Type, entry.IsReadOnly);
+        config.IsSensitive = entry.Type == TopicConfigType.Password;
         config.Documentation = request.IncludeDocumentation ? entry.Documentation : null;
         if (!request.IncludeSynonyms || result.ResourceType == ConfigResource.BrokerLogger)
             return;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using Broker.Protocol;
 using Broker.Storage;
 
 namespace Broker.Server.Network.Frames;
@@ -13,6 +14,7 @@ namespace Broker.Server.Network.Frames;
 internal sealed class FrameReader
 {
     private const int LengthSize = 4;
+    private const int TlsHandshakeRecord = 0x1603;
     private const int SmallBuffer = 8 * 1024;
 
     private readonly IClientTransport _transport;
@@ -40,6 +42,33 @@ internal sealed class FrameReader
 
     public bool HasBufferedBytes => _to > _from;
 
+    /// <summary>Given a request's API and length, returns a reason to close the connection, or null.</summary>
+    public Func<ApiKey, int, string?>? Gate { get; set; }
+
+    /// <summary>The next length-prefixed message without a Kafka header.</summary>
+    /// <exception cref="ClientLostException">The connection ended, or the message is too long.</exception>
+    public async Task<byte[]> ReadRawAsync(int maxLength)
+    {
+        int length = await FillAsync(LengthSize) ? BinaryPrimitives.ReadInt32BigEndian(_small.AsSpan(_from)) : -1;
+        if (length < 0 || length > maxLength)
+            throw new ClientLostException($"it sent no SASL message of at most {maxLength} bytes");
+
+        _from += LengthSize;
+        List<byte> message = [];
+        while (message.Count < length)
+        {
+            if (!await FillAsync(1))
+                throw new ClientLostException("it ended in the middle of a SASL message");
+
+            int count = Math.Min(length - message.Count, _to - _from);
+            message.AddRange(_small.AsSpan(_from, count));
+            _from += count;
+        }
+
+        _clock.Received(midFrame: false);
+        return [.. message];
+    }
+
     /// <summary>The next request; null where the client has ended its side between two requests.</summary>
     /// <exception cref="ClientLostException">The connection broke, or what came is no request that is
     /// served.</exception>
@@ -50,6 +79,8 @@ internal sealed class FrameReader
             return null;
 
         int length = BinaryPrimitives.ReadInt32BigEndian(_small.AsSpan(_from));
+        if (length > _maxLength && length >> 16 == TlsHandshakeRecord)
+            throw new ClientLostException("it sent TLS to a plaintext listener; check the client's security.protocol");
         if (length < RequestFrame.MinLength || length > _maxLength)
         {
             throw new ClientLostException(
@@ -61,6 +92,8 @@ internal sealed class FrameReader
 
         ReadOnlySpan<byte> head = _small.AsSpan(_from + LengthSize);
         short key = BinaryPrimitives.ReadInt16BigEndian(head);
+        if (Gate?.Invoke((ApiKey)key, length) is { } reason)
+            throw new ClientLostException(reason);
         if (_dispatcher.Objection(key, BinaryPrimitives.ReadInt16BigEndian(head[2..])) is { } objection)
             throw new ClientLostException(objection);
 

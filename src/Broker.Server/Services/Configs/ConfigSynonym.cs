@@ -22,6 +22,7 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
     /// <param name="own">As the broker was started.</param>
     public static IEnumerable<ConfigSynonym> Of(SettingDefinition setting, BrokerOptions own, ClusterImage image)
     {
+        bool isSecret = setting.Type == TopicConfigType.Password;
         string key = (setting as SettingAlias)?.Target ?? setting.Key;
         (IReadOnlyDictionary<string, string>, sbyte)[] scopes =
         [
@@ -32,13 +33,13 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
         foreach ((IReadOnlyDictionary<string, string> values, sbyte source) in scopes)
         {
             foreach (string name in SettingAlias.NamesOf(key).Where(values.ContainsKey))
-                yield return new ConfigSynonym(name, values[name], source);
+                yield return new ConfigSynonym(name, isSecret ? null : values[name], source);
         }
 
         if (setting.Default is not null)
         {
             string value = own.Derived?.GetValueOrDefault(setting.Key) ?? setting.Default;
-            yield return new ConfigSynonym(setting.Key, value, Default);
+            yield return new ConfigSynonym(setting.Key, isSecret ? null : value, Default);
         }
     }
 

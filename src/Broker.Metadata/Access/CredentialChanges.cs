@@ -1,0 +1,8 @@
+using System.Collections.Immutable;
+using MessagePack;
+
+namespace Broker.Metadata;
+
+/// <summary>SCRAM credentials to set or delete.</summary>
+[MessagePackObject]
+public sealed record CredentialChanges([property: Key(0)] ImmutableArray<ScramCredential> Items);

@@ -1,0 +1,90 @@
+using System.Buffers.Binary;
+using System.Net.Sockets;
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using Broker.Model;
+using Broker.Storage;
+
+namespace Broker.Replication;
+
+/// <summary>Frames over a stream, such as TLS, that is layered on another connection's bytes.</summary>
+/// <param name="handshake">
+/// Runs within the first send or receive, so the greeting's timeout covers it and the accept loop never waits.
+/// </param>
+public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, CancellationToken, Task<Stream>> handshake)
+    : IPeerConnection
+{
+    private readonly byte[] _prefix = new byte[PeerFrame.PrefixSize];
+    private volatile Stream? _stream;
+    private volatile bool _isEstablishedOrDisposed;
+
+    public string Remote => inner.Remote;
+
+    /// <summary>Called if the other side closes the connection before its first frame.</summary>
+    public Action? Rejected { get; init; }
+
+    public async ValueTask SendAsync(IReadOnlyList<PeerFrame> frames, CancellationToken token)
+    {
+        try
+        {
+            Stream stream = _stream ??= await handshake(inner.DetachStream(), token);
+            await GatheredWrites.WriteAsync(stream, frames.SelectMany(frame => frame.Payload.Prepend(frame.Head)));
+        }
+        catch (Exception failure) when (failure is IOException or InvalidOperationException)
+        {
+            throw Broken(failure);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<ReceivedFrame?> ReceiveAsync(int maxLength, CancellationToken token)
+    {
+        SharedBuffer? body = null;
+        try
+        {
+            Stream stream = _stream ??= await handshake(inner.DetachStream(), token);
+            int read = await stream.ReadAtLeastAsync(_prefix, _prefix.Length, throwOnEndOfStream: false, token);
+            if (read < _prefix.Length)
+                return read == 0 && _isEstablishedOrDisposed ? null : throw new EndOfStreamException("closed");
+
+            _isEstablishedOrDisposed = true;
+            int length = BinaryPrimitives.ReadInt32LittleEndian(_prefix);
+            uint rest = BinaryPrimitives.ReadUInt32LittleEndian(_prefix.AsSpan(4));
+            if (length < 0 || length > maxLength || rest >> 8 > length)
+                throw new PeerConnectionException(PeerConnectionError.Protocol, $"{Remote}: a frame of {length} bytes");
+
+            body = SharedBuffer.Rent((int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(length, 1)));
+            await stream.ReadExactlyAsync(body.Memory[..length], token);
+            var frame = new ReceivedFrame((PeerFrameKind)(byte)rest, body, (int)(rest >> 8), length);
+            body = null;
+            return frame;
+        }
+        catch (Exception failure) when (failure is IOException or InvalidOperationException)
+        {
+            throw Broken(failure);
+        }
+        finally
+        {
+            body?.Release();
+        }
+    }
+
+    public Stream DetachStream() => _stream ?? throw new InvalidOperationException("The handshake has not run.");
+
+    public async ValueTask DisposeAsync()
+    {
+        _isEstablishedOrDisposed = true;
+        await inner.DisposeAsync();
+        if (_stream is { } stream)
+            await stream.DisposeAsync();
+    }
+
+    private PeerConnectionException Broken(Exception failure)
+    {
+        if (!_isEstablishedOrDisposed)
+            Rejected?.Invoke();
+        return failure.InnerException is SocketException cause
+            ? cause.ToPeerError(Remote)
+            : new PeerConnectionException(PeerConnectionError.Reset, $"{Remote}: {failure.Message}", failure);
+    }
+}

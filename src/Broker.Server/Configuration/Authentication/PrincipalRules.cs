@@ -1,0 +1,55 @@
+using System.Text.RegularExpressions;
+
+namespace Broker.Server.Configuration.Authentication;
+
+/// <summary>Maps a certificate's subject to a user name by Kafka's <c>ssl.principal.mapping.rules</c>.</summary>
+internal sealed partial class PrincipalRules
+{
+    private readonly List<(Regex Pattern, string Replacement, string Case)> _rules = [];
+
+    /// <summary>Null if the text is not a list of rules.</summary>
+    public static PrincipalRules? Parse(string text)
+    {
+        var parsed = new PrincipalRules();
+        int end = 0;
+        foreach (Match rule in Rule().Matches(text))
+        {
+            end += rule.Length;
+            (string pattern, string replacement) = rule.Groups[1].Success
+                ? (rule.Groups[1].Value, Escape().Replace(rule.Groups[2].Value, "$1"))
+                : (".*", "$0");
+            try
+            {
+                var whole = new Regex($@"\A(?:{pattern})\z", RegexOptions.NonBacktracking);
+                parsed._rules.Add((whole, replacement, rule.Groups[3].Value));
+            }
+            catch (Exception e) when (e is ArgumentException or NotSupportedException)
+            {
+                return null;
+            }
+        }
+
+        return end > 0 && end == text.Length ? parsed : null;
+    }
+
+    /// <summary>The result of the first rule that matches; null if none does.</summary>
+    public string? Apply(string subject)
+    {
+        foreach ((Regex pattern, string replacement, string letterCase) in _rules)
+        {
+            if (pattern.Match(subject) is not { Success: true } match)
+                continue;
+
+            string name = match.Result(replacement);
+            return letterCase switch { "L" => name.ToLowerInvariant(), "U" => name.ToUpperInvariant(), _ => name };
+        }
+
+        return null;
+    }
+
+    [GeneratedRegex(@"\G\s*(?:DEFAULT|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?))\s*(?:,|\z)")]
+    private static partial Regex Rule();
+
+    [GeneratedRegex(@"\\(.)")]
+    private static partial Regex Escape();
+}

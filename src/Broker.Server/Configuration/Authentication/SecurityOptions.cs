@@ -1,0 +1,72 @@
+using System.Security.Authentication;
+
+namespace Broker.Server.Configuration.Authentication;
+
+/// <summary>TLS and SASL for all of a broker's ports. Types with secrets are classes, which print no members.</summary>
+internal sealed class SecurityOptions
+{
+    /// <summary>By listener name. A listener without an entry is plaintext.</summary>
+    public Dictionary<string, ListenerProtocol> Listeners { get; init; } = [];
+
+    public PeerTlsOptions? Peers { get; init; }
+
+    public EndpointTlsOptions? Http { get; init; }
+
+    public TokenOptions? Tokens { get; init; }
+
+    public string? BootstrapUser { get; init; }
+
+    public string? BootstrapPassword { get; init; }
+
+    public string? BootstrapPasswordFile { get; init; }
+}
+
+/// <param name="Mechanisms">Empty without SASL.</param>
+/// <param name="MaxSession">Zero if sessions do not expire.</param>
+internal sealed record ListenerProtocol(
+    EndpointTlsOptions? Tls,
+    IReadOnlyList<string> Mechanisms,
+    TimeSpan MaxSession,
+    TimeSpan HandshakeTimeout,
+    TimeSpan FailureDelay,
+    int MaxHandshakeBytes);
+
+/// <param name="Subjects">Patterns for the subjects of brokers; empty for this broker's own subject.</param>
+internal sealed record PeerTlsOptions(
+    EndpointTlsOptions Tls, bool ConnectsWithTls, bool AcceptsPlaintext, bool VerifiesHostName, string[] Subjects);
+
+/// <param name="KeysUrl">Null to find it by OpenID Connect discovery.</param>
+internal sealed record TokenOptions(
+    string Issuer,
+    string[] Audiences,
+    string? KeysUrl,
+    TimeSpan KeysRefresh,
+    TimeSpan ClockSkew,
+    string SubjectClaim,
+    string? RolesClaim);
+
+internal enum ClientAuth
+{
+    None,
+    Requested,
+    Required,
+}
+
+internal sealed class EndpointTlsOptions
+{
+    public required string Keystore { get; init; }
+
+    public string? KeyFile { get; init; }
+
+    public string? KeyPassword { get; init; }
+
+    public string? Truststore { get; init; }
+
+    public string? TruststorePassword { get; init; }
+
+    public ClientAuth ClientAuth { get; init; }
+
+    public SslProtocols Protocols { get; init; }
+
+    public required PrincipalRules Rules { get; init; }
+}

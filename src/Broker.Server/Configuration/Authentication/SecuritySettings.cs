@@ -1,0 +1,161 @@
+namespace Broker.Server.Configuration.Authentication;
+
+/// <summary>The settings of TLS and SASL, under Kafka's names where Kafka has them.</summary>
+internal static class SecuritySettings
+{
+    public const string ListenerPrefix = "listener.name.";
+
+    public static readonly string[] Protocols = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+
+    public static readonly Setting<Dictionary<string, string>> ProtocolMap = new(
+        "listener.security.protocol.map", "", $"a list of NAME:PROTOCOL with {string.Join(", ", Protocols)}",
+        "The [security](security.md) protocol of each listener; others are plaintext.", ParseProtocolMap);
+
+    public static readonly Setting<string> Keystore = Text(
+        "ssl.keystore.location", "a path", "The broker's certificate chain and private key, as PEM or PKCS#12.");
+
+    public static readonly Setting<string> KeyFile = Text(
+        "ssl.keystore.key.location", "a path", "The private key, if it is in a PEM file of its own.");
+
+    public static readonly Setting<string> KeystorePassword = Text(
+        "ssl.keystore.password", "a password", "The password of a PKCS#12 keystore.");
+
+    public static readonly Setting<string> KeyPassword = Text(
+        "ssl.key.password", "a password", "The password of an encrypted PEM key.");
+
+    public static readonly Setting<string> Truststore = Text(
+        "ssl.truststore.location", "a path", "The CAs of client and broker certificates, as PEM or PKCS#12.");
+
+    public static readonly Setting<string> TruststorePassword = Text(
+        "ssl.truststore.password", "a password", "The password of a PKCS#12 truststore.");
+
+    public static readonly Setting<ClientAuth> ClientCertificates = SettingKind.Choice(
+        "ssl.client.auth", ClientAuth.None,
+        "Whether clients of SSL listeners present a certificate. For SASL_SSL and HTTP, set it per listener.");
+
+    public static readonly Setting<IReadOnlyList<string>> TlsVersions = SettingKind.Names(
+        "ssl.enabled.protocols", "TLSv1.2,TLSv1.3", ["TLSv1.2", "TLSv1.3"], "The accepted TLS versions.");
+
+    public static readonly Setting<PrincipalRules> MappingRules = new(
+        "ssl.principal.mapping.rules", "DEFAULT", "a list of DEFAULT and RULE:pattern/replacement/[LU]",
+        "Maps the subject of a client certificate to a user name.", PrincipalRules.Parse);
+
+    public static readonly Setting<IReadOnlyList<string>> Mechanisms = SettingKind.Names(
+        "sasl.enabled.mechanisms", "SCRAM-SHA-256,SCRAM-SHA-512",
+        ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"], "The mechanisms that SASL listeners offer.");
+
+    public static readonly Setting<TimeSpan> MaxSession = SettingKind.Milliseconds(
+        "connections.max.reauth.ms", 0, 0, int.MaxValue,
+        "SASL clients must re-authenticate within this time; 0: only when their token expires.");
+
+    public static readonly Setting<TimeSpan> HandshakeTimeout = SettingKind.Milliseconds(
+        "connection.authentication.timeout.ms", 10_000, 100, 600_000,
+        "The time that a new connection has to complete TLS and SASL.");
+
+    public static readonly Setting<TimeSpan> FailureDelay = SettingKind.Milliseconds(
+        "connection.failed.authentication.delay.ms", 100, 0, 60_000, "The delay before a failed login is reported.");
+
+    public static readonly Setting<int> HandshakeBytes = SettingKind.Integer(
+        "sasl.server.max.receive.size", 65_536, 1024, 1 << 20, "The largest request before authentication, in bytes.");
+
+    public static readonly Setting<string> PeerProtocol = SettingKind.Choice(
+        "security.inter.broker.protocol", "PLAINTEXT", ["PLAINTEXT", "SSL"],
+        "SSL: brokers use mutual TLS for replication and the metadata quorum.");
+
+    public static readonly Setting<string> PeerSubjects = Text(
+        "peer.ssl.principals", "subjects separated by semicolons, with * for part of a value",
+        "The certificate subjects of brokers; empty: the subject of this broker's certificate.");
+
+    public static readonly Setting<bool> PeerMigration = SettingKind.Flag(
+        "peer.ssl.migration", false, "Accept both TLS and plaintext from brokers, while a cluster is being secured.");
+
+    public static readonly Setting<string> HostNameCheck = new(
+        "ssl.endpoint.identification.algorithm", "https", "https, or empty",
+        "Empty: do not check the host name in another broker's certificate.",
+        text => text is "" or "https" or "HTTPS" ? text : null);
+
+    public static readonly Setting<bool> Https = SettingKind.Flag("http.ssl.enable", false, "Serve HTTP over TLS.");
+
+    public static readonly Setting<string> BootstrapUser = Text(
+        "sasl.bootstrap.user", "a user name", "The first user. It can log in while it has no stored credential.");
+
+    public static readonly Setting<string> BootstrapPassword = Text(
+        "sasl.bootstrap.password", "a password", "The password of the first user.");
+
+    public static readonly Setting<string> BootstrapPasswordFile = Text(
+        "sasl.bootstrap.password.file", "a path", "A file with the password of the first user.");
+
+    public static readonly Setting<string> Issuer = Text(
+        "sasl.oauthbearer.expected.issuer", "an issuer", "The exact `iss` claim of tokens.");
+
+    public static readonly Setting<string> Audience = Text(
+        "sasl.oauthbearer.expected.audience", "a list of audiences", "A token's `aud` claim must contain one of them.");
+
+    public static readonly Setting<string> KeysUrl = new(
+        "sasl.oauthbearer.jwks.endpoint.url", "", "an https, http or file URL, or empty",
+        "The provider's signing keys; empty: found by OpenID Connect discovery at the issuer.",
+        text => text.Length == 0 || IsWebUrl(text) || text.StartsWith("file:/", StringComparison.Ordinal)
+            ? text
+            : null);
+
+    public static readonly Setting<TimeSpan> KeysRefresh = SettingKind.Milliseconds(
+        "sasl.oauthbearer.jwks.endpoint.refresh.ms", 3_600_000, 1000, int.MaxValue,
+        "How long signing keys are cached. A token with an unknown key refreshes them earlier.");
+
+    public static readonly Setting<int> ClockSkew = SettingKind.Integer(
+        "sasl.oauthbearer.clock.skew.seconds", 30, 0, 3600, "The tolerance for a token's `exp` and `nbf` claims.");
+
+    public static readonly Setting<string> SubjectClaim = SettingKind.Text(
+        "sasl.oauthbearer.sub.claim.name", "sub", "a claim", "The claim with the user name.");
+
+    public static readonly Setting<string> RolesClaim = Text(
+        "sasl.oauthbearer.roles.claim.name", "a claim or dotted path", "The claim with the user's roles.");
+
+    /// <summary>The settings that <c>listener.name.NAME.KEY</c> overrides.</summary>
+    private static readonly SettingDefinition[] PerListener =
+    [
+        Keystore, KeyFile, KeystorePassword, KeyPassword, StoreType("ssl.keystore.type"),
+        Truststore, TruststorePassword, StoreType("ssl.truststore.type"), ClientCertificates, TlsVersions, MappingRules,
+        Mechanisms, MaxSession, HandshakeTimeout, FailureDelay, HandshakeBytes,
+    ];
+
+    public static IReadOnlyList<SettingDefinition> All { get; } =
+    [
+        ProtocolMap, .. PerListener, PeerProtocol, PeerSubjects, PeerMigration, HostNameCheck, Https,
+        BootstrapUser, BootstrapPassword, BootstrapPasswordFile,
+        Issuer, Audience, KeysUrl, KeysRefresh, ClockSkew, SubjectClaim, RolesClaim,
+    ];
+
+    /// <summary>The listener and the setting, if the key has the form <c>listener.name.NAME.KEY</c>.</summary>
+    public static (string Listener, SettingDefinition Setting)? MatchOverride(string key)
+    {
+        string rest = key.StartsWith(ListenerPrefix, StringComparison.Ordinal) ? key[ListenerPrefix.Length..] : "";
+        return Array.Find(PerListener, each => rest.EndsWith("." + each.Key, StringComparison.Ordinal)) is { } setting
+            ? (rest[..^(setting.Key.Length + 1)], setting)
+            : null;
+    }
+
+    public static bool IsWebUrl(string? text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url.Scheme is "https" or "http";
+
+    private static Setting<string> Text(string key, string allowed, string meaning) =>
+        SettingKind.Text(key, "", allowed + ", or empty", meaning);
+
+    private static Setting<string> StoreType(string key) =>
+        SettingKind.Choice(key, "PEM", ["PEM", "PKCS12"], "Has no effect: the format is recognized from the content.");
+
+    private static Dictionary<string, string>? ParseProtocolMap(string text)
+    {
+        var map = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (string item in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (item.ToUpperInvariant().Split(':', StringSplitOptions.TrimEntries) is not [var name, var protocol]
+                || !Protocols.Contains(protocol) || !map.TryAdd(name, protocol))
+            {
+                return null;
+            }
+        }
+
+        return map;
+    }
+}

@@ -1,0 +1,86 @@
+using System.Net.Security;
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
+using Broker.Model;
+using Broker.Server.Security;
+
+namespace Broker.Server.Network.Secure;
+
+/// <summary>TLS over another transport. <see cref="HandshakeAsync"/> precedes every send and receive.</summary>
+internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity listener) : IClientTransport
+{
+    private SslStream? _stream;
+    private bool _hasReceived;
+
+    public string RemoteAddress => inner.RemoteAddress;
+
+    /// <summary>Returns the user of the client's certificate, or the anonymous user.</summary>
+    /// <exception cref="ClientLostException">The handshake failed.</exception>
+    public async Task<Principal> HandshakeAsync()
+    {
+        try
+        {
+            _stream = (SslStream)await listener.Tls!.AcceptAsync(new TransportStream(inner), CancellationToken.None);
+        }
+        catch (Exception e) when (e is AuthenticationException or IOException or ObjectDisposedException)
+        {
+            // A TCP health check closes without sending anything.
+            if (e is not EndOfStreamException)
+                Audit(e.Message);
+            throw new ClientLostException("the TLS handshake failed", e);
+        }
+
+        Principal principal = listener.Tls.PrincipalOf(_stream.RemoteCertificate);
+        if (_stream.RemoteCertificate is not null)
+            listener.Audit.Authenticated(principal, RemoteAddress, listener.Name, "SSL");
+        return principal;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<int> ReceiveAsync(Memory<byte> into)
+    {
+        try
+        {
+            int count = await _stream!.ReadAsync(into);
+            _hasReceived |= count > 0;
+            return count;
+        }
+        catch (Exception e) when (e is IOException or InvalidOperationException or AuthenticationException)
+        {
+            throw new ClientLostException("The connection was reset.", e);
+        }
+        finally
+        {
+            // Many clients check the certificate after the handshake, and then close without an alert.
+            if (!_hasReceived)
+                Audit("closed before the first request; the client may reject the certificate's CA, dates or host");
+        }
+    }
+
+    public async ValueTask SendAsync(List<ArraySegment<byte>> segments)
+    {
+        try
+        {
+            await GatheredWrites.WriteAsync(_stream!, segments.Select(segment => (ReadOnlyMemory<byte>)segment));
+        }
+        catch (Exception e) when (e is IOException or InvalidOperationException or AuthenticationException)
+        {
+            throw new ClientLostException("The connection was reset.", e);
+        }
+    }
+
+    public void AcknowledgeNow() => inner.AcknowledgeNow();
+
+    public void BeginLast() => inner.BeginLast();
+
+    public void Abort() => inner.Abort();
+
+    public void Dispose()
+    {
+        inner.Dispose();
+        _stream?.Dispose();
+    }
+
+    private void Audit(string reason) =>
+        listener.Audit.AuthenticationFailed(null, RemoteAddress, listener.Name, "SSL", reason);
+}

@@ -1,0 +1,117 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Authentication;
+using Broker.Server.Controller;
+using Broker.Server.Security;
+using Broker.Server.Security.Sasl;
+using Broker.Server.Security.Tls;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Node;
+
+/// <summary>Loads a broker's certificates and credentials, before any port is bound.</summary>
+internal sealed partial class NodeSecurity
+{
+    /// <summary>Short, because logins must keep working without a metadata leader.</summary>
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromMilliseconds(200);
+
+    private readonly List<TlsEndpoint> _endpoints = [];
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+
+    /// <param name="cluster">Called only once clients are served.</param>
+    /// <exception cref="ConfigurationException">A file is unreadable or invalid.</exception>
+    public NodeSecurity(BrokerOptions options, BrokerEnvironment environment, Func<IClusterView> cluster)
+    {
+        SecurityOptions security = options.Security;
+        (_time, _logger) = (environment.Time, environment.Loggers.CreateLogger("Broker.Security"));
+        Audit = new AuditLog(environment.Loggers.CreateLogger(AuditLog.Category));
+        TokenValidator? tokens = security.Tokens is { } oidc ? new(oidc, new SigningKeys(oidc, _time, _logger)) : null;
+        Authenticator = new Authenticator(() => cluster().Image, ReadBootstrapUser(security), tokens)
+        {
+            CatchUpAsync = async () => await cluster().BarrierAsync(CatchUpTimeout, CancellationToken.None),
+        };
+        foreach ((string name, ListenerProtocol protocol) in security.Listeners)
+            Listeners[name] = new(name, protocol, Open(name, protocol.Tls), Authenticator, Audit, _time);
+
+        Http = Open("http", security.Http);
+        PeerNetwork = TlsPeerNetwork.Over(environment.PeerNetwork, security.Peers, _time, environment.Loggers);
+        if (PeerNetwork is TlsPeerNetwork peers)
+            _endpoints.Add(peers.Endpoint);
+        if (_endpoints.Count > 0)
+            PublishExpiry(environment.NewMeter("Broker.Security"), options.Id);
+        if (string.Join(", ", OpenPorts(options)) is { Length: > 0 } open)
+            LogOpenPorts(open);
+    }
+
+    public AuditLog Audit { get; }
+
+    public Authenticator Authenticator { get; }
+
+    public Dictionary<string, ListenerSecurity> Listeners { get; } = [];
+
+    public TlsEndpoint? Http { get; }
+
+    public IPeerNetwork PeerNetwork { get; }
+
+    /// <summary>The ports that other hosts can use without authenticating.</summary>
+    public static IEnumerable<string> OpenPorts(BrokerOptions options)
+    {
+        foreach (ListenerOptions listener in options.Listeners.Where(listener => !IsLoopback(listener.Bind)))
+        {
+            if (options.Security.Listeners.GetValueOrDefault(listener.Name)
+                is not ({ Mechanisms.Count: > 0 } or { Tls.ClientAuth: ClientAuth.Required }))
+            {
+                yield return $"listener '{listener.Name}' ({listener.Bind})";
+            }
+        }
+
+        if (!IsLoopback(options.PeerBind) && options.Security.Peers is not { AcceptsPlaintext: false })
+            yield return $"the peer port ({options.PeerBind})";
+    }
+
+    private static bool IsLoopback(HostAndPort bind) =>
+        IPAddress.TryParse(bind.Host, out IPAddress? ip) ? IPAddress.IsLoopback(ip) : bind.Host == "localhost";
+
+    private static (string, string)? ReadBootstrapUser(SecurityOptions options)
+    {
+        if (options.BootstrapUser is not { } user)
+            return null;
+
+        try
+        {
+            string password = options.BootstrapPassword
+                ?? File.ReadAllText(options.BootstrapPasswordFile!).TrimEnd('\r', '\n');
+            return password.Length > 0 ? (user, password) : throw new IOException("The file is empty.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new ConfigurationException([$"{SecuritySettings.BootstrapPasswordFile.Key}: {e.Message}"]);
+        }
+    }
+
+    private TlsEndpoint? Open(string name, EndpointTlsOptions? options)
+    {
+        if (options is null)
+            return null;
+
+        _endpoints.Add(new TlsEndpoint(name, options, new CertificateStore(name, options, _time, _logger)));
+        return _endpoints[^1];
+    }
+
+    private void PublishExpiry(Meter meter, BrokerId broker) => meter.CreateObservableGauge(
+        "broker.tls.certificate.expiry",
+        () => _endpoints.Select(endpoint => new Measurement<long>(
+            (long)(endpoint.Store.Expiry - _time.GetUtcNow()).TotalSeconds,
+            new KeyValuePair<string, object?>("broker", broker.Value),
+            new KeyValuePair<string, object?>("listener", endpoint.Name))),
+        "s",
+        "Time until the listener's certificate expires.");
+
+    [LoggerMessage(LogLevel.Warning, "Other hosts can connect without authentication to {Ports}. "
+        + "See docs/security.md, or bind to a loopback address.")]
+    private partial void LogOpenPorts(string ports);
+}

@@ -1,0 +1,91 @@
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Text;
+using Broker.Metadata;
+using Broker.Protocol.Security;
+
+namespace Broker.Server.Security.Sasl;
+
+/// <summary>A successful authentication.</summary>
+/// <param name="Expiry">When the credential stops being valid; null for a password.</param>
+internal sealed record Login(Principal Principal, DateTimeOffset? Expiry = null);
+
+/// <summary>
+/// Checks passwords and tokens for any protocol. A failure is an <see cref="AuthenticationException"/> whose message
+/// is safe to log and to return. Callers audit. Thread-safe.
+/// </summary>
+internal sealed class Authenticator(
+    Func<ClusterImage> image, (string User, string Password)? bootstrap, TokenValidator? tokens)
+{
+    public const string InvalidCredentials = "invalid user name or password";
+
+    /// <summary>A keyed hash of each verified password, so that a repeated login skips the key derivation.</summary>
+    private readonly ConditionalWeakTable<ScramCredential, byte[]> _verified = [];
+    private readonly Lazy<byte[]> _cacheKey = new(() => Encoding.UTF8.GetBytes(ScramMechanism.NewNonce()));
+    private readonly ScramCredential?[] _bootstrap = new ScramCredential?[ScramMechanism.All.Count + 1];
+
+    /// <summary>Waits briefly for committed metadata, so that a password works everywhere once it is set.</summary>
+    public Func<Task> CatchUpAsync { get; init; } = () => Task.CompletedTask;
+
+    public static ScramCredential Derive(
+        string user, ScramMechanism mechanism, int iterations, byte[] salt, byte[] saltedPassword) => new(
+        user,
+        mechanism.Id,
+        iterations,
+        Convert.ToBase64String(salt),
+        Convert.ToBase64String(mechanism.StoredKey(mechanism.ClientKey(saltedPassword))),
+        Convert.ToBase64String(mechanism.ServerKey(saltedPassword)));
+
+    /// <summary>An unknown user gets a stable credential that no password matches, to hide who exists.</summary>
+    public ScramCredential CredentialOf(string user, ScramMechanism mechanism)
+    {
+        if (Stored(user, mechanism) is { } stored)
+            return stored;
+
+        const int Iterations = ScramMechanism.MinIterations;
+        byte[] salt = SHA256.HashData(Encoding.UTF8.GetBytes($"{image().ClusterId} {mechanism} {user}"));
+        if (bootstrap is not { } first || first.User != user || StoredMechanism(user) is not null)
+            return new ScramCredential(user, mechanism.Id, Iterations, Convert.ToBase64String(salt), "", "");
+
+        return _bootstrap[mechanism.Id] ??=
+            Derive(user, mechanism, Iterations, salt, mechanism.SaltPassword(first.Password, salt, Iterations));
+    }
+
+    public async Task<Login> CheckPasswordAsync(string user, string password)
+    {
+        byte[] digest = ScramMechanism.Sha256.Sign(_cacheKey.Value, password);
+        if (_verified.TryGetValue(PasswordCredential(user), out byte[]? known)
+            && CryptographicOperations.FixedTimeEquals(known, digest))
+        {
+            return new Login(new Principal(user));
+        }
+
+        await CatchUpAsync();
+        ScramCredential credential = PasswordCredential(user);
+        ScramMechanism mechanism = ScramMechanism.Find(credential.Mechanism)!;
+        byte[] salt = Convert.FromBase64String(credential.Salt);
+        Verify(credential, mechanism.ClientKey(mechanism.SaltPassword(password, salt, credential.Iterations)));
+        _verified.AddOrUpdate(credential, digest);
+        return new Login(new Principal(user));
+    }
+
+    public Task<Login> CheckTokenAsync(string token) =>
+        tokens?.ValidateAsync(token) ?? throw new AuthenticationException("this broker does not accept tokens");
+
+    public static void Verify(ScramCredential credential, byte[] clientKey)
+    {
+        byte[] storedKey = ScramMechanism.Find(credential.Mechanism)!.StoredKey(clientKey);
+        if (!CryptographicOperations.FixedTimeEquals(storedKey, Convert.FromBase64String(credential.StoredKey)))
+            throw new AuthenticationException(InvalidCredentials);
+    }
+
+    private ScramCredential PasswordCredential(string user) =>
+        CredentialOf(user, StoredMechanism(user) ?? ScramMechanism.Sha256);
+
+    private ScramMechanism? StoredMechanism(string user) =>
+        ScramMechanism.All.FirstOrDefault(mechanism => Stored(user, mechanism) is not null);
+
+    private ScramCredential? Stored(string user, ScramMechanism mechanism) =>
+        image().Access.FindCredential(user, mechanism.Id);
+}

@@ -1,0 +1,110 @@
+using System.Security.Authentication;
+using System.Text;
+using Broker.Protocol;
+using Broker.Protocol.Security;
+
+namespace Broker.Server.Security.Sasl;
+
+/// <summary>
+/// The SASL state of one connection, and the gate that every request passes before it is buffered. One caller at a
+/// time: a connection reads no further request while a SASL request is in progress.
+/// </summary>
+internal sealed class SaslSession(ListenerSecurity listener, string address, Action<Principal> authenticated)
+{
+    private SaslExchange? _exchange;
+    private volatile Principal? _principal;
+    private long _authenticatedAt;
+    private bool _hasFailed;
+
+    public IReadOnlyList<string> Mechanisms => listener.Protocol.Mechanisms;
+
+    public bool HasAuthenticated => _principal is not null;
+
+    /// <summary>After SaslHandshake version 0, messages have a length but no Kafka header.</summary>
+    public bool ExpectsRawMessage { get; private set; }
+
+    /// <summary>The time from the last authentication to the session's expiry; zero if it has none.</summary>
+    public TimeSpan Lifetime { get; private set; }
+
+    /// <summary>Why the connection must be closed instead of reading this request; null if it may proceed.</summary>
+    public string? Check(ApiKey api, int length)
+    {
+        if (_hasFailed)
+            return "authentication failed";
+        if (api is ApiKey.SaslHandshake or ApiKey.SaslAuthenticate or ApiKey.ApiVersions)
+        {
+            return length <= listener.Protocol.MaxHandshakeBytes
+                ? null
+                : Fail($"a request of {length} bytes exceeds sasl.server.max.receive.size");
+        }
+
+        if (_principal is null || _exchange is not null)
+            return Fail($"{api} was sent before SASL authentication; check the client's security.protocol");
+
+        return Lifetime > TimeSpan.Zero && listener.Time.GetElapsedTime(_authenticatedAt) > Lifetime
+            ? Fail("the session expired and the client did not re-authenticate")
+            : null;
+    }
+
+    public ErrorCode Begin(string mechanism, bool usesRawMessages)
+    {
+        if (_exchange is not null || (usesRawMessages && HasAuthenticated))
+        {
+            Fail("unexpected SaslHandshake");
+            return ErrorCode.IllegalSaslState;
+        }
+
+        _exchange = new SaslExchange(mechanism, listener.Authenticator, ScramMechanism.NewNonce());
+        if (!Mechanisms.Contains(mechanism))
+        {
+            Fail("the mechanism is not in sasl.enabled.mechanisms");
+            return ErrorCode.UnsupportedSaslMechanism;
+        }
+
+        ExpectsRawMessage = usesRawMessages;
+        return ErrorCode.None;
+    }
+
+    public async Task<(ErrorCode Code, string? Message, byte[] Reply)> StepAsync(ReadOnlyMemory<byte> message)
+    {
+        if (_hasFailed || _exchange is not { } exchange)
+            return (ErrorCode.IllegalSaslState, Fail("SaslAuthenticate must follow SaslHandshake"), []);
+
+        try
+        {
+            (string reply, Login? login) = await exchange.StepAsync(message);
+            if (login is not null)
+                Complete(login, exchange.Mechanism);
+            return (ErrorCode.None, null, Encoding.UTF8.GetBytes(reply));
+        }
+        catch (AuthenticationException e)
+        {
+            Fail(e.Message);
+            await Task.Delay(listener.Protocol.FailureDelay, listener.Time);
+            return (ErrorCode.SaslAuthenticationFailed, $"Authentication failed: {e.Message}", []);
+        }
+    }
+
+    private void Complete(Login login, string mechanism)
+    {
+        if (_principal is not null && _principal != login.Principal)
+            throw new AuthenticationException("the user cannot change during re-authentication");
+
+        Lifetime = listener.Protocol.MaxSession;
+        if (login.Expiry - listener.Time.GetUtcNow() is { } left && (Lifetime == TimeSpan.Zero || left < Lifetime))
+            Lifetime = TimeSpan.FromMilliseconds(Math.Clamp(left.TotalMilliseconds, 1, int.MaxValue));
+
+        (_exchange, ExpectsRawMessage, _authenticatedAt) = (null, false, listener.Time.GetTimestamp());
+        _principal = login.Principal;
+        authenticated(login.Principal);
+        listener.Audit.Authenticated(login.Principal, address, listener.Name, mechanism);
+    }
+
+    private string Fail(string reason)
+    {
+        (_hasFailed, ExpectsRawMessage) = (true, false);
+        listener.Audit.AuthenticationFailed(
+            _exchange?.User ?? _principal?.Name, address, listener.Name, _exchange?.Mechanism ?? "", reason);
+        return reason;
+    }
+}

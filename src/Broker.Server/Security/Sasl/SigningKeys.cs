@@ -1,0 +1,87 @@
+using System.Text.Json.Nodes;
+using Broker.Server.Configuration.Authentication;
+using Microsoft.Extensions.Logging;
+using Microsoft.IdentityModel.Tokens;
+
+namespace Broker.Server.Security.Sasl;
+
+/// <summary>The identity provider's JWKS. The last keys stay in use while the provider is down. Thread-safe.</summary>
+internal sealed partial class SigningKeys(TokenOptions options, TimeProvider time, ILogger logger)
+{
+    private const int MaxDocumentBytes = 1 << 20;
+
+    /// <summary>Anyone can present an unknown key id, so the provider is asked at most this often.</summary>
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly Lock _gate = new();
+    private IList<SecurityKey> _keys = [];
+    private Task _refresh = Task.CompletedTask;
+    private DateTimeOffset _attemptedAt;
+    private DateTimeOffset _loadedAt;
+
+    /// <summary>The current keys, refreshed first if they are stale or lack this id.</summary>
+    public async Task<IList<SecurityKey>> GetAsync(string? keyId)
+    {
+        Task refresh;
+        lock (_gate)
+        {
+            bool isKnown = _keys.Any(key => string.IsNullOrEmpty(keyId) || key.KeyId == keyId);
+            if (isKnown && time.GetUtcNow() - _loadedAt < options.KeysRefresh)
+                return _keys;
+
+            refresh = _refresh.IsCompleted ? _refresh = RefreshAsync() : _refresh;
+
+            // Once the provider is known to be down, valid tokens do not wait for it.
+            if (isKnown && _attemptedAt > _loadedAt)
+                return _keys;
+        }
+
+        await refresh;
+        lock (_gate)
+            return _keys;
+    }
+
+    private async Task RefreshAsync()
+    {
+        if (time.GetUtcNow() - _attemptedAt < MinInterval)
+            await Task.Delay(MinInterval, time);
+
+        IList<SecurityKey>? keys = null;
+        try
+        {
+            keys = new JsonWebKeySet(await DownloadAsync()).GetSigningKeys();
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            LogFailed(logger, options.KeysUrl ?? options.Issuer, e.GetBaseException().Message);
+        }
+
+        lock (_gate)
+        {
+            _attemptedAt = time.GetUtcNow();
+            if (keys is not null)
+                (_keys, _loadedAt) = (keys, _attemptedAt);
+        }
+    }
+
+    private async Task<string> DownloadAsync()
+    {
+        string? url = options.KeysUrl;
+        if (url is not null && !SecuritySettings.IsWebUrl(url))
+            return await File.ReadAllTextAsync(new Uri("file:///" + url["file:".Length..].TrimStart('/')).LocalPath);
+
+        using var http = new HttpClient { Timeout = RequestTimeout, MaxResponseContentBufferSize = MaxDocumentBytes };
+        if (url is null)
+        {
+            var discovery = new Uri(options.Issuer.TrimEnd('/') + "/.well-known/openid-configuration");
+            url = (string?)JsonNode.Parse(await http.GetStringAsync(discovery))?["jwks_uri"]
+                ?? throw new IOException($"{discovery} has no jwks_uri");
+        }
+
+        return await http.GetStringAsync(new Uri(url));
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Cannot load the token signing keys from {Url}: {Reason}")]
+    private static partial void LogFailed(ILogger logger, string url, string reason);
+}

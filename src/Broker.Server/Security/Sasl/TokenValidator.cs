@@ -1,0 +1,86 @@
+using System.Buffers.Text;
+using System.Security.Authentication;
+using System.Text.Json;
+using Broker.Server.Configuration.Authentication;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
+
+namespace Broker.Server.Security.Sasl;
+
+/// <summary>Validates a JWT's signature, issuer, audience and lifetime. Errors never quote it. Thread-safe.</summary>
+internal sealed class TokenValidator(TokenOptions options, SigningKeys signingKeys)
+{
+    /// <summary>No HMAC: the keys are public.</summary>
+    private static readonly string[] Algorithms =
+        ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
+
+    private readonly JsonWebTokenHandler _handler = new();
+
+    /// <exception cref="AuthenticationException">The token is rejected.</exception>
+    public async Task<Login> ValidateAsync(string text)
+    {
+        (JsonWebToken token, string keyId) = Parse(text);
+        IList<SecurityKey> keys = await signingKeys.GetAsync(keyId);
+        if (keys.Count == 0)
+            throw new AuthenticationException("the broker has no signing keys from the identity provider; see its log");
+
+        TokenValidationResult result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters
+        {
+            IssuerSigningKeys = keys,
+            ValidAlgorithms = Algorithms,
+            ValidIssuer = options.Issuer,
+            ValidAudiences = options.Audiences,
+            IgnoreTrailingSlashWhenValidatingAudience = false,
+            ClockSkew = options.ClockSkew,
+        });
+        if (!result.IsValid)
+            throw new AuthenticationException(Explain(result.Exception));
+
+        using JsonDocument claims = JsonDocument.Parse(Base64Url.DecodeFromChars(token.EncodedPayload));
+        if (Strings(claims.RootElement, options.SubjectClaim) is not [{ Length: > 0 } user])
+            throw new AuthenticationException($"the token has no '{options.SubjectClaim}' claim");
+
+        string[] roles = options.RolesClaim is { } claim ? Strings(claims.RootElement, claim) : [];
+        var expiry = new DateTimeOffset(DateTimeUtil.Add(token.ValidTo, options.ClockSkew).Ticks, TimeSpan.Zero);
+        return new Login(new Principal(user) { Roles = [.. roles] }, expiry);
+    }
+
+    private static (JsonWebToken Token, string KeyId) Parse(string text)
+    {
+        try
+        {
+            var token = new JsonWebToken(text);
+            return (token, token.Kid);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw new AuthenticationException("the token is not a JWT");
+        }
+    }
+
+    private static string Explain(Exception? failure) => failure switch
+    {
+        SecurityTokenExpiredException => "the token has expired",
+        SecurityTokenNotYetValidException or SecurityTokenInvalidLifetimeException => "the token is not yet valid",
+        SecurityTokenNoExpirationException => "the token has no 'exp' claim",
+        SecurityTokenInvalidAudienceException => $"the token's audience is not in {SecuritySettings.Audience.Key}",
+        SecurityTokenInvalidIssuerException => $"the token's issuer differs from {SecuritySettings.Issuer.Key}",
+        _ => "the token has no valid signature of the identity provider",
+    };
+
+    /// <summary>The string or strings of a claim. A name that is not found as it is counts as a dotted path.</summary>
+    private static string[] Strings(JsonElement claims, string name)
+    {
+        if (claims.ValueKind != JsonValueKind.Object)
+            return [];
+        if (!claims.TryGetProperty(name, out JsonElement value))
+        {
+            return name.Split('.', 2) is [var head, var rest] && claims.TryGetProperty(head, out value)
+                ? Strings(value, rest)
+                : [];
+        }
+
+        JsonElement[] items = value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
+        return [.. items.Where(item => item.ValueKind == JsonValueKind.String).Select(item => item.GetString()!)];
+    }
+}

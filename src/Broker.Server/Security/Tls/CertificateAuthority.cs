@@ -1,0 +1,112 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Broker.Server.Security.Tls;
+
+/// <summary>A private CA in a directory (<c>ca.crt</c>, <c>ca.key</c>) that issues ECDSA P-256 certificates.</summary>
+public sealed class CertificateAuthority
+{
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
+
+    private readonly string _directory;
+    private readonly TimeProvider _time;
+
+    /// <summary>Uses the CA in the directory, or creates one that is valid for 20 years.</summary>
+    /// <exception cref="IOException">Only one of the CA's two files exists.</exception>
+    public CertificateAuthority(string directory, TimeProvider time)
+    {
+        (_directory, _time) = (Directory.CreateDirectory(directory).FullName, time);
+        if (File.Exists(CertificateFile) != File.Exists(KeyFile))
+            throw new IOException($"{directory} has only one of ca.crt and ca.key. Restore the other one.");
+        if (File.Exists(CertificateFile))
+            return;
+
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var subject = new X500DistinguishedName($"CN=Broker CA {RandomNumberGenerator.GetHexString(8)}");
+        using X509Certificate2 authority =
+            Request(subject, key, isAuthority: true).CreateSelfSigned(NotBefore, NotBefore.AddYears(20));
+        WriteSecret(KeyFile, key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(CertificateFile, authority.ExportCertificatePem() + "\n");
+    }
+
+    /// <summary>The CA's certificate, which brokers and clients trust.</summary>
+    public string CertificateFile => Path.Combine(_directory, "ca.crt");
+
+    private string KeyFile => Path.Combine(_directory, "ca.key");
+
+    // Backdated for hosts whose clocks lag.
+    private DateTimeOffset NotBefore => _time.GetUtcNow().AddDays(-1);
+
+    /// <summary>
+    /// Writes or replaces <c>broker-ID.pem</c> with a key and a certificate, and returns its path. All brokers share
+    /// the subject <c>CN=broker,OU=brokers</c>, which no client certificate of this class can have.
+    /// </summary>
+    /// <exception cref="ArgumentException">A host is neither a DNS name nor an IP address.</exception>
+    public string IssueBroker(int id, IEnumerable<string> hosts, TimeSpan validity)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        foreach (string host in hosts)
+        {
+            if (Uri.CheckHostName(host is ['*', '.', .. var domain] ? domain : host) == UriHostNameType.Unknown)
+                throw new ArgumentException($"'{host}' is not a host name or IP address. Write it without a port.");
+            if (IPAddress.TryParse(host, out IPAddress? address))
+                names.AddIpAddress(address);
+            else
+                names.AddDnsName(host);
+        }
+
+        return Issue($"broker-{id}", new("CN=broker, OU=brokers"), names.Build(), validity);
+    }
+
+    /// <summary>Writes or replaces <c>client-NAME.pem</c>, for <c>CN=NAME</c>, and returns its path.</summary>
+    /// <exception cref="ArgumentException">The name cannot be part of a file name.</exception>
+    public string IssueClient(string name, TimeSpan validity) =>
+        name.Length is > 0 and <= 64 && name.All(c => char.IsLetterOrDigit(c) || c is '.' or '-' or '_' or '@')
+            ? Issue($"client-{name}", new($"CN={name}"), null, validity)
+            : throw new ArgumentException($"'{name}' is not a client name. Use 1 to 64 letters, digits and . - _ @");
+
+    private static CertificateRequest Request(X500DistinguishedName subject, ECDsa key, bool isAuthority)
+    {
+        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(
+            isAuthority ? X509KeyUsageFlags.KeyCertSign : X509KeyUsageFlags.DigitalSignature, critical: true));
+        return request;
+    }
+
+    private static void WriteSecret(string path, string pem)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        string temporary = $"{path}.{Path.GetRandomFileName()}";
+        using (var writer = new StreamWriter(temporary, options))
+            writer.Write(pem + "\n");
+        File.Move(temporary, path, overwrite: true);
+    }
+
+    private string Issue(string file, X500DistinguishedName subject, X509Extension? hosts, TimeSpan validity)
+    {
+        using var authority = X509Certificate2.CreateFromPemFile(CertificateFile, KeyFile);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        CertificateRequest request = Request(subject, key, isAuthority: false);
+        OidCollection usages = [new Oid(ClientAuth)];
+        if (hosts is not null)
+        {
+            usages.Add(new Oid(ServerAuth));
+            request.CertificateExtensions.Add(hosts);
+        }
+
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, true, false));
+        using X509Certificate2 issued =
+            request.Create(authority, NotBefore, _time.GetUtcNow() + validity, RandomNumberGenerator.GetBytes(16));
+        string path = Path.Combine(_directory, file + ".pem");
+        WriteSecret(path, $"{key.ExportPkcs8PrivateKeyPem()}\n{issued.ExportCertificatePem()}");
+        return path;
+    }
+}

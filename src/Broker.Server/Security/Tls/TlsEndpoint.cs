@@ -1,0 +1,128 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Broker.Protocol.Security;
+using Broker.Replication;
+using Broker.Server.Configuration.Authentication;
+
+namespace Broker.Server.Security.Tls;
+
+/// <summary>
+/// TLS handshakes for one port. Sessions are never resumed, so each handshake uses the current certificates and CAs.
+/// A handshake that is rejected throws <see cref="AuthenticationException"/> with the reason. Thread-safe.
+/// </summary>
+internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, CertificateStore store)
+{
+    /// <summary>A fatal TLS alert, by which Kafka clients recognize that they reached a TLS port.</summary>
+    private static readonly byte[] Alert = [0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x46];
+
+    public string Name => name;
+
+    public CertificateStore Store => store;
+
+    /// <summary>Set for the peer port, where the other side must be a broker.</summary>
+    public PeerTlsOptions? Peers { get; init; }
+
+    /// <summary>The user of a certificate that passed the handshake.</summary>
+    public Principal PrincipalOf(X509Certificate? certificate) => certificate is X509Certificate2 presented
+        ? new Principal(options.Rules.Apply(SubjectName.Of(presented.SubjectName))!)
+        : Principal.Anonymous;
+
+    /// <exception cref="IOException">The connection ended before the handshake began.</exception>
+    public async Task<Stream> AcceptAsync(Stream raw, CancellationToken token)
+    {
+        // Reads all of a small plaintext request: closing with unread data would reset the connection.
+        byte[] first = new byte[1024];
+        int length = await raw.ReadAtLeastAsync(first, 2, cancellationToken: token);
+        var stream = new AheadStream(first.AsMemory(0, length), raw);
+        if (first is [0x16, 0x03, ..])
+            return await RunAsync(stream, (tls, reject) => tls.AuthenticateAsServerAsync(ServerOptions(reject), token));
+        if (Peers is { AcceptsPlaintext: true })
+            return stream;
+
+        await raw.WriteAsync(Alert, token);
+        string key = Peers is null ? "security.protocol" : SecuritySettings.PeerProtocol.Key;
+        throw new AuthenticationException($"plaintext was sent to a TLS port; check the sender's {key}");
+    }
+
+    public Task<Stream> ConnectAsync(Stream raw, string host, CancellationToken token)
+    {
+        (SslStreamCertificateContext identity, X509ChainPolicy trust) = store.Current;
+        return RunAsync(raw, (tls, reject) => tls.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions
+            {
+                TargetHost = host,
+                ClientCertificateContext = identity,
+                CertificateChainPolicy = trust,
+                EnabledSslProtocols = options.Protocols,
+                AllowTlsResume = false,
+                RemoteCertificateValidationCallback = Validator(host, reject),
+            },
+            token));
+    }
+
+    /// <param name="reject">Receives the reason if the client's certificate is rejected.</param>
+    public SslServerAuthenticationOptions ServerOptions(Action<string> reject)
+    {
+        (SslStreamCertificateContext identity, X509ChainPolicy trust) = store.Current;
+        return new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = identity,
+            CertificateChainPolicy = trust,
+            ClientCertificateRequired = options.ClientAuth != ClientAuth.None,
+            EnabledSslProtocols = options.Protocols,
+            AllowTlsResume = false,
+            RemoteCertificateValidationCallback = Validator(null, reject),
+        };
+    }
+
+    private static async Task<Stream> RunAsync(Stream raw, Func<SslStream, Action<string>, Task> handshake)
+    {
+        var tls = new SslStream(raw);
+        string? rejection = null;
+        try
+        {
+            await handshake(tls, reason => rejection = reason);
+            return tls;
+        }
+        catch (Exception e)
+        {
+            await tls.DisposeAsync();
+            if (rejection is null && e is IOException or OperationCanceledException or ObjectDisposedException)
+                throw;
+            throw new AuthenticationException(rejection ?? $"TLS handshake failed: {e.GetBaseException().Message}");
+        }
+    }
+
+    private RemoteCertificateValidationCallback Validator(string? host, Action<string> reject) =>
+        (_, certificate, chain, errors) =>
+        {
+            if (certificate is null && options.ClientAuth != ClientAuth.Required)
+                return true;
+            if (Peers is { VerifiesHostName: false })
+                errors &= ~SslPolicyErrors.RemoteCertificateNameMismatch;
+
+            string? problem = Certificates.Explain(errors, certificate, chain, host)
+                ?? CheckSubject(SubjectName.Of(((X509Certificate2)certificate!).SubjectName));
+            if (problem is not null)
+                reject(problem);
+            return problem is null;
+        };
+
+    private string? CheckSubject(string subject)
+    {
+        if (subject.Length == 0)
+            return "the certificate has no subject";
+        if (Peers is null)
+        {
+            return string.IsNullOrEmpty(options.Rules.Apply(subject))
+                ? $"{SecuritySettings.MappingRules.Key} gives no user name for '{subject}'"
+                : null;
+        }
+
+        bool isBroker = Peers.Subjects.Length == 0
+            ? subject == SubjectName.Of(store.Current.Identity.TargetCertificate.SubjectName)
+            : Peers.Subjects.Any(pattern => SubjectName.Matches(subject, pattern));
+        return isBroker ? null : $"'{subject}' is not a broker's subject; see {SecuritySettings.PeerSubjects.Key}";
+    }
+}

@@ -1,0 +1,82 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Security;
+using Broker.Server.Controller;
+using Broker.Server.Security;
+using Broker.Server.Security.Sasl;
+
+namespace Broker.Server.Services.Access;
+
+/// <param name="SaltedPassword">Null deletes the credential.</param>
+internal sealed record CredentialSpec(string User, int Mechanism, int Iterations, byte[] Salt, byte[]? SaltedPassword);
+
+/// <summary>Lists and changes SCRAM credentials, on any broker. Thread-safe.</summary>
+internal sealed class UserService(IClusterView cluster, IController controller, Authorizer authorizer, AuditLog audit)
+{
+    private const int MaxLength = 255;
+
+    /// <summary>Linearizable. Returns no keys.</summary>
+    public async Task<((ErrorCode Code, string? Message) Error, ILookup<string, (int Mechanism, int Iterations)>?)>
+        ListAsync(CallContext call)
+    {
+        if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
+            return (denial, null);
+        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
+            return (RefusalCode.Of(ControllerFault.NoController, null), null);
+
+        return (default, cluster.Image.Access.Credentials.ToLookup(c => c.User, c => (c.Mechanism, c.Iterations)));
+    }
+
+    /// <summary>Applies the changes of one user, all or none.</summary>
+    public async Task<(ErrorCode Code, string? Message)> AlterAsync(CallContext call, CredentialSpec[] specs)
+    {
+        if (authorizer.Denial(call, AclOperation.Alter, Resource.Cluster) is { } denial)
+            return denial;
+        if (specs.DistinctBy(spec => spec.Mechanism).Count() < specs.Length)
+            return (ErrorCode.DuplicateResource, "A request can change a credential only once.");
+        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
+            return RefusalCode.Of(ControllerFault.NoController, null);
+        if (specs.Select(Validate).FirstOrDefault(error => error is not null) is { } invalid)
+            return invalid;
+
+        var change = new AccessChanged([], [], [], new([.. specs.Select(ToCredential)]));
+        (ControllerFault fault, Refusal? refusal) =
+            await controller.AlterAccessAsync(change, call.Timeout, AuditLog.Uncancelled);
+        (ErrorCode Code, string? Message) result = RefusalCode.Of(fault, refusal);
+        foreach (CredentialSpec spec in specs)
+        {
+            string action = spec.SaltedPassword is null ? "DeleteCredential" : "SetCredential";
+            string detail = $"{ScramMechanism.Find(spec.Mechanism)} User:{spec.User}";
+            audit.Changed(call, action, Resource.Cluster, result.Code, detail);
+        }
+
+        return result;
+    }
+
+    private static ScramCredential ToCredential(CredentialSpec spec) => spec.SaltedPassword is { } salted
+        ? Authenticator.Derive(spec.User, ScramMechanism.Find(spec.Mechanism)!, spec.Iterations, spec.Salt, salted)
+        : ScramCredential.Absent(spec.User, spec.Mechanism);
+
+    private (ErrorCode, string?)? Validate(CredentialSpec spec)
+    {
+        const ErrorCode Unacceptable = ErrorCode.UnacceptableCredential;
+        if (spec.User.Length is 0 or > MaxLength || spec.User.Any(char.IsControl))
+            return (Unacceptable, $"A user name must have 1 to {MaxLength} printable characters.");
+        if (ScramMechanism.Find(spec.Mechanism) is not { } mechanism)
+            return (ErrorCode.UnsupportedSaslMechanism, "Use SCRAM-SHA-256 or SCRAM-SHA-512.");
+        if (spec.SaltedPassword is null)
+        {
+            return cluster.Image.Access.FindCredential(spec.User, spec.Mechanism) is null
+                ? (ErrorCode.ResourceNotFound, $"The user has no {mechanism} credential.")
+                : null;
+        }
+
+        if (spec.Iterations is < ScramMechanism.MinIterations or > ScramMechanism.MaxIterations)
+            return (Unacceptable, $"Use {ScramMechanism.MinIterations} to {ScramMechanism.MaxIterations} iterations.");
+
+        return spec.Salt.Length is 0 or > MaxLength || spec.SaltedPassword.Length != mechanism.KeyLength
+            ? (Unacceptable, $"Use a salt of 1 to {MaxLength} bytes and a salted password of {mechanism.KeyLength}.")
+            : null;
+    }
+}
