@@ -26,7 +26,8 @@ internal ref struct FetchedRecord
         View.HasValue ? View.Value.ToArray() : null,
         HeadersOf(View));
 
-    public static KeyValuePair<string, byte[]?>[] HeadersOf(in RecordView view)
+    /// <summary>Reuses and updates <paramref name="names"/>: the last header name seen at each position.</summary>
+    public static KeyValuePair<string, byte[]?>[] HeadersOf(in RecordView view, string?[]? names = null)
     {
         if (view.HeaderCount == 0)
             return [];
@@ -34,7 +35,14 @@ internal ref struct FetchedRecord
         var headers = new KeyValuePair<string, byte[]?>[view.HeaderCount];
         int next = 0;
         foreach (RecordHeaderView header in view.Headers)
-            headers[next++] = new(Encoding.UTF8.GetString(header.Key), header.HasValue ? header.Value.ToArray() : null);
+        {
+            string? name = names?[next % names.Length];
+            if (name is null || !Ascii.Equals(header.Key, name))
+                name = Encoding.UTF8.GetString(header.Key);
+            names?[next % names.Length] = name;
+            headers[next++] = new(name, header.HasValue ? header.Value.ToArray() : null);
+        }
+
         return headers;
     }
 }

@@ -18,6 +18,7 @@ internal sealed class RecordReader<TKey, TValue>(
     private readonly ISerde<TKey> _keys = PooledMemorySerde.ForOneConsumer(keys);
     private readonly ISerde<TValue> _values = PooledMemorySerde.ForOneConsumer(values);
     private readonly List<PartitionCursor> _unstored = [];
+    private readonly string?[] _headerNames = new string?[16];
     private int _turn;
     private int _takenInTurn;
     private bool _isReading;
@@ -217,7 +218,7 @@ internal sealed class RecordReader<TKey, TValue>(
                 Value = record.View.HasValue ? _values.Deserialize(record.View.Value) : default!,
                 HasKey = record.View.HasKey,
                 IsTombstone = !record.View.HasValue,
-                Headers = FetchedRecord.HeadersOf(record.View),
+                Headers = FetchedRecord.HeadersOf(record.View, _headerNames),
             };
             return true;
         }
