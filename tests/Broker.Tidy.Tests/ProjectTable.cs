@@ -24,6 +24,7 @@ internal static class ProjectTable
             "Broker.Metadata", "Broker.MetadataQuorum",
         ],
         ["Broker.Client"] = ["Broker.Model", "Broker.Protocol"],
+        ["Broker.Client.Hosting"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
         ["Broker.Testing"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
@@ -57,6 +58,8 @@ internal static class ProjectTable
             "Microsoft.Extensions.Hosting",
         ],
         ["Broker.Client"] = ["MessagePack", "Microsoft.Extensions.Logging.Abstractions"],
+        ["Broker.Client.Hosting"] =
+            ["Microsoft.Extensions.Configuration.Binder", "Microsoft.Extensions.Diagnostics.HealthChecks"],
         ["Broker.Testing"] = [],
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =

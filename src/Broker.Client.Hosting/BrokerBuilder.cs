@@ -1,0 +1,78 @@
+using System.Diagnostics.CodeAnalysis;
+using Broker.Client.Hosting.Processing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+namespace Broker.Client.Hosting;
+
+/// <summary>Adds serdes, producers and handlers to a registered client, in any order.</summary>
+public sealed class BrokerBuilder
+{
+    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
+
+    private readonly OptionSource _source;
+
+    internal BrokerBuilder(IServiceCollection services, OptionSource source) =>
+        (Services, _source) = (services, source);
+
+    /// <summary>The collection that the client is registered in.</summary>
+    public IServiceCollection Services { get; }
+
+    /// <summary>Sets the serde for keys and values of a type. Strings, bytes, numbers and GUIDs need none.</summary>
+    public BrokerBuilder AddSerde<T>(ISerde<T> serde)
+    {
+        Services.AddSingleton(serde);
+        return this;
+    }
+
+    /// <summary>Adds a singleton <see cref="IBrokerProducer{TKey, TValue}"/>. Disposing the host flushes it.</summary>
+    public BrokerBuilder AddProducer<TKey, TValue>(Func<ProducerOptions, ProducerOptions>? configure = null)
+    {
+        Services.AddSingleton(provider => provider.GetRequiredService<BrokerClient>().CreateProducer(
+            Apply(configure, _source.Producer()), SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)));
+        Services.AddHostedService(provider => new StartupCheck<IBrokerProducer<TKey, TValue>>(provider));
+        return this;
+    }
+
+    /// <summary>Adds a hosted service that reads a topic in a group and passes each record to a handler.</summary>
+    public BrokerBuilder AddHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        string topic, string group, Func<HandlerOptions, HandlerOptions>? configure = null)
+        where THandler : class, IRecordHandler<TKey, TValue> =>
+        AddHandler<TKey, TValue, THandler>([topic], group, configure);
+
+    /// <summary>Adds one handler for several topics. It is a scoped service unless it is already registered.</summary>
+    public BrokerBuilder AddHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        IEnumerable<string> topics, string group, Func<HandlerOptions, HandlerOptions>? configure = null)
+        where THandler : class, IRecordHandler<TKey, TValue>
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        HandlerStatus status = new(group, [.. topics]);
+        Services.TryAddScoped<THandler>();
+        Services.AddSingleton(status);
+        Services.AddSingleton<IHostedService>(provider => new HandlerService(
+            provider.GetRequiredService<BrokerClient>(),
+            provider.GetRequiredService<ClientOptions>(),
+            _source.Producer(),
+            Apply(configure, _source.Handler(group)).Validated(group, status.Topics),
+            new HandlerBinding<TKey, TValue, THandler>(SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)),
+            provider.GetRequiredService<IServiceScopeFactory>(),
+            status));
+        return this;
+    }
+
+    private static T Apply<T>(Func<T, T>? configure, T options) => configure is null ? options : configure(options);
+
+    private static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
+        provider.GetService<ISerde<T>>() ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
+            $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.Json<{typeof(T).Name}>())");
+
+    /// <summary>Resolves a service, so that invalid options fail the host's start and not its first request.</summary>
+    private sealed class StartupCheck<T>(IServiceProvider provider) : IHostedService
+        where T : notnull
+    {
+        public Task StartAsync(CancellationToken token) => Task.FromResult(provider.GetRequiredService<T>());
+
+        public Task StopAsync(CancellationToken token) => Task.CompletedTask;
+    }
+}

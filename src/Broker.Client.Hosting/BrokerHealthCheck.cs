@@ -1,0 +1,33 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Broker.Client.Hosting;
+
+internal sealed class BrokerHealthCheck(BrokerClient client, IEnumerable<HandlerStatus> handlers, TimeSpan timeout)
+    : IHealthCheck
+{
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken token = default)
+    {
+        HealthStatus failed = context.Registration.FailureStatus;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token);
+        deadline.CancelAfter(timeout);
+        HashSet<string> topics;
+        try
+        {
+            var listed = await client.Admin.ListTopicsAsync(deadline.Token).ConfigureAwait(false);
+            topics = [.. listed.Select(topic => topic.Name)];
+        }
+        catch (Exception e) when (!token.IsCancellationRequested)
+        {
+            string cause = e is OperationCanceledException ? $"no response within {timeout}" : e.Message;
+            return new(failed, $"the cluster is unavailable: {cause}", e);
+        }
+
+        string[] problems =
+        [
+            .. from handler in handlers
+               from problem in handler.Problems(topics)
+               select $"handler '{handler.Group}': {problem}",
+        ];
+        return problems.Length == 0 ? HealthCheckResult.Healthy() : new(failed, string.Join("; ", problems));
+    }
+}

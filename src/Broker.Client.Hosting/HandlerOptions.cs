@@ -1,0 +1,88 @@
+using System.Text.RegularExpressions;
+
+namespace Broker.Client.Hosting;
+
+/// <summary>How one instance of a handler runs. Immutable; validated when the host starts.</summary>
+public sealed partial record HandlerOptions
+{
+    /// <summary>Records in progress at once, including those that wait for a retry. Default 16.</summary>
+    public int MaxConcurrency { get; init; } = 16;
+
+    /// <summary>Default: by key.</summary>
+    public RecordOrdering Ordering { get; init; }
+
+    /// <summary>Handler calls per second, evenly spaced and including retries. Default: no limit.</summary>
+    public double? RateLimit { get; init; }
+
+    /// <summary>Calls for one record before it counts as failed. Default 5.</summary>
+    public int MaxAttempts { get; init; } = 5;
+
+    /// <summary>The pause before the first retry. It doubles with each one, with jitter. Default 200 ms.</summary>
+    public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The pause stops growing at this value. Default 30 s.</summary>
+    public TimeSpan RetryBackoffMax { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns false for an exception that fails the record at once. Default: retry all.</summary>
+    public Func<Exception, bool>? ShouldRetry { get; init; }
+
+    /// <summary>
+    /// Receives failed records. Without it, a failed record blocks its key and its partition's commits, and is retried
+    /// indefinitely if its error is retriable.
+    /// </summary>
+    public string? DeadLetterTopic { get; init; }
+
+    /// <summary>Records from the first unfinished one on, divided among the partitions. Default 10,000.</summary>
+    public int MaxBufferedRecords { get; init; } = 10_000;
+
+    /// <summary>The size of those records. A partition can exceed its share by one record. Default 32 MiB.</summary>
+    public long MaxBufferedBytes { get; init; } = 32 << 20;
+
+    /// <summary>How long a shutdown or rebalance waits for handlers before cancelling them. Default 15 s.</summary>
+    public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>The consumer's options. AutoCommit is always on, and AutoStoreOffsets always off.</summary>
+    public ConsumerOptions Consumer { get; init; } = new();
+
+    internal HandlerOptions Validated(string group, string[] topics)
+    {
+        Require(MaxConcurrency > 0, "MaxConcurrency must be at least 1");
+        Require(MaxAttempts > 0, "MaxAttempts must be at least 1");
+        Require(MaxBufferedRecords > 0, "MaxBufferedRecords must be at least 1");
+        Require(MaxBufferedBytes > 0, "MaxBufferedBytes must be at least 1");
+        Require(Enum.IsDefined(Ordering), "Ordering must be Key, Partition or None");
+        Require(RateLimit is null or >= 0.001, "RateLimit must be at least 0.001; omit it for no limit");
+        Require(RetryBackoff is { Ticks: > 0, Days: 0 }, "RetryBackoff must be a positive hh:mm:ss below a day");
+        Require(RetryBackoffMax is { Ticks: > 0, Days: 0 }, "RetryBackoffMax must be a positive hh:mm:ss below a day");
+        Require(
+            DrainTimeout >= TimeSpan.Zero && DrainTimeout < Consumer.MaxProcessingTime,
+            "DrainTimeout must be an hh:mm:ss below Consumer.MaxProcessingTime");
+        Require(topics.Length > 0, "name at least one topic");
+        Require(!topics.Contains(DeadLetterTopic), "DeadLetterTopic must not be a topic that the handler reads");
+        foreach (string topic in DeadLetterTopic is null ? topics : topics.Append(DeadLetterTopic))
+        {
+            Require(
+                TopicName().IsMatch(topic),
+                $"'{topic}' is not a valid topic name; use 1 to 249 ASCII letters, digits, '.', '_' and '-'");
+        }
+
+        return this with
+        {
+            Consumer = Consumer with
+            {
+                GroupId = Consumer.GroupId ?? group,
+                AutoCommit = true,
+                AutoStoreOffsets = false,
+            },
+        };
+
+        void Require(bool condition, string message)
+        {
+            if (!condition)
+                throw new ArgumentException($"handler '{group}': {message}");
+        }
+    }
+
+    [GeneratedRegex(@"^(?!\.\.?\z)[A-Za-z0-9._-]{1,249}\z")]
+    private static partial Regex TopicName();
+}

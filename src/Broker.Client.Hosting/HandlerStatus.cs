@@ -1,0 +1,33 @@
+using System.Collections.Concurrent;
+
+namespace Broker.Client.Hosting;
+
+/// <summary>One handler's state, written by its service and read by the health check. Thread-safe.</summary>
+internal sealed class HandlerStatus(string group, string[] topics)
+{
+    public string Group => group;
+
+    public string[] Topics => topics;
+
+    public string? DeadLetterTopic { get; set; }
+
+    /// <summary>Null while the handler is not running.</summary>
+    public IConsumerControl? Consumer { get; set; }
+
+    /// <summary>Descriptions of current failures, by the record or service that has them.</summary>
+    public ConcurrentDictionary<object, string> Failures { get; } = [];
+
+    public IEnumerable<string> Problems(IReadOnlySet<string> existingTopics)
+    {
+        foreach (string? topic in topics.Append(DeadLetterTopic))
+        {
+            if (topic is not null && !existingTopics.Contains(topic))
+                yield return $"topic '{topic}' does not exist or is not authorized";
+        }
+
+        if (Consumer is not { IsMember: true })
+            yield return "not a member of its group";
+        if (Failures.Values.FirstOrDefault() is { } failure)
+            yield return failure;
+    }
+}

@@ -1,0 +1,152 @@
+using System.Threading.Channels;
+using Broker.Model;
+
+namespace Broker.Client.Hosting.Processing;
+
+/// <summary>
+/// Starts one consumer's records in parallel, oldest first, and stores the offsets that are safe to commit. A full
+/// partition is paused, so the read loop never blocks and the member stays in its group. Thread-safe.
+/// </summary>
+internal sealed class Dispatcher(IConsumerControl consumer, HandlerOptions options, TimeProvider clock)
+{
+    private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<TopicPartition, PartitionWindow> _windows = [];
+    private readonly SemaphoreSlim _slots = new(options.MaxConcurrency);
+    private readonly Channel<PendingRecord> _ready = Channel.CreateUnboundedPrioritized<PendingRecord>(
+        new() { Comparer = Comparer<PendingRecord>.Create((left, right) => left.Sequence.CompareTo(right.Sequence)) });
+    private long _sequence;
+
+    public Task AssignAsync(IEnumerable<TopicPartition> partitions)
+    {
+        lock (_lock)
+        {
+            foreach (TopicPartition partition in partitions)
+                _windows[partition] = new PartitionWindow(partition, options.Ordering);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public void Add(ConsumedRecord<byte[], byte[]> raw)
+    {
+        lock (_lock)
+        {
+            PartitionWindow window = _windows[raw.Partition];
+            PendingRecord record = new(raw, window, _sequence++);
+            if (window.Add(record))
+                _ready.Writer.TryWrite(record);
+            if (Fullness(window) >= 1)
+            {
+                window.IsPaused = true;
+                consumer.Pause(window.Partition);
+            }
+        }
+    }
+
+    /// <summary>Starts records until it is cancelled.</summary>
+    public async Task RunAsync(RecordProcessor processor, CancellationToken token)
+    {
+        while (true)
+        {
+            await _slots.WaitAsync(token).ConfigureAwait(false);
+            await _ready.Reader.WaitToReadAsync(token).ConfigureAwait(false);
+            await processor.Rate.WaitAsync(token).ConfigureAwait(false);
+            if (StartNext() is { } record)
+                _ = Task.Run(() => ProcessAsync(processor, record), CancellationToken.None);
+            else
+                _slots.Release();
+        }
+    }
+
+    /// <summary>Gives up partitions. Returns false if the timeout or the token cancelled unfinished work.</summary>
+    public async Task<bool> DrainAsync(
+        IEnumerable<TopicPartition> partitions, TimeSpan timeout, CancellationToken abort)
+    {
+        PartitionWindow[] windows;
+        Task drained;
+        lock (_lock)
+        {
+            windows = [.. partitions.Where(_windows.ContainsKey).Select(partition => _windows[partition])];
+            drained = Task.WhenAll(windows.Select(window => window.DrainAsync()));
+        }
+
+        await drained.WaitAsync(timeout, clock, abort).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        bool isComplete = drained.IsCompleted;
+        lock (_lock)
+        {
+            foreach (PartitionWindow window in windows)
+            {
+                window.Close();
+                _windows.Remove(window.Partition);
+            }
+
+            DropClosed();
+        }
+
+        await drained.WaitAsync(CancellationGrace, clock, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return isComplete;
+    }
+
+    // Otherwise each rebalance would add to the queue while all handlers are stuck.
+    private void DropClosed()
+    {
+        List<PendingRecord> kept = [];
+        while (_ready.Reader.TryRead(out PendingRecord? record))
+        {
+            if (!record.Window.Closed.IsCancellationRequested)
+                kept.Add(record);
+        }
+
+        kept.ForEach(record => _ready.Writer.TryWrite(record));
+    }
+
+    private PendingRecord? StartNext()
+    {
+        lock (_lock)
+        {
+            while (_ready.Reader.TryRead(out PendingRecord? record))
+            {
+                if (record.Window.TryStart(record))
+                    return record;
+            }
+
+            return null;
+        }
+    }
+
+    private async Task ProcessAsync(RecordProcessor processor, PendingRecord record)
+    {
+        Task processing = processor.ProcessAsync(record);
+        await processing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+        {
+            if (processing.IsCompletedSuccessfully && !record.Window.Closed.IsCancellationRequested)
+                Complete(record, record.Window);
+            else
+                record.Window.Abandon(record);
+        }
+
+        _slots.Release();
+    }
+
+    private void Complete(PendingRecord record, PartitionWindow window)
+    {
+        if (window.Complete(record) is { } next)
+            consumer.StoreOffset(window.Partition, next);
+        if (record.NextOfKey is { } successor)
+            _ready.Writer.TryWrite(successor);
+        record.NextOfKey = null;
+        if (window.IsPaused && Fullness(window) <= 0.5)
+        {
+            window.IsPaused = false;
+            consumer.Resume(window.Partition);
+        }
+    }
+
+    /// <summary>The used fraction of the partition's share of the buffer.</summary>
+    private double Fullness(PartitionWindow window) => _windows.Count
+        * Math.Max((double)window.Count / options.MaxBufferedRecords, (double)window.Bytes / options.MaxBufferedBytes);
+}

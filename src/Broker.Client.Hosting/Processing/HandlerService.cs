@@ -1,0 +1,149 @@
+using Broker.Model;
+using Broker.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Broker.Client.Hosting.Processing;
+
+/// <summary>Owns one handler's consumer and dead-letter producer for the lifetime of the host.</summary>
+internal sealed class HandlerService(
+    BrokerClient client,
+    ClientOptions clientOptions,
+    ProducerOptions producerOptions,
+    HandlerOptions options,
+    IHandlerBinding binding,
+    IServiceScopeFactory scopes,
+    HandlerStatus status) : BackgroundService, IAsyncDisposable
+{
+    private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
+
+    private static readonly TimeSpan ReadRetryPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProducerCloseTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _abort = new();
+    private readonly TimeProvider _clock = clientOptions.Clock;
+    private readonly ILogger _log =
+        clientOptions.LoggerFactory?.CreateLogger(HandlerTelemetry.LogCategory) ?? NullLogger.Instance;
+    private CancellationToken _hostStopping;
+
+    /// <summary>Fails for invalid options, and for a missing dependency, which would fail every record.</summary>
+    public override async Task StartAsync(CancellationToken token)
+    {
+        AsyncServiceScope scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            binding.Resolve(scope.ServiceProvider);
+            var lifetime = scope.ServiceProvider.GetService<IHostApplicationLifetime>();
+            _hostStopping = lifetime?.ApplicationStopping ?? default;
+        }
+
+        await client.CreateConsumer<byte[], byte[]>(options.Consumer).DisposeAsync().ConfigureAwait(false);
+        status.DeadLetterTopic = options.DeadLetterTopic;
+        await base.StartAsync(token).ConfigureAwait(false);
+    }
+
+    public override async Task StopAsync(CancellationToken token)
+    {
+        await base.StopAsync(token).ConfigureAwait(false);
+        await _abort.CancelAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Commits and leaves the group before the container disposes the client.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _abort.CancelAsync().ConfigureAwait(false);
+        Dispose();
+        await (ExecuteTask ?? Task.CompletedTask).ConfigureAwait(Quietly);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken token)
+    {
+        // The host stops services one at a time. Its earlier signal lets all handlers drain in parallel.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(token, _hostStopping);
+        var deadLetters = client.CreateProducer<byte[], byte[]>(
+            producerOptions with { Acks = Acks.All, Idempotent = true, TransactionalId = null });
+        RecordProcessor processor = new(options, binding, scopes, deadLetters, status, _clock, _log);
+        try
+        {
+            // A fenced static member stops the host: joining again would fence its replacement.
+            await RetryAsync(
+                () => ConsumeAsync(processor, stop.Token),
+                error => error is not RequestException { Code: ErrorCode.FencedInstanceId },
+                stop.Token).ConfigureAwait(false);
+        }
+        finally
+        {
+            // Any unacknowledged dead letter belongs to a record that was not committed.
+            await deadLetters.DisposeAsync().AsTask().WaitAsync(ProducerCloseTimeout, _clock, CancellationToken.None)
+                .ConfigureAwait(Quietly);
+        }
+    }
+
+    private async Task ConsumeAsync(RecordProcessor processor, CancellationToken stop)
+    {
+        var consumer = client.CreateConsumer<byte[], byte[]>(options.Consumer);
+        Dispatcher dispatcher = new(consumer, options, _clock);
+        consumer.Rebalance = new()
+        {
+            OnAssigned = (partitions, _) => dispatcher.AssignAsync(partitions),
+            OnRevoked = (partitions, _) => DrainAsync(partitions, options.DrainTimeout),
+            OnLost = (partitions, _) => DrainAsync(partitions, TimeSpan.Zero),
+        };
+        using CancellationTokenSource closed = new();
+        Task dispatching = dispatcher.RunAsync(processor, closed.Token);
+        try
+        {
+            status.Consumer = consumer;
+            consumer.Subscribe(status.Topics);
+
+            // An error in one partition is no reason to leave the group.
+            await RetryAsync(
+                ReadAsync, error => error is ProtocolException or RequestException { Partition: not null }, stop)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            status.Consumer = null;
+            await DrainAsync(consumer.Assignment, options.DrainTimeout).ConfigureAwait(false);
+            await consumer.DisposeAsync().ConfigureAwait(false);
+            await closed.CancelAsync().ConfigureAwait(false);
+            await dispatching.ConfigureAwait(Quietly);
+        }
+
+        async Task ReadAsync()
+        {
+            await foreach (var record in consumer.ReadAsync(stop).ConfigureAwait(false))
+                dispatcher.Add(record);
+        }
+
+        async Task DrainAsync(IReadOnlyList<TopicPartition> partitions, TimeSpan timeout)
+        {
+            if (!await dispatcher.DrainAsync(partitions, timeout, _abort.Token).ConfigureAwait(false))
+                _log.DrainIncomplete(status.Group);
+        }
+    }
+
+    private async Task RetryAsync(Func<Task> run, Func<Exception, bool> isRetriable, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await run().ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception e) when (isRetriable(e))
+            {
+                _log.ReadFailed(e, status.Group);
+                status.Failures[this] = e.Message;
+                await Task.Delay(ReadRetryPause, _clock, stop).ConfigureAwait(Quietly);
+                status.Failures.TryRemove(this, out _);
+            }
+        }
+    }
+}

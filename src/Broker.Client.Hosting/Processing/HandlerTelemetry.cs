@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Client.Hosting.Processing;
+
+internal static partial class HandlerTelemetry
+{
+    public const string LogCategory = "Broker.Client.Hosting";
+
+    private static readonly Meter Meter = new(ClientTelemetry.Name);
+
+    public static Histogram<double> Duration { get; } = Meter.CreateHistogram<double>(
+        "messaging.process.duration",
+        "s",
+        "Duration of handler calls",
+        advice: new() { HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] });
+
+    public static Counter<long> DeadLetters { get; } =
+        Meter.CreateCounter<long>("broker.client.dead_letters", "{message}", "Records written to a dead-letter topic");
+
+    public static TagList Tags(string group, PendingRecord record, Exception? error)
+    {
+        TagList tags = new()
+        {
+            { "messaging.system", "kafka" },
+            { "messaging.operation.name", "process" },
+            { "messaging.consumer.group.name", group },
+            { "messaging.destination.name", record.Raw.Partition.Topic },
+        };
+        if (error is not null)
+            tags.Add("error.type", error.GetType().FullName);
+        return tags;
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "Group {Group}: attempt {Attempt} for {Record} failed; retrying")]
+    public static partial void Retrying(this ILogger log, Exception error, string group, int attempt, string record);
+
+    [LoggerMessage(2, LogLevel.Error, "Group {Group}: {Record} failed and was written to {Topic}")]
+    public static partial void DeadLettered(
+        this ILogger log, Exception error, string group, string record, string topic);
+
+    [LoggerMessage(3, LogLevel.Error, "Group {Group}: {Record} blocks its partition: {Reason}")]
+    public static partial void Blocked(this ILogger log, Exception error, string group, string record, string reason);
+
+    [LoggerMessage(4, LogLevel.Error, "Group {Group}: reading failed; retrying")]
+    public static partial void ReadFailed(this ILogger log, Exception error, string group);
+
+    [LoggerMessage(5, LogLevel.Warning, "Group {Group}: cancelled unfinished handlers; their records will be repeated")]
+    public static partial void DrainIncomplete(this ILogger log, string group);
+}

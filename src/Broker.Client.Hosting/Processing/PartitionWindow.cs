@@ -1,0 +1,151 @@
+using Broker.Model;
+
+namespace Broker.Client.Hosting.Processing;
+
+/// <summary>
+/// One partition's records from the first unfinished one on, guarded by the dispatcher's lock. A partition that is
+/// assigned again gets a new window, so a late handler can't affect the new assignment's offsets.
+/// </summary>
+internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering ordering)
+{
+    private static readonly EqualityComparer<byte[]> ByContent = EqualityComparer<byte[]>.Create(
+        (left, right) => left.AsSpan().SequenceEqual(right),
+        key =>
+        {
+            HashCode hash = new();
+            hash.AddBytes(key);
+            return hash.ToHashCode();
+        });
+
+    private readonly Queue<PendingRecord> _records = [];
+    private readonly Dictionary<byte[], PendingRecord> _lastOfKey = new(ByContent);
+    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _draining = new();
+    private readonly CancellationTokenSource _closed = new();
+    private Offset _end;
+    private long _lastStarted = -1;
+    private long _lastToStart = long.MaxValue;
+    private int _running;
+
+    public TopicPartition Partition => partition;
+
+    public int Count => _records.Count;
+
+    public long Bytes { get; private set; }
+
+    public bool IsPaused { get; set; }
+
+    /// <summary>Cancelled when the member starts to give up the partition.</summary>
+    public CancellationToken Draining => _draining.Token;
+
+    /// <summary>Cancelled when results no longer count.</summary>
+    public CancellationToken Closed => _closed.Token;
+
+    /// <summary>Returns whether the record may start. If not, it follows an unfinished record of its key.</summary>
+    public bool Add(PendingRecord record)
+    {
+        if (record.Raw.Offset < _end)
+        {
+            foreach (PendingRecord earlier in _records)
+                earlier.IsTruncated |= earlier.Raw.Offset >= record.Raw.Offset;
+        }
+
+        _end = record.Raw.Offset + 1;
+        _records.Enqueue(record);
+        Bytes += record.Size;
+        if (KeyOf(record) is not { } key)
+            return true;
+        if (_lastOfKey.TryGetValue(key, out PendingRecord? previous))
+            previous.NextOfKey = record;
+        _lastOfKey[key] = record;
+        return previous is null;
+    }
+
+    public bool TryStart(PendingRecord record)
+    {
+        if (record.Sequence > _lastToStart)
+            return false;
+        _lastStarted = Math.Max(_lastStarted, record.Sequence);
+        _running++;
+        return true;
+    }
+
+    /// <summary>Marks a record as processed, and returns the offset to commit if that has advanced.</summary>
+    public Offset? Complete(PendingRecord record)
+    {
+        record.IsDone = true;
+        if (record.NextOfKey is null && KeyOf(record) is { } key)
+            _lastOfKey.Remove(key);
+
+        Offset? next = null;
+        while (_records.TryPeek(out PendingRecord? first) && first.IsDone)
+        {
+            Bytes -= _records.Dequeue().Size;
+            next = first.IsTruncated ? next : first.Raw.Offset + 1;
+        }
+
+        _running--;
+        StopAfter(_lastToStart);
+        return next;
+    }
+
+    /// <summary>Leaves a record to the next owner. Later records can't be committed, so none of them starts.</summary>
+    public void Abandon(PendingRecord record)
+    {
+        _running--;
+        StopAfter(record.Sequence - 1);
+    }
+
+    /// <summary>Finishes all records up to the last started one, so that the next owner repeats none.</summary>
+    public Task DrainAsync()
+    {
+        _ = _draining.CancelAsync();
+        StopAfter(_lastStarted);
+        return _drained.Task;
+    }
+
+    public void Close()
+    {
+        _ = _closed.CancelAsync();
+        StopAfter(-1);
+    }
+
+    private void StopAfter(long sequence)
+    {
+        _lastToStart = Math.Min(_lastToStart, sequence);
+        if (Draining.IsCancellationRequested && _running == 0
+            && (!_records.TryPeek(out PendingRecord? first) || first.Sequence > _lastToStart))
+        {
+            _drained.TrySetResult();
+        }
+    }
+
+    private byte[]? KeyOf(PendingRecord record) => ordering switch
+    {
+        RecordOrdering.Key => record.Raw.Key,
+        RecordOrdering.Partition => [],
+        _ => null,
+    };
+}
+
+internal sealed class PendingRecord(ConsumedRecord<byte[], byte[]> raw, PartitionWindow window, long sequence)
+{
+    public ConsumedRecord<byte[], byte[]> Raw { get; } = raw;
+
+    public PartitionWindow Window => window;
+
+    /// <summary>The order of reading, across partitions.</summary>
+    public long Sequence => sequence;
+
+    public long Size { get; } = (raw.Key?.Length ?? 0L) + (raw.Value?.Length ?? 0L)
+        + raw.Headers.Sum(header => header.Key.Length + (header.Value?.Length ?? 0L));
+
+    public PendingRecord? NextOfKey { get; set; }
+
+    public bool IsDone { get; set; }
+
+    /// <summary>Whether its offset now names another record, after truncation or in a recreated topic.</summary>
+    public bool IsTruncated { get; set; }
+
+    public override string ToString() => $"{Raw.Partition} offset {Raw.Offset}";
+}

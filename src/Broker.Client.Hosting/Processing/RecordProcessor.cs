@@ -1,0 +1,151 @@
+using System.Diagnostics;
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Client.Hosting.Processing;
+
+/// <summary>Takes a record through its attempts and, if they fail, to the dead-letter topic. Thread-safe.</summary>
+internal sealed class RecordProcessor(
+    HandlerOptions options,
+    IHandlerBinding binding,
+    IServiceScopeFactory scopes,
+    IBrokerProducer<byte[], byte[]> deadLetters,
+    HandlerStatus status,
+    TimeProvider clock,
+    ILogger log)
+{
+    private const string HeaderPrefix = "dead-letter.";
+    private const int MaxHeaderLength = 1000;
+
+    public RateGate Rate { get; } = new(options.RateLimit, clock);
+
+    private string Group => options.Consumer.GroupId!;
+
+    /// <summary>Returns when the record may be committed. Throws when its partition or the host goes away.</summary>
+    public async Task ProcessAsync(PendingRecord record)
+    {
+        try
+        {
+            for (int attempt = 1; await AttemptAsync(record).ConfigureAwait(false) is { } failure; attempt++)
+            {
+                CancellationToken token = record.Window.Closed;
+                token.ThrowIfCancellationRequested();
+                if (failure.IsRetriable && attempt < options.MaxAttempts)
+                {
+                    log.Retrying(failure.Error, Group, attempt, record.ToString());
+                }
+                else if (options.DeadLetterTopic is { } topic)
+                {
+                    await DeadLetterAsync(topic, record, failure.Error, attempt).ConfigureAwait(false);
+                    return;
+                }
+                else
+                {
+                    ReportBlocked(record, failure.Error, "it failed and no DeadLetterTopic is set");
+                    token = record.Window.Draining;
+                }
+
+                TimeSpan pause = failure.IsRetriable ? Backoff(attempt) : Timeout.InfiniteTimeSpan;
+                await Task.Delay(pause, clock, token).ConfigureAwait(false);
+                await Rate.WaitAsync(token).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            status.Failures.TryRemove(record, out _);
+        }
+    }
+
+    private static KeyValuePair<string, byte[]?> Header(string name, string value) =>
+        new(HeaderPrefix + name, Encoding.UTF8.GetBytes(value[..Math.Min(value.Length, MaxHeaderLength)]));
+
+    private async Task<Failure?> AttemptAsync(PendingRecord record)
+    {
+        // Outside the try block: a disposed container is not the record's fault.
+        AsyncServiceScope scope = scopes.CreateAsyncScope();
+        using Activity? span = ClientTelemetry.StartProcess(record.Raw, Group);
+        long started = clock.GetTimestamp();
+        Func<IServiceProvider, CancellationToken, Task>? handle = null;
+        Failure? failure = null;
+        try
+        {
+            await using (scope.ConfigureAwait(false))
+            {
+                handle = binding.Bind(record.Raw);
+                await handle(scope.ServiceProvider, record.Window.Closed).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e)
+        {
+            span?.SetTag("error.type", e.GetType().FullName).SetStatus(ActivityStatusCode.Error, e.Message);
+            failure = handle is null ? new(e, IsRetriable: false) : Classify(e);
+        }
+
+        HandlerTelemetry.Duration.Record(
+            clock.GetElapsedTime(started).TotalSeconds, HandlerTelemetry.Tags(Group, record, failure?.Error));
+        return failure;
+    }
+
+    private Failure Classify(Exception error)
+    {
+        try
+        {
+            return new(error, options.ShouldRetry?.Invoke(error) ?? true);
+        }
+        catch (Exception e)
+        {
+            return new(new AggregateException("ShouldRetry threw an exception", error, e), IsRetriable: true);
+        }
+    }
+
+    private async Task DeadLetterAsync(string topic, PendingRecord record, Exception error, int attempts)
+    {
+        ConsumedRecord<byte[], byte[]> raw = record.Raw;
+        ProducerRecord<byte[], byte[]> letter = new(topic, raw.Key, raw.Value)
+        {
+            Headers =
+            [
+                .. raw.Headers.Where(header => !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal)),
+                Header("topic", raw.Partition.Topic),
+                Header("partition", $"{raw.Partition.Partition}"),
+                Header("offset", $"{raw.Offset.Value}"),
+                Header("timestamp", $"{raw.Timestamp:O}"),
+                Header("group", Group),
+                Header("attempts", $"{attempts}"),
+                Header("error", $"{error.GetType()}: {error.Message}"),
+            ],
+        };
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await deadLetters.SendAsync(letter, record.Window.Closed).ConfigureAwait(false);
+                break;
+            }
+            catch (Exception e) when (!record.Window.Closed.IsCancellationRequested)
+            {
+                ReportBlocked(record, e, $"it failed ({error.Message}) and can't be written to '{topic}'");
+                await Task.Delay(Backoff(attempt), clock, record.Window.Draining).ConfigureAwait(false);
+            }
+        }
+
+        log.DeadLettered(error, Group, record.ToString(), topic);
+        HandlerTelemetry.DeadLetters.Add(1, HandlerTelemetry.Tags(Group, record, error));
+    }
+
+    private void ReportBlocked(PendingRecord record, Exception error, string reason)
+    {
+        status.Failures[record] = $"{record} blocks its partition: {reason}: {error.Message}";
+        log.Blocked(error, Group, record.ToString(), reason);
+    }
+
+    private TimeSpan Backoff(int attempt)
+    {
+        double first = options.RetryBackoff.TotalSeconds;
+        double jittered = first * Math.Pow(2, attempt - 1) * (1 + (Random.Shared.NextDouble() / 5));
+        return TimeSpan.FromSeconds(Math.Max(first, Math.Min(jittered, options.RetryBackoffMax.TotalSeconds)));
+    }
+
+    private sealed record Failure(Exception Error, bool IsRetriable);
+}

@@ -1,0 +1,65 @@
+using Broker.Testing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+using static Broker.Client.Hosting.Tests.Scenario;
+
+namespace Broker.Client.Hosting.Tests;
+
+public sealed class BrokerRegistrationTests
+{
+    [Theory]
+    [InlineData("BootstrapServers=a:1,b:2")]
+    [InlineData("BootstrapServers:0=a:1 BootstrapServers:1=b:2")]
+    public void Options_bind_from_a_section_and_its_subsections(string servers)
+    {
+        OptionSource source = OptionSource.From(Section(
+            $"{servers} ClientId=shop producer:KeyHash=Crc32 Consumer:Rack=east Consumer:MinBytes=2 "
+            + "Handlers:pay:RateLimit=0.5 Handlers:pay:Consumer:MinBytes=3"));
+
+        Assert.Equal(ClientOptions.For("a:1,b:2").BootstrapServers, source.Client().BootstrapServers);
+        Assert.Equal("shop", source.Client().ClientId);
+        Assert.Equal(KeyHash.Crc32, source.Producer().KeyHash);
+        Assert.Equal(
+            new() { RateLimit = 0.5, Consumer = new() { GroupId = "pay", Rack = "east", MinBytes = 3 } },
+            source.Handler("pay"));
+        Assert.Equal(2, source.Handler("other").Consumer.MinBytes);
+    }
+
+    [Fact]
+    [Trait("Tier", "Default")]
+    public async Task Mistakes_fail_the_start_and_name_their_cause()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await CheckAsync("BootstrapServers=nonsense", "host:port");
+        await CheckAsync("BootstrapServers=", "BootstrapServers");
+        await CheckAsync("ClientName=x", "ClientName");
+        await CheckAsync("Producer:Linger=soon", "Broker:Producer:Linger");
+        await CheckAsync("Handlers:pay:Concurrency=2", "'Concurrency'");
+        await CheckAsync("Handlers:pay:MaxConcurrency=0", "MaxConcurrency must");
+        await CheckAsync("Handlers:pay:RateLimit=NaN", "RateLimit must");
+        await CheckAsync("Handlers:pay:RetryBackoff=200", "hh:mm:ss");
+        await CheckAsync("Handlers:pay:DeadLetterTopic=in", "DeadLetterTopic must not");
+        await CheckAsync("Handlers:pay:DeadLetterTopic=a/b", "not a valid topic name");
+        await CheckAsync("ClientId=valid", "Unable to resolve service");
+        await CheckAsync("ClientId=valid", "Uri has no serde", broker => broker.AddProducer<string, Uri>());
+
+        async Task CheckAsync(string setting, string cause, Action<BrokerBuilder>? add = null)
+        {
+            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+            add ??= broker => broker.AddHandler<string, int, Handler>("in", "pay");
+            add(builder.Services.AddBroker(Section($"BootstrapServers={cluster.BootstrapServers} {setting}")));
+            using IHost host = builder.Build();
+            Exception error = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync(Token));
+            Assert.Contains(cause, error.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void A_second_client_is_rejected() => Assert.Throws<InvalidOperationException>(
+        () => new ServiceCollection().AddBroker("a:1").Services.AddBroker("b:2"));
+
+    private static IConfigurationSection Section(string settings) => new ConfigurationBuilder()
+        .AddCommandLine([.. settings.Split(' ').Select(setting => $"Broker:{setting}")]).Build().GetSection("Broker");
+}

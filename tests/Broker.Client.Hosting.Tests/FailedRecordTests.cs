@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+using static Broker.Client.Hosting.Tests.Scenario;
+
+namespace Broker.Client.Hosting.Tests;
+
+[Trait("Tier", "Default")]
+public sealed class FailedRecordTests
+{
+    [Fact]
+    public async Task Retries_keep_key_order_and_failed_records_are_dead_lettered()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 4, keys: 1);
+        await using var raw = test.Client.CreateProducer<string, byte[]>();
+        await raw.SendAsync(new("in", "000000", []) { Headers = [new("source", [.. "web"u8])] }, Token);
+        await raw.SendAsync("in", "000000", null, Token);
+        ConcurrentQueue<long> calls = [];
+        await test.StartAsync(
+            new() { MaxAttempts = 3, DeadLetterTopic = "dead", ShouldRetry = error => error is not FormatException },
+            (record, _) =>
+            {
+                calls.Enqueue(record.Offset.Value);
+                if (calls.Count == 1 || record.Value == 1)
+                    throw new TaskCanceledException("bank timeout");
+                return record.Value == 2 || record.IsTombstone ? throw new FormatException() : Task.CompletedTask;
+            });
+        await test.UntilCommitted(6);
+
+        Assert.Equal([0, 0, 1, 1, 1, 2, 3, 5], calls);
+        var letters = await test.DeadLettersAsync();
+        Assert.Equal([[0, 0, 0, 1], [0, 0, 0, 2], [], null], letters.Select(byte[]? (letter) => letter.Value));
+        Assert.Equal(["1", "2", "4", "5"], Headers("dead-letter.offset"));
+        Assert.Equal(["3", "1", "1", "1"], Headers("dead-letter.attempts"));
+        Assert.Equal(["web"], Headers("source"));
+        Assert.Same(letters[0].Headers[0].Key, letters[1].Headers[0].Key);
+        Assert.EndsWith("bank timeout", Headers("dead-letter.error").First(), StringComparison.Ordinal);
+
+        IEnumerable<string> Headers(string name) => letters.SelectMany(letter => letter.Headers)
+            .Where(header => header.Key == name).Select(header => Encoding.UTF8.GetString(header.Value!));
+    }
+
+    [Fact]
+    public async Task A_record_is_committed_only_after_its_dead_letter_is_written()
+    {
+        await using Scenario test = await CreateAsync();
+        await LimitAsync("1024");
+        await test.SendAsync(0, 5);
+        IHost host = await test.StartAsync(
+            new() { DeadLetterTopic = "dead" },
+            (record, _) => record.Value == 2 ? throw new IOException(new string('x', 2000)) : Task.CompletedTask);
+        await UntilHealth(host, "can't be written to 'dead'");
+        await test.UntilCommitted(2);
+
+        await LimitAsync("100000");
+        await test.UntilCommitted(5);
+        await UntilHealth(host, null);
+        Assert.Equal("000002", Assert.Single(await test.DeadLettersAsync()).Key);
+
+        Task LimitAsync(string bytes) => test.Client.Admin.AlterTopicConfigsAsync(
+            "dead", new Dictionary<string, string?> { ["max.message.bytes"] = bytes }, [], Token);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Without_a_dead_letter_topic_a_failed_record_is_never_skipped(bool isRetriable)
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 5, keys: 1);
+        IHost host = await test.StartAsync(
+            new() { ShouldRetry = _ => isRetriable },
+            (record, _) => record.Value == 2 ? throw new IOException() : Task.CompletedTask);
+        await UntilHealth(host, "in-0 offset 2 blocks its partition");
+        await host.StopAsync(Token);
+        await test.StartAsync(new());
+        await test.UntilCommitted(5);
+
+        Assert.Equal([0, 1, 2, 3, 4], test.Handled);
+    }
+}

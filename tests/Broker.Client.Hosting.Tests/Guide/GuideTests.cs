@@ -1,0 +1,31 @@
+using System.Text.RegularExpressions;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Client.Hosting.Tests.Guide;
+
+public sealed class GuideTests
+{
+    [Theory]
+    [InlineData("sdk-hosting.md", "HostingGuideTests.cs", typeof(HandlerOptions))]
+    [InlineData("sdk-testing.md", "TestingGuideTests.cs", typeof(TestClusterOptions))]
+    public void A_page_shows_its_compiled_snippets_and_names_every_option(string page, string source, Type options)
+    {
+        IEnumerable<string> compiled = Find(source, "( *)// <snippet>\n(.*?) *// </snippet>")
+            .Select(match => Regex.Replace(match.Groups[2].Value, $"(?m)^{match.Groups[1].Value}", ""));
+        IEnumerable<string> named = Find(page, @"`(\w+)`").Select(match => match.Groups[1].Value);
+
+        Assert.NotEmpty(compiled);
+        Assert.Equal(compiled, Blocks(page, "csharp"));
+        Assert.Empty(options.GetProperties().Select(option => option.Name).Except(named));
+    }
+
+    internal static IEnumerable<string> Blocks(string page, string language) =>
+        Find(page, $"```{language}\n(.*?)```").Select(match => match.Groups[1].Value);
+
+    private static MatchCollection Find(string resource, string pattern)
+    {
+        using StreamReader reader = new(typeof(GuideTests).Assembly.GetManifestResourceStream(resource)!);
+        return Regex.Matches(reader.ReadToEnd(), pattern, RegexOptions.Singleline);
+    }
+}

@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using Broker.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+
+namespace Broker.Client.Hosting.Tests;
+
+internal delegate Task Handle(ConsumedRecord<string, int> record, CancellationToken token);
+
+/// <summary>A cluster with the topics "in" and "dead", and hosts that read "in" as the group "workers".</summary>
+internal sealed class Scenario(TestCluster cluster) : IAsyncDisposable
+{
+    private readonly List<IHost> _hosts = [];
+
+    public static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public TestCluster Cluster => cluster;
+
+    public BrokerClient Client { get; } = BrokerClient.Create(cluster.ClientOptions);
+
+    /// <summary>The values for which a handler returned.</summary>
+    public ConcurrentQueue<int> Handled { get; } = [];
+
+    public ConcurrentQueue<object> DisposedHandlers { get; } = [];
+
+    public static async Task<Scenario> CreateAsync(int partitions = 1, int brokers = 1)
+    {
+        TestCluster cluster = await TestCluster.StartAsync(brokers, Token);
+        await cluster.CreateTopicAsync("in", partitions, Token);
+        await cluster.CreateTopicAsync("dead", 1, Token);
+        return new Scenario(cluster);
+    }
+
+    public static Task Until(Func<bool> condition) => Until(() => Task.FromResult(condition()));
+
+    public static async Task Until(Func<Task<bool>> condition)
+    {
+        long deadline = Environment.TickCount64 + 60_000;
+        while (!await condition())
+        {
+            Assert.True(Environment.TickCount64 < deadline, "timed out waiting for a condition");
+            await Task.Delay(10, Token);
+        }
+    }
+
+    /// <summary>Waits until the health check reports a problem or, for null, none.</summary>
+    public static Task UntilHealth(IHost host, string? problem) => Until(async () =>
+    {
+        HealthReport report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Token);
+        return report.Status == HealthStatus.Healthy
+            ? problem is null
+            : problem is not null && report.Entries["broker"].Description!.Contains(problem, StringComparison.Ordinal);
+    });
+
+    public async Task SendAsync(int first, int count, int keys = int.MaxValue, int? partition = null)
+    {
+        await using var producer = Client.CreateProducer<string, int>();
+        foreach (int value in Enumerable.Range(first, count))
+            await producer.PostAsync(new("in", $"{value % keys:D6}", value) { Partition = partition }, Token);
+    }
+
+    public async Task<IHost> StartAsync(HandlerOptions options, Handle? handle = null)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddScoped(_ => new Handler(this, handle));
+        builder.Services.AddHealthChecks().AddBroker(timeout: TimeSpan.FromSeconds(1));
+        TimeSpan quick = TimeSpan.FromMilliseconds(20);
+        builder.Services.AddBroker(cluster.BootstrapServers).AddHandler<string, int, Handler>(
+            "in",
+            "workers",
+            _ => options with
+            {
+                RetryBackoff = quick / 4,
+                RetryBackoffMax = quick,
+                Consumer = options.Consumer with { AutoCommitInterval = quick, HeartbeatInterval = quick * 5 },
+            });
+        _hosts.Add(builder.Build());
+        await _hosts[^1].StartAsync(Token);
+        return _hosts[^1];
+    }
+
+    public async Task<long> CommittedAsync()
+    {
+        await using var consumer = Client.CreateConsumer<string, int>(new() { GroupId = "workers" });
+        long sum = 0;
+        foreach (int partition in Enumerable.Range(0, await consumer.PartitionCountAsync("in", Token)))
+            sum += (await consumer.CommittedAsync(new("in", partition), Token))?.Value ?? 0;
+        return sum;
+    }
+
+    public Task UntilCommitted(long count) => Until(async () => await CommittedAsync() == count);
+
+    public async Task<List<ConsumedRecord<string, byte[]>>> DeadLettersAsync()
+    {
+        await using var consumer = Client.CreateConsumer<string, byte[]>();
+        await consumer.AssignAsync([new Model.TopicPartition("dead", 0)], Token);
+        Model.Offset end = await consumer.ResolveAsync(new("dead", 0), StartPosition.Latest, Token);
+        var ends = consumer.Assignment.ToDictionary(partition => partition, _ => end);
+        return await consumer.ReadUntilAsync(ends, Token).ToListAsync(Token);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (IHost host in _hosts)
+            await ((IAsyncDisposable)host).DisposeAsync();
+        await Client.DisposeAsync();
+        await cluster.DisposeAsync();
+    }
+
+    internal sealed class Handler(Scenario scenario, Handle? handle) : IRecordHandler<string, int>, IDisposable
+    {
+        public async Task HandleAsync(ConsumedRecord<string, int> record, CancellationToken token)
+        {
+            await (handle?.Invoke(record, token) ?? Task.CompletedTask);
+            scenario.Handled.Enqueue(record.Value);
+        }
+
+        public void Dispose() => scenario.DisposedHandlers.Enqueue(this);
+    }
+}
