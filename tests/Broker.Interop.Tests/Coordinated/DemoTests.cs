@@ -13,6 +13,7 @@ public sealed class DemoTests
             Path.Combine(Tree.Scripts, "demo-orders"), ["--orders", "400"], "", TimeSpan.FromMinutes(3));
 
         Assert.Contains("is killed (SIGKILL)", printed, StringComparison.Ordinal);
+        Assert.Matches("Broker [123] is killed", printed);
         Assert.Contains("Every order was paid, and none twice", printed, StringComparison.Ordinal);
         Assert.Contains("Analytics got all 400 orders too", printed, StringComparison.Ordinal);
     }

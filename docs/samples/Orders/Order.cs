@@ -1,0 +1,17 @@
+using Broker.Client;
+
+namespace Orders;
+
+internal sealed record Order(string Id, long Cents)
+{
+    public const string Topic = "orders";
+
+    public static ISerde<Order> Serde { get; } = Serdes.Json<Order>();
+}
+
+internal sealed record Payment(Order Order, string Worker)
+{
+    public const string Topic = "payments";
+
+    public static ISerde<Payment> Serde { get; } = Serdes.Json<Payment>();
+}
