@@ -58,7 +58,7 @@ public sealed class RaftCommandTests(SharedCluster shared)
         await BrokerAsync("topic", "create", "raft-refusals", "-p", "2", "-r", "3", "-b", cluster.Bootstrap);
         await RefusesAsync("the partitions of raft-refusals are 0 to 1", "raft-refusals/2");
         await RefusesAsync("topic or partition does not exist", "others/0");
-        await RefusesAsync("write TOPIC/PARTITION", "raft-refusals");
+        await RefusesAsync("expected TOPIC/PARTITION", "raft-refusals");
 
         async Task RefusesAsync(string reason, string partition)
         {

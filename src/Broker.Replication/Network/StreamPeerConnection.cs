@@ -51,7 +51,8 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
             int length = BinaryPrimitives.ReadInt32LittleEndian(_prefix);
             uint rest = BinaryPrimitives.ReadUInt32LittleEndian(_prefix.AsSpan(4));
             if (length < 0 || length > maxLength || rest >> 8 > length)
-                throw new PeerConnectionException(PeerConnectionError.Protocol, $"{Remote}: a frame of {length} bytes");
+                throw new PeerConnectionException(
+                    PeerConnectionError.Protocol, $"{Remote}: invalid frame size {length}");
 
             body = SharedBuffer.Rent((int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(length, 1)));
             await stream.ReadExactlyAsync(body.Memory[..length], token);

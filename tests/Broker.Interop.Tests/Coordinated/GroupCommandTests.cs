@@ -74,7 +74,7 @@ public sealed class GroupCommandTests(SharedCluster cluster)
     [Fact]
     public async Task A_group_that_is_not_there_is_refused_by_name()
     {
-        await RefusesAsync("group 'nobody' can't be described: there is no such group", "describe", "nobody");
+        await RefusesAsync("group 'nobody' can't be described: the group does not exist", "describe", "nobody");
         await RefusesAsync("group 'nobody' was not deleted: The group does not exist", "delete", "nobody");
     }
 

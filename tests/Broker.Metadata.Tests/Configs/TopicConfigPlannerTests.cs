@@ -119,8 +119,8 @@ public sealed class TopicConfigPlannerTests
         Refused(
             Change(Three, 3, new ConfigChange("cleanup.policy", Append, "delete")),
             RefusalReason.InvalidConfig,
-            "'cleanup.policy' of the internal topic '__consumer_offsets' stays 'compact'");
-        Refused(Replace(Three, 3), RefusalReason.InvalidConfig, "stays 'compact'");
+            "'cleanup.policy' of the internal topic '__consumer_offsets' must remain 'compact'");
+        Refused(Replace(Three, 3), RefusalReason.InvalidConfig, "must remain 'compact'");
         Refused(
             Change(Three, 3, new ConfigChange("min.insync.replicas", Set, "3")),
             RefusalReason.InvalidConfig,
