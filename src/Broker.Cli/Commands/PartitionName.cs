@@ -13,6 +13,6 @@ internal static class PartitionName
         return at > 0
             && int.TryParse(text[(at + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
             ? (text[..at], partition)
-            : throw new UsageException($"{text}: write {Description}");
+            : throw new UsageException($"{text}: expected {Description}");
     }
 }

@@ -26,12 +26,12 @@ public sealed class SimulationOptionsTests
     }
 
     [Theory]
-    [InlineData("there is no world called 'moon'", "--world", "moon")]
+    [InlineData("unknown --world 'moon'", "--world", "moon")]
     [InlineData("--hours needs a value", "--hours")]
-    [InlineData("'0' is no value for --hours", "--hours", "0")]
-    [InlineData("'x' is no value for a seed", "x")]
-    [InlineData("'0' is no value for --seeds", "--seeds", "0")]
-    [InlineData("--hours goes neither with --trace", "--hours", "1", "--trace")]
+    [InlineData("'0' is invalid for --hours", "--hours", "0")]
+    [InlineData("'x' is invalid for a seed", "x")]
+    [InlineData("'0' is invalid for --seeds", "--seeds", "0")]
+    [InlineData("--hours cannot be combined with --trace", "--hours", "1", "--trace")]
     public void What_can_not_be_understood_is_named(string reason, params string[] arguments)
     {
         FormatException wrong = Assert.Throws<FormatException>(() => SimulationOptions.Parse(arguments));

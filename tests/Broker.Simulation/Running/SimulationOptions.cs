@@ -65,22 +65,22 @@ public sealed record SimulationOptions
     }
 
     private static WorldKind Kind(string name) => WorldKind.All.FirstOrDefault(kind => kind.Name == name)
-        ?? throw new FormatException($"there is no world called '{name}'; there are {WorldKind.Names}");
+        ?? throw new FormatException($"unknown --world '{name}'; use one of {WorldKind.Names}");
 
     private static int Number(string name, string text, int least) =>
         int.TryParse(text, CultureInfo.InvariantCulture, out int value) && value >= least
             ? value
-            : throw new FormatException($"'{text}' is no value for {name}: a whole number from {least} on");
+            : throw new FormatException($"'{text}' is invalid for {name}: use an integer of at least {least}");
 
     private static TimeSpan Hours(string text) =>
         double.TryParse(text, CultureInfo.InvariantCulture, out double hours) && hours is > 0 and < 10_000
             ? TimeSpan.FromHours(hours)
-            : throw new FormatException($"'{text}' is no value for --hours: a number above 0");
+            : throw new FormatException($"'{text}' is invalid for --hours: use a number above 0");
 
     private SimulationOptions Complete()
     {
         if (Time is not null && (Trace || Seeds != 1))
-            throw new FormatException("--hours goes neither with --trace nor with --seeds");
+            throw new FormatException("--hours cannot be combined with --trace or --seeds");
 
         bool isSoak = Time is not null;
         return this with
