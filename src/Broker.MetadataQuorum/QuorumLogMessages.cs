@@ -6,53 +6,54 @@ namespace Broker.MetadataQuorum;
 /// <summary>What an operator hears of the metadata group.</summary>
 internal static partial class QuorumLogMessages
 {
-    [LoggerMessage(1, LogLevel.Information, "Leads the metadata group in term {Term}")]
+    [LoggerMessage(1, LogLevel.Information, "Elected metadata leader in term {Term}")]
     public static partial void Leads(this ILogger log, long term);
 
-    [LoggerMessage(2, LogLevel.Information, "Leads the metadata group no more; its term was {Term}")]
+    [LoggerMessage(2, LogLevel.Information, "Lost the metadata leadership of term {Term}")]
     public static partial void LeadsNoMore(this ILogger log, long term);
 
-    [LoggerMessage(3, LogLevel.Information, "Founded cluster {Cluster}")]
+    [LoggerMessage(3, LogLevel.Information, "Bootstrapped cluster {Cluster}")]
     public static partial void ClusterFounded(this ILogger log, ClusterId cluster);
 
-    [LoggerMessage(4, LogLevel.Debug, "A proposal was refused, since the image moved: {Reason}")]
+    [LoggerMessage(4, LogLevel.Debug, "Rejected a metadata proposal that conflicts with a concurrent change: {Reason}")]
     public static partial void ProposalConflicts(this ILogger log, string reason);
 
-    [LoggerMessage(5, LogLevel.Critical, "The metadata log can't go on; the broker must stop")]
+    [LoggerMessage(5, LogLevel.Critical, "Fatal error in the metadata log; stopping the broker")]
     public static partial void Failed(this ILogger log, Exception reason);
 
-    [LoggerMessage(6, LogLevel.Information, "Votes in the metadata group; voters are {Voters}, entry {Index} applied")]
+    [LoggerMessage(6, LogLevel.Information,
+        "Joined the metadata quorum as a voter at index {Index}; the voters are {Voters}")]
     public static partial void Votes(this ILogger log, string voters, long index);
 
-    [LoggerMessage(7, LogLevel.Information, "Follows the metadata group without a vote")]
+    [LoggerMessage(7, LogLevel.Information, "Following the metadata quorum as an observer")]
     public static partial void Follows(this ILogger log);
 
     [LoggerMessage(8, LogLevel.Warning,
-        "The configured metadata voters are {Configured}; the log's are {InForce}, and these count")]
+        "The configured metadata voters are {Configured}; using {InForce} from the metadata log instead")]
     public static partial void VotersDiffer(this ILogger log, string configured, string inForce);
 
     [LoggerMessage(9, LogLevel.Error,
-        "This broker was a metadata voter, but {Reason}: it has no vote until it has rejoined the quorum")]
+        "This broker was a metadata voter, but {Reason}. It cannot vote until it has rejoined the quorum")]
     public static partial void VoteLost(this ILogger log, string reason);
 
     [LoggerMessage(10, LogLevel.Warning,
-        "Broker {Peer} says that the cluster was founded without this data directory: follows without a vote")]
+        "Broker {Peer} reports that the cluster was bootstrapped without this data directory; joining as an observer")]
     public static partial void FoundedWithout(this ILogger log, BrokerId peer);
 
     [LoggerMessage(11, LogLevel.Information,
-        "Waits for all metadata voters, to found the cluster: no answer from {Missing}")]
+        "Waiting for all metadata voters to bootstrap the cluster; no response from {Missing}")]
     public static partial void WaitsForFounders(this ILogger log, string missing);
 
-    [LoggerMessage(13, LogLevel.Information, "The metadata voters were {Before} and are {Now} now")]
+    [LoggerMessage(13, LogLevel.Information, "Metadata voters changed from {Before} to {Now}")]
     public static partial void VotersChanged(this ILogger log, string before, string now);
 
-    [LoggerMessage(14, LogLevel.Information, "Is getting ready for a place beside the metadata voters {Voters}")]
+    [LoggerMessage(14, LogLevel.Information, "Preparing to join the metadata voters {Voters}")]
     public static partial void Prepared(this ILogger log, string voters);
 
     [LoggerMessage(15, LogLevel.Warning,
-        "Was removed from the metadata voters, which are {Voters} now: deletes its log and follows without a vote")]
+        "Removed from the metadata voters (now {Voters}); deleting the local metadata log and becoming an observer")]
     public static partial void Left(this ILogger log, string voters);
 
-    [LoggerMessage(12, LogLevel.Warning, "Broker {Peer} sent a message about metadata that can't be read")]
+    [LoggerMessage(12, LogLevel.Warning, "Broker {Peer} sent a malformed metadata message")]
     public static partial void Unreadable(this ILogger log, BrokerId peer, Exception reason);
 }

@@ -13,9 +13,9 @@ public sealed class HealingTests
 {
     private const string Topic = "healing";
     private const int Partitions = 4;
-    private const string Counts = "votes and counts again";
-    private const string Quarantined = "is damaged and quarantined";
-    private const string Filled = "is filled again, and out of quarantine";
+    private const string Counts = "resumed voting";
+    private const string Quarantined = "is corrupt and quarantined";
+    private const string Filled = "re-replicated and out of quarantine";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class HealingTests
         one.Start();
         await cluster.WaitUntilReadyAsync();
         await SaysAsync(one, before, Filled, 2);
-        await SaysAsync(one, before, "Cut a torn tail", 1);
+        await SaysAsync(one, before, "truncated a torn tail", 1);
         Assert.Equal(2, Count(one, before, Quarantined));
         await load.HealthyAsync();
     }
@@ -128,7 +128,7 @@ public sealed class HealingTests
         Directory.Delete(Path.Combine(cluster.DataOf(3), "votes"), recursive: true);
         three.Start();
         await cluster.WaitUntilReadyAsync();
-        await SaysAsync(three, before, "Votes are lost", 1);
+        await SaysAsync(three, before, "Lost the vote journal", 1);
         await SaysAsync(three, before, Counts, replicas);
         await load.HealthyAsync();
         Assert.Equal(0, Count(three, before, Quarantined));

@@ -90,7 +90,7 @@ public sealed class RebuildTests
         await cluster.Broker(3).KillAsync();
         await Deadline.UntilAsync("the metadata leader to say why nothing is rebuilt", Limit, () => Task.FromResult(
             cluster.Brokers.Any(broker => broker.Printed.Contains(
-                "no broker that could take a replica has that much room", StringComparison.Ordinal))));
+                "no eligible broker has enough disk space", StringComparison.Ordinal))));
         StockClientException health = await Assert.ThrowsAsync<StockClientException>(
             () => cluster.RunAsync("cluster", "health"));
         Assert.Contains("no other broker has disk space for 5", health.Message, StringComparison.Ordinal);

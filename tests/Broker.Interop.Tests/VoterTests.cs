@@ -37,7 +37,7 @@ public sealed class VoterTests
         JsonNode listed = await VotersAsync(cluster.Bootstrap, "list");
         Assert.Equal([1, 2, 4], IdsOf(listed["voters"]!));
         Assert.Contains(
-            "The configured metadata voters are 1, 2, 3; the log's are 1, 2, 4",
+            "The configured metadata voters are 1, 2, 3; using 1, 2, 4",
             cluster.Broker(1).Printed,
             StringComparison.Ordinal);
 

@@ -17,25 +17,26 @@ internal static partial class ReplicationLog
     [LoggerMessage(3103, LogLevel.Information, "{Partition}: replayed {Entries} entries in {Elapsed}")]
     public static partial void Replayed(this ILogger log, PartitionId partition, long entries, TimeSpan elapsed);
 
-    [LoggerMessage(3105, LogLevel.Information, "{Partition}: filled by its leader; votes and counts again")]
+    [LoggerMessage(3105, LogLevel.Information, "{Partition}: caught up with the leader and resumed voting")]
     public static partial void Readmitted(this ILogger log, PartitionId partition);
 
-    [LoggerMessage(3106, LogLevel.Error, "{Partition}: the disk is full; refusing appends, handing leadership over")]
+    [LoggerMessage(3106, LogLevel.Error,
+        "{Partition}: out of disk space; rejecting writes and transferring leadership")]
     public static partial void StorageFull(this ILogger log, PartitionId partition);
 
     [LoggerMessage(3125, LogLevel.Error,
-        "{Partition}: nothing can be written any more ({Failure}); refusing appends, handing leadership over")]
+        "{Partition}: storage failure ({Failure}); rejecting writes and transferring leadership")]
     public static partial void StorageFailed(this ILogger log, PartitionId partition, string failure);
 
-    [LoggerMessage(3107, LogLevel.Information, "{Partition}: the disk takes records again")]
+    [LoggerMessage(3107, LogLevel.Information, "{Partition}: the disk accepts writes again")]
     public static partial void StorageRecovered(this ILogger log, PartitionId partition);
 
     [LoggerMessage(3108, LogLevel.Warning,
-        "{Partition}: broker {Holder} holds the log start back at {HeldAt}: it has not got what lies up to {Wanted}")]
+        "{Partition}: cannot advance the log start from entry {HeldAt} to {Wanted} until broker {Holder} catches up")]
     public static partial void LogStartHeld(
         this ILogger log, PartitionId partition, BrokerId holder, LogIndex heldAt, LogIndex wanted);
 
-    [LoggerMessage(3109, LogLevel.Critical, "Replication cannot go on; the broker has to stop")]
+    [LoggerMessage(3109, LogLevel.Critical, "Fatal replication error; stopping the broker")]
     public static partial void Fatal(this ILogger log, Exception failure);
 
     [LoggerMessage(
@@ -43,38 +44,39 @@ internal static partial class ReplicationLog
     public static partial void CatchUpFailed(
         this ILogger log, PartitionId partition, LogIndex from, LogIndex last, BrokerId peer, string reason);
 
-    [LoggerMessage(3112, LogLevel.Information, "Handed over {Count} of {All} leaderships in {Elapsed}")]
+    [LoggerMessage(3112, LogLevel.Information, "Transferred leadership of {Count} of {All} partitions in {Elapsed}")]
     public static partial void Drained(this ILogger log, int count, int all, TimeSpan elapsed);
 
     [LoggerMessage(3114, LogLevel.Error,
-        "{Partition}: quarantined, {Damage}. It neither votes nor leads nor counts until a leader has filled it again")]
+        "{Partition}: quarantined a corrupt replica: {Damage}. It cannot vote, lead or join the ISR until it is "
+        + "re-replicated")]
     public static partial void Quarantined(this ILogger log, PartitionId partition, LogDamage damage);
 
-    [LoggerMessage(3115, LogLevel.Warning, "{Partition}: no checkpoint at the end: {Reason}")]
+    [LoggerMessage(3115, LogLevel.Warning, "{Partition}: failed to write a checkpoint on close: {Reason}")]
     public static partial void CheckpointFailed(this ILogger log, PartitionId partition, string reason);
 
-    [LoggerMessage(3113, LogLevel.Information, "{Partition}: deleted")]
+    [LoggerMessage(3113, LogLevel.Information, "{Partition}: deleted the local replica")]
     public static partial void Deleted(this ILogger log, PartitionId partition);
 
     [LoggerMessage(3116, LogLevel.Information,
-        "{Partition}: broker {Leader} no longer has what is missing here; the log begins anew behind entry {Index}, "
-        + "with the state of entry {Applied}")]
+        "{Partition}: broker {Leader} no longer retains the missing entries; installing its snapshot of entry "
+        + "{Applied} and restarting the log after entry {Index}")]
     public static partial void BeginsAnew(
         this ILogger log, PartitionId partition, BrokerId leader, LogIndex index, LogIndex applied);
 
-    [LoggerMessage(3117, LogLevel.Warning, "{Partition}: the disk refused the base to begin anew from: {Reason}")]
+    [LoggerMessage(3117, LogLevel.Warning, "{Partition}: failed to store the leader's snapshot: {Reason}")]
     public static partial void BaseRefused(this ILogger log, PartitionId partition, string reason);
 
     [LoggerMessage(3122, LogLevel.Warning,
-        "{Partition}: relaxed, and the power failed: the log ends at entry {Index}, offset {Offset}, and may lack what "
-        + "was acknowledged behind. It abstains until a leader has filled it; where too few others are left, a leader "
-        + "needs the votes of all voters, {Voters}, and waits for them")]
+        "{Partition}: power was lost with relaxed durability. Acknowledged records after entry {Index}, offset "
+        + "{Offset}, may be missing, so the replica abstains until it has caught up. If a majority lost power, an "
+        + "election needs all voters: {Voters}")]
     public static partial void LacksTail(
         this ILogger log, PartitionId partition, LogIndex index, Offset offset, VoterSet voters);
 
     [LoggerMessage(3123, LogLevel.Error,
-        "{Partition}: leads in term {Term} by the votes of all, because the power failed under too many: what was "
-        + "acknowledged behind entry {Index}, from offset {Offset} on, is lost")]
+        "{Partition}: unclean election in term {Term} after a majority lost power. Records after entry {Index}, "
+        + "from offset {Offset} on, may be lost")]
     public static partial void ElectedByAll(
         this ILogger log, PartitionId partition, Term term, LogIndex index, Offset offset);
 
@@ -89,46 +91,43 @@ internal static partial class ReplicationLog
     public static partial void ElectedWithUncertainTails(
         this ILogger log, PartitionId partition, Term term, Offset offset);
 
-    [LoggerMessage(3118, LogLevel.Error, "{Partition}: read again in the background, and damaged: {Damage}")]
+    [LoggerMessage(3118, LogLevel.Error, "{Partition}: the scrubber found corrupt data: {Damage}")]
     public static partial void ScrubMetDamage(this ILogger log, PartitionId partition, LogDamage damage);
 
-    [LoggerMessage(3119, LogLevel.Warning, "{Partition}: could not be read again in the background: {Reason}")]
+    [LoggerMessage(3119, LogLevel.Warning, "{Partition}: scrub failed: {Reason}")]
     public static partial void ScrubFailed(this ILogger log, PartitionId partition, string reason);
 
     [LoggerMessage(3120, LogLevel.Information,
-        "All logs were read again: {Bytes} bytes in {Elapsed}, damage met {Damaged} times")]
+        "Scrubbed all logs: {Bytes} bytes in {Elapsed}, {Damaged} corruptions found")]
     public static partial void Scrubbed(this ILogger log, long bytes, TimeSpan elapsed, int damaged);
 
     [LoggerMessage(3121, LogLevel.Warning,
-        "Reading all logs again took {Elapsed}, longer than log.scrub.interval.ms ({Interval}): allow it more by "
-        + "log.scrub.bytes.per.second")]
+        "Scrubbing took {Elapsed}, longer than log.scrub.interval.ms ({Interval}). Raise log.scrub.bytes.per.second")]
     public static partial void ScrubIsSlow(this ILogger log, TimeSpan elapsed, TimeSpan interval);
 
     [LoggerMessage(3130, LogLevel.Error,
-        "{Partition}: there is no checkpoint of what came of the entries before {First}, where the log begins, or "
-        + "begins to be whole. It is asked for from whoever leads; until then this replica leads only if nobody else "
-        + "does")]
+        "{Partition}: no checkpoint covers the entries before {First}; requesting a snapshot from the leader. Until "
+        + "then this replica leads only if no other can")]
     public static partial void StateLost(this ILogger log, PartitionId partition, LogIndex first);
 
     [LoggerMessage(3131, LogLevel.Error,
-        "{Partition}: leads, though what came of the entries before {First} is lost and nobody could give it: the "
-        + "records are whole, but producers that wrote nothing since are forgotten, and a repetition of what they "
-        + "wrote before would be taken for new")]
+        "{Partition}: leading without the producer state before entry {First}, which no replica could supply. "
+        + "Records are intact, but retries of older batches may create duplicates")]
     public static partial void GoesOnWithoutState(this ILogger log, PartitionId partition, LogIndex first);
 
-    [LoggerMessage(3126, LogLevel.Warning, "{Partition}: a segment that a new replica needs is not read: {Reason}")]
+    [LoggerMessage(3126, LogLevel.Warning, "{Partition}: failed to read a segment for a new replica: {Reason}")]
     public static partial void PieceNotRead(this ILogger log, PartitionId partition, string reason);
 
     [LoggerMessage(3127, LogLevel.Information,
-        "{Partition}: compacted up to entry {Index}: read {Read} bytes, left {Written}, in {Elapsed}")]
+        "{Partition}: compacted up to entry {Index} from {Read} to {Written} bytes in {Elapsed}")]
     public static partial void Compacted(
         this ILogger log, PartitionId partition, LogIndex index, long read, long written, TimeSpan elapsed);
 
-    [LoggerMessage(3128, LogLevel.Warning, "{Partition}: compaction did not end, and begins over later: {Reason}")]
+    [LoggerMessage(3128, LogLevel.Warning, "{Partition}: compaction failed and will be retried: {Reason}")]
     public static partial void CompactionFailed(this ILogger log, PartitionId partition, string reason);
 
     [LoggerMessage(3129, LogLevel.Error,
-        "{Partition}: can't be compacted and goes on growing: the keys of one batch behind entry {Index} do not fit "
-        + "into log.cleaner.dedupe.buffer.size; give it more")]
+        "{Partition}: compaction is blocked and the log keeps growing: a batch after entry {Index} has too many "
+        + "keys. Raise log.cleaner.dedupe.buffer.size")]
     public static partial void CompactionIsStuck(this ILogger log, PartitionId partition, LogIndex index);
 }

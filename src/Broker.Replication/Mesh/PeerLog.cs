@@ -15,13 +15,13 @@ internal static partial class PeerLog
     [LoggerMessage(3003, LogLevel.Information, "Lost the connection to {Peer}: {Reason}")]
     public static partial void Disconnected(this ILogger log, PeerIdentity peer, string reason);
 
-    [LoggerMessage(3004, LogLevel.Warning, "The process of broker {Broker} is gone (process {Process})")]
+    [LoggerMessage(3004, LogLevel.Warning, "Broker {Broker} is down: process {Process} exited")]
     public static partial void ProcessGone(this ILogger log, BrokerId broker, ProcessIncarnation process);
 
-    [LoggerMessage(3005, LogLevel.Warning, "Refused {Peer} at {Address}: {Reason}")]
+    [LoggerMessage(3005, LogLevel.Warning, "Rejected {Peer} at {Address}: {Reason}")]
     public static partial void Refused(this ILogger log, PeerIdentity peer, string address, string reason);
 
-    [LoggerMessage(3006, LogLevel.Warning, "Refused by broker {Broker} at {Address}: {Reason}")]
+    [LoggerMessage(3006, LogLevel.Warning, "Rejected by broker {Broker} at {Address}: {Reason}")]
     public static partial void RefusedBy(this ILogger log, BrokerId broker, HostAndPort address, string reason);
 
     [LoggerMessage(3007, LogLevel.Information, "Cannot reach broker {Broker} at {Address}: {Reason}")]
@@ -30,9 +30,9 @@ internal static partial class PeerLog
     [LoggerMessage(3008, LogLevel.Warning, "Closed the peer connection from {Address}: {Reason}")]
     public static partial void BadConnection(this ILogger log, string address, string reason);
 
-    [LoggerMessage(3009, LogLevel.Error, "The handler of call {Method} from broker {Broker} failed")]
+    [LoggerMessage(3009, LogLevel.Error, "Failed to handle peer request {Method} from broker {Broker}")]
     public static partial void HandlerFailed(this ILogger log, PeerMethod method, BrokerId broker, Exception failure);
 
-    [LoggerMessage(3010, LogLevel.Warning, "No answer from broker {Broker} for {Silence}: connecting again")]
+    [LoggerMessage(3010, LogLevel.Warning, "No response from broker {Broker} for {Silence}; reconnecting")]
     public static partial void Silent(this ILogger log, BrokerId broker, TimeSpan silence);
 }

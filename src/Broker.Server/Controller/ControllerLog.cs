@@ -5,43 +5,36 @@ namespace Broker.Server.Controller;
 
 internal static partial class ControllerLog
 {
-    [LoggerMessage(2001, LogLevel.Warning, "Broker {Broker} is gone or silent: it is fenced.")]
+    [LoggerMessage(2001, LogLevel.Warning, "Fenced broker {Broker}: it is down or missed its heartbeats.")]
     public static partial void Fenced(ILogger logger, BrokerId broker);
 
     [LoggerMessage(2002, LogLevel.Information, "Registered as broker {Broker} at metadata index {Index}.")]
     public static partial void Registered(ILogger logger, BrokerId broker, long index);
 
-    [LoggerMessage(2003, LogLevel.Error, "The cluster refuses this broker: {Message}")]
+    [LoggerMessage(2003, LogLevel.Error, "The cluster rejected this broker's registration: {Message}")]
     public static partial void RegistrationRefused(ILogger logger, string message);
 
-    [LoggerMessage(2004, LogLevel.Warning, "A request to the metadata leader (broker {Leader}) failed: {Reason}")]
+    [LoggerMessage(2004, LogLevel.Information,
+        "No response from the metadata leader (broker {Leader}) to a {Reason} request; retrying.")]
     public static partial void CallFailed(ILogger logger, BrokerId leader, string reason);
 
-    [LoggerMessage(
-        2005,
-        LogLevel.Warning,
-        "Broker {Brokers} is gone for {Delay}: replicas of {Count} partitions are rebuilt elsewhere, {First} first.")]
+    [LoggerMessage(2005, LogLevel.Warning,
+        "Broker {Brokers} has been offline for {Delay}; re-replicating {Count} partitions to other brokers, "
+        + "starting with {First}.")]
     public static partial void Rebuilds(ILogger logger, string brokers, TimeSpan delay, int count, string first);
 
-    [LoggerMessage(
-        2006,
-        LogLevel.Warning,
-        "Replicas on broker {Brokers}, which is gone, can't be rebuilt: of {Count} partitions ({First} for one) every "
-        + "broker that lives has a replica already. Start another broker, or that one.")]
+    [LoggerMessage(2006, LogLevel.Warning,
+        "Cannot re-replicate {Count} partitions (such as {First}) of offline broker {Brokers}: every live broker "
+        + "already has a replica. Restart it or add a broker.")]
     public static partial void NoRoomToRebuild(ILogger logger, string brokers, int count, string first);
 
-    [LoggerMessage(
-        2007,
-        LogLevel.Error,
-        "Replicas on broker {Brokers}, which is gone, can't be rebuilt: of {Count} partitions ({First} for one) no "
-        + "majority of the replicas lives. Start one of their brokers again.")]
+    [LoggerMessage(2007, LogLevel.Error,
+        "Cannot re-replicate {Count} partitions (such as {First}) of offline broker {Brokers}: they have lost their "
+        + "quorum. Restart one of their brokers.")]
     public static partial void NoMajorityToRebuild(ILogger logger, string brokers, int count, string first);
 
-    [LoggerMessage(
-        2008,
-        LogLevel.Warning,
-        "Replicas on broker {Brokers}, which is gone, can't be rebuilt: of {Count} partitions ({First} for one) no "
-        + "broker that could take a replica has that much room on its disk. Make room, start another broker, or that "
-        + "one.")]
+    [LoggerMessage(2008, LogLevel.Warning,
+        "Cannot re-replicate {Count} partitions (such as {First}) of offline broker {Brokers}: no eligible broker "
+        + "has enough disk space. Restart it, free disk space or add a broker.")]
     public static partial void DisksFullToRebuild(ILogger logger, string brokers, int count, string first);
 }

@@ -6,9 +6,14 @@ namespace Broker.Server.Coordination;
 /// <summary>What is logged about the records of coordinators.</summary>
 internal static partial class CoordinationLog
 {
-    [LoggerMessage(Level = LogLevel.Error, Message = "{Partition} holds a record that is not understood: {Why}")]
+    [LoggerMessage(LogLevel.Error, "{Partition}: skipped an unreadable record: {Why}")]
     public static partial void Unreadable(ILogger logger, PartitionId partition, string why);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot create {Topic}, so clients that need it wait: {Reason}")]
+    [LoggerMessage(LogLevel.Warning,
+        "Cannot create internal topic {Topic}, so its coordinator is unavailable: {Reason}")]
     public static partial void TopicNotCreated(ILogger logger, string topic, string reason);
+
+    [LoggerMessage(2404, LogLevel.Information,
+        "Aborting the transaction of {TransactionalId}: it exceeded its timeout of {TimeoutMs} ms")]
+    public static partial void TransactionTimedOut(ILogger logger, string transactionalId, int timeoutMs);
 }

@@ -7,38 +7,37 @@ namespace Broker.Storage;
 internal static partial class LogMessages
 {
     [LoggerMessage(1001, LogLevel.Information,
-        "Recovered the log of {Group}: entries {First} to {Last} in {Segments} segments, "
-        + "{Scanned} entries read in {Elapsed}")]
+        "{Partition}: loaded entries {First} to {Last} in {Segments} segments; scanned {Scanned} in {Elapsed}")]
     public static partial void Recovered(
-        this ILogger logger, PartitionId group, LogIndex first, LogIndex last, int segments, long scanned,
+        this ILogger logger, PartitionId partition, LogIndex first, LogIndex last, int segments, long scanned,
         TimeSpan elapsed);
 
     [LoggerMessage(1002, LogLevel.Warning,
-        "Cut a torn tail of {Bytes} incomplete or corrupt bytes off the log of {Group} after entry {Last}")]
-    public static partial void CutTornTail(this ILogger logger, PartitionId group, long bytes, LogIndex last);
+        "{Partition}: truncated a torn tail of {Bytes} incomplete or corrupt bytes after entry {Last}")]
+    public static partial void CutTornTail(this ILogger logger, PartitionId partition, long bytes, LogIndex last);
 
     [LoggerMessage(1003, LogLevel.Error,
-        "The log of {Group} is damaged and quarantined: {Damage}. It neither votes nor leads until a leader "
-        + "has filled it again. Set aside: {SetAside}")]
-    public static partial void Quarantined(this ILogger logger, PartitionId group, LogDamage damage, string setAside);
+        "{Partition}: the log is corrupt and quarantined: {Damage}. The replica cannot vote, lead or join the ISR "
+        + "until it is re-replicated. Files kept: {SetAside}")]
+    public static partial void Quarantined(
+        this ILogger logger, PartitionId partition, LogDamage damage, string setAside);
 
     [LoggerMessage(1008, LogLevel.Information,
-        "The replica of {Group} was moved away from here and comes back, with an empty log: it neither votes nor leads "
-        + "until a leader has filled it")]
-    public static partial void ComesBack(this ILogger logger, PartitionId group);
+        "{Partition}: reassigned back to this broker with an empty log; abstaining until it has caught up")]
+    public static partial void ComesBack(this ILogger logger, PartitionId partition);
 
-    [LoggerMessage(1004, LogLevel.Information, "The log of {Group} is filled again, and out of quarantine")]
-    public static partial void Healed(this ILogger logger, PartitionId group);
+    [LoggerMessage(1004, LogLevel.Information, "{Partition}: re-replicated and out of quarantine")]
+    public static partial void Healed(this ILogger logger, PartitionId partition);
 
-    [LoggerMessage(1005, LogLevel.Warning,
-        "The checkpoint of {Group} is damaged and set aside: what its log still holds is replayed instead")]
-    public static partial void CheckpointDamaged(this ILogger logger, PartitionId group);
+    [LoggerMessage(1005, LogLevel.Warning, "{Partition}: the checkpoint is corrupt; replaying the log instead")]
+    public static partial void CheckpointDamaged(this ILogger logger, PartitionId partition);
 
     [LoggerMessage(1006, LogLevel.Information,
-        "Deleted {Segments} segments of {Group}: the log begins with entry {First} now")]
-    public static partial void DeletedSegments(this ILogger logger, PartitionId group, int segments, LogIndex first);
+        "{Partition}: deleted {Segments} segments; the log now starts at entry {First}")]
+    public static partial void DeletedSegments(
+        this ILogger logger, PartitionId partition, int segments, LogIndex first);
 
     [LoggerMessage(1007, LogLevel.Information,
-        "The log of {Group} is built anew: it begins behind entry {Index}, its records at {LogStart}")]
-    public static partial void Rebased(this ILogger logger, PartitionId group, LogIndex index, Offset logStart);
+        "{Partition}: installed a snapshot; the log starts after entry {Index}, at offset {LogStart}")]
+    public static partial void Rebased(this ILogger logger, PartitionId partition, LogIndex index, Offset logStart);
 }
