@@ -37,6 +37,16 @@ need_npm() {
     cp "$folder/package-lock.json" "$folder/node_modules/.installed-lock"
 }
 
+# Debian's package would start and enable a service. The tests need only its programs, so the unit is masked.
+need_prometheus() {
+    command -v prometheus >/dev/null && command -v promtool >/dev/null && return
+    if [ -d /run/systemd/system ] && ! command -v prometheus >/dev/null; then
+        as_root systemctl mask prometheus.service >&2
+    fi
+    need_packages prometheus
+    command -v promtool >/dev/null || need_packages promtool
+}
+
 # What breaks networks, clocks and disks.
 need_chaos_tools() {
     command -v ip >/dev/null && command -v nft >/dev/null && command -v mkfs.ext4 >/dev/null \
@@ -49,6 +59,7 @@ install_test_tools() {
     need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
         librdkafka-dev gcc libc6-dev pkg-config
     need_chaos_tools
+    need_prometheus
     need_node
     need_npm "$ROOT/tests/Broker.Interop.Tests/node"
 }

@@ -32,6 +32,7 @@ public sealed partial record BrokerEnvironment
             MetadataStore = new MetadataStore(files, time),
             Random = random,
             Loggers = loggers,
+            SummarizesLogs = true,
         };
     }
 

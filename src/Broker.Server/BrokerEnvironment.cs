@@ -41,4 +41,7 @@ public sealed partial record BrokerEnvironment
 
     /// <summary>The heap and file descriptors that this broker's default budgets are derived from.</summary>
     public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;
+
+    /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
+    internal bool SummarizesLogs { get; init; }
 }

@@ -6,6 +6,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Monitoring;
 using Broker.Server.Node;
 using Broker.Server.Recovery;
 using Broker.Server.Services;
@@ -29,6 +30,7 @@ public sealed class BrokerNode
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
     private readonly ILogger _logger;
+    private readonly PartitionLoggers _loggers;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ControlledShutdown _shutdown;
@@ -40,7 +42,11 @@ public sealed class BrokerNode
     {
         _options = DerivedDefaults.Apply(options, environment.Limits);
         Security = new NodeSecurity(_options, environment, () => Cluster!);
-        _environment = environment with { PeerNetwork = Security.PeerNetwork };
+        _loggers = new PartitionLoggers(
+            environment.Loggers,
+            new PartitionNames(() => Cluster?.Image ?? ClusterImage.Empty),
+            environment.SummarizesLogs ? new LogBursts(environment.Time) : null);
+        _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers };
         _shutdown = new ControlledShutdown(new ShutdownOptions(), environment.Time);
         _logger = environment.Loggers.CreateLogger("Broker.Node");
         ResourceLog.Report(_logger, options, _options);
@@ -98,6 +104,10 @@ public sealed class BrokerNode
         {
             throw new RefusedByClusterException(newer.Message, newer);
         }
+        finally
+        {
+            _loggers.Flush();
+        }
     }
 
     /// <summary>
@@ -114,6 +124,8 @@ public sealed class BrokerNode
         var fence = new ClusterFence(_environment.Files, directory, Fail);
         fence.Check();
         using var storage = new NodeStorage(directory, _environment, _options);
+        using var metrics = new NodeMetrics(_options, _environment);
+        metrics.ObserveNode(this);
         var identity = new NodeIdentity(
             _options.Id, directory.Incarnation, ProcessIncarnation.New(_environment.Random))
         {
@@ -132,7 +144,7 @@ public sealed class BrokerNode
             MetadataSeat.For(_options, directory, storage.Resources.Reserve), peers.Channel, Fail, stop);
         try
         {
-            await ServeAsync(new NodeParts(identity, directory, storage, peers, listeners, log), stop);
+            await ServeAsync(new NodeParts(identity, directory, storage, peers, listeners, log, metrics), stop);
         }
         finally
         {
@@ -148,6 +160,7 @@ public sealed class BrokerNode
         control.Watch.Changed += () => parts.Peers.Follow(control.Watch.Image);
         control.Watch.Begin();
         _control = control;
+        control.Watch.Changed += _loggers.Names.Update;
 
         using var work = new NodeWork();
         await JoinClusterAsync(parts, control, stop);
@@ -240,11 +253,13 @@ public sealed class BrokerNode
             Transactions = replicas.Transactions,
             Deadlines = parts.Listeners.Deadlines,
             Ids = new RandomIds(new Random(_environment.Random.Next())),
-            Loggers = _environment.Loggers,
+            Loggers = _loggers.Inner,
         };
         ApiDispatcher handlers = HandlerTable.Create(
             services, _shutdown, new MeshBrokers(parts.Peers.Mesh), _environment.NewMeter("Broker.Server"));
         MeshBrokers.Serve(parts.Peers.Mesh, handlers, logger);
+        parts.Metrics.ObserveReplicas(parts.Peers, control, replicas);
+        parts.Metrics.ObserveClients(parts, services, handlers);
         return handlers;
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Testing.Faults;
 
 namespace Broker.Testing;
@@ -21,8 +22,8 @@ internal sealed class BrokerRun
     {
         _links = links;
         _peer = options.PeerAdvertised;
-        var real = BrokerEnvironment.Real(
-            TimeProvider.System, new Random(), new KillableLoggers(cluster.Loggers, _killed.Token));
+        var loggers = new LoggerLevels(new KillableLoggers(cluster.Loggers, _killed.Token), cluster.LogLevel);
+        var real = BrokerEnvironment.Real(TimeProvider.System, new Random(), loggers);
         _resources.Enqueue(real.Files as IDisposable);
         _files = new FencedFileSystem(real.Files);
         BrokerEnvironment environment = real.WithFiles(_files) with

@@ -34,6 +34,11 @@ public sealed record TestClusterOptions
     /// <summary>Receives the brokers' logs. Default: none.</summary>
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 
+    /// <summary>
+    /// The brokers' initial log level, which admin clients can change. Default: only <see cref="Loggers"/> filters.
+    /// </summary>
+    public LogLevel? LogLevel { get; init; }
+
     /// <summary>How long to wait for a broker to be ready or a leader to be elected. Default 60 s.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(60);
 

@@ -12,6 +12,7 @@ public sealed class DevCommandTests
 {
     private const int Brokers = 3;
     private const int PeerPortDistance = 100;
+    private const int HttpPortDistance = 200;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact]
@@ -33,7 +34,31 @@ public sealed class DevCommandTests
         using var dev = new DevProcess(FirstFreePort());
         await dev.UntilUpAsync();
         string printed = await dev.StopAsync();
-        Assert.DoesNotContain("Nobody took", printed, StringComparison.Ordinal);
+        Assert.DoesNotContain("Timed out transferring", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task It_serves_the_metrics_of_all_brokers()
+    {
+        int port = FirstFreePort();
+        using var dev = new DevProcess(port);
+        await dev.UntilUpAsync();
+        using var http = new HttpClient();
+        await Deadline.UntilAsync("metrics of three brokers", Limit, async () =>
+        {
+            try
+            {
+                string text = await http.GetStringAsync(
+                    $"http://127.0.0.1:{port + HttpPortDistance}/metrics", TestContext.Current.CancellationToken);
+                return text.Split("\nbroker_ready{").Length - 1 == Brokers;
+            }
+            catch (HttpRequestException)
+            {
+                return false;
+            }
+        });
+
+        Assert.Contains($":{port + HttpPortDistance}/metrics", await dev.StopAsync(), StringComparison.Ordinal);
     }
 
     // The first of those that follow one another, for clients and for the brokers among themselves; nobody else's.
@@ -46,6 +71,7 @@ public sealed class DevCommandTests
             [
                 .. Enumerable.Range(first, Brokers)
                     .Concat(Enumerable.Range(first + PeerPortDistance, Brokers))
+                    .Append(first + HttpPortDistance)
                     .Select(port => new TcpListener(IPAddress.Loopback, port)),
             ];
             try

@@ -14,7 +14,7 @@ public sealed class LayeringTests
         "Configuration", "Timing", "Security",
         "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Groups",
         "Transactions",
-        "Services",
+        "Monitoring", "Services",
         "Network", "Handlers",
         "Environment", "Recovery", "Node", "Http",
     ];

@@ -15,6 +15,9 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
     /// <summary>"Cluster member … is too far behind the leader", at each entry until it has caught up.</summary>
     public const int MemberBehind = 74044;
 
+    /// <summary>"Replication … is failed": Raft's normal search for the end of a follower's log.</summary>
+    public const int LogMismatch = 74015;
+
     public ILogger CreateLogger(string categoryName) => new EngineLogger(loggers.CreateLogger(categoryName));
 
     public void AddProvider(ILoggerProvider provider) => loggers.AddProvider(provider);
@@ -38,7 +41,7 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
             Exception? exception,
             Func<TState, Exception?, string> formatter)
         {
-            if (eventId.Id is not (MemberUnavailable or MemberBehind))
+            if (eventId.Id is not (MemberUnavailable or MemberBehind or LogMismatch))
                 logger.Log(logLevel, eventId, state, exception, formatter);
         }
     }

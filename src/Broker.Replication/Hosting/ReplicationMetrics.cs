@@ -21,7 +21,15 @@ internal sealed class ReplicationMetrics : IDisposable
     {
         _meter = meter;
         _tag = new KeyValuePair<string, object?>("broker", broker.Value);
-        _flush = _meter.CreateHistogram<double>("broker.replication.flush", "s", "Duration of a shared log flush.");
+        _flush = _meter.CreateHistogram<double>(
+            "broker.replication.flush",
+            "s",
+            "Duration of a shared log flush.",
+            advice: new InstrumentAdvice<double>
+            {
+                HistogramBucketBoundaries =
+                    [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
+            });
         Count("broker.replication.appended", "By", "Bytes appended as leader.", () => _appendedBytes);
         Count("broker.replication.entries", "{entry}", "Entries appended as leader.", () => _appended);
         Count("broker.replication.written", "By", "Bytes written to logs, as leader or follower.", () => _writtenBytes);

@@ -29,6 +29,10 @@ public sealed record BrokerOptions
     /// <summary>Null if no HTTP is served.</summary>
     public HostAndPort? HttpBind { get; init; }
 
+    public MetricsOptions Metrics { get; init; } = new();
+
+    public LogFormat LogFormat { get; init; }
+
     /// <summary>Has no effect. Kept for compatibility.</summary>
     public required bool Rehearses { get; init; }
 

@@ -78,6 +78,8 @@ public static class BrokerOptionsLoader
             Transactions = Transactions(values),
             Groups = Groups(values),
             Authorization = AuthorizationSettings.Read(values),
+            Metrics = MonitoringSettings.Read(values),
+            LogFormat = values.Get(MonitoringSettings.Format),
             Security = new SecurityOptionsReader(values, errors).Read(),
             TailCacheBytes = values.Get(Settings.TailCacheBytes),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),

@@ -350,7 +350,7 @@ public static class Settings
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,
         ConsumerMigration,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
-        .. AuthorizationSettings.All,
+        .. AuthorizationSettings.All, .. MonitoringSettings.All,
         .. SecuritySettings.All,
     ];
 }

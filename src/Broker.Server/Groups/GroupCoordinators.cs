@@ -20,6 +20,8 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     // Never enumerated but to be sorted: its order is a hash's.
     private readonly ConcurrentDictionary<PartitionId, GroupCoordinator> _coordinators = new();
 
+    public GroupEvents Events => resources.Events;
+
     /// <summary>In the order of their partitions.</summary>
     public IReadOnlyList<GroupCoordinator> All() => [.. _coordinators.Values.OrderBy(each => each.Id)];
 

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Server.Configuration;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Server.Groups;
 
@@ -20,7 +21,9 @@ internal sealed record GroupResources
     /// <summary>Makes an id that was never made before, on any broker. Any thread.</summary>
     public required Func<Guid> NewId { get; init; }
 
-    public required ILogger Logger { get; init; }
+    public required ILogger Logger { get; init => (field, Events) = (value, new GroupEvents(value)); }
+
+    public GroupEvents Events { get; private init; } = new(NullLogger.Instance);
 
     public TimeProvider Time => Deadlines.Time;
 }

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.State;
@@ -26,6 +27,10 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
     /// <summary>All of them, in the order of their ids.</summary>
     public IReadOnlyList<ListedGroup> List() =>
         [.. table.Ids.Union(live.Ids).Order(StringComparer.Ordinal).Select(ListedOf)];
+
+    /// <summary>A copy of every committed offset.</summary>
+    public List<(string Group, TopicPartition Partition, long Offset)> Commits() =>
+        [.. table.Ids.SelectMany(table.OffsetsOf, (group, commit) => (group, commit.Key, commit.Value.Offset))];
 
     private ListedGroup ListedOf(string id)
     {

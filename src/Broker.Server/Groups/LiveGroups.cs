@@ -58,6 +58,7 @@ internal sealed class LiveGroups(
         ClassicGroup group = table.MetadataOf(id) is { } stored
             ? ClassicGroup.FromMetadata(stored.Metadata, resources.Groups, resources.NewId, Now)
             : new ClassicGroup(id, resources.Groups, resources.NewId);
+        group.ReportTo(resources.Events);
         _groups.Add(id, live = new LiveGroup(group, due));
         return live;
     }

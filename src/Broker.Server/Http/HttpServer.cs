@@ -25,12 +25,6 @@ namespace Broker.Server.Http;
 /// </summary>
 public sealed class HttpServer : IAsyncDisposable
 {
-    /// <summary>Every meter of the broker's own begins with this.</summary>
-    private const string Meters = "Broker.*";
-
-    /// <summary>Memory, collections and threads, as .NET measures them.</summary>
-    private const string Runtime = "System.Runtime";
-
     private const int MaxReadBufferBytes = 64 << 10;
 
     private readonly WebApplication _application;
@@ -115,7 +109,7 @@ public sealed class HttpServer : IAsyncDisposable
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListenerFactory(
             services.GetRequiredService<SocketTransportFactory>(), ResourceLimits.OfProcess().HttpConnections));
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
-            .AddMeter(Meters, Runtime)
+            .AddBrokerMeters()
             .AddPrometheusExporter());
         return builder.Build();
     }

@@ -13,6 +13,8 @@ namespace Broker.Server.Network;
 /// </summary>
 public sealed class ClientConnection : IDisposable
 {
+    internal const string IdleReason = "it was idle";
+
     /// <summary>Finished responses are sent together up to so many bytes.</summary>
     private const int GatheredBytes = 256 * 1024;
 
@@ -192,7 +194,10 @@ public sealed class ClientConnection : IDisposable
 
     private void Report(ClientLostException lost)
     {
-        if (Interlocked.Exchange(ref _cutOff, "") is { Length: > 0 } reason)
+        string? reason = Interlocked.Exchange(ref _cutOff, "");
+        if (reason == IdleReason)
+            NetworkLog.Ended(_logger, _session.Client.Address, reason);
+        else if (reason is { Length: > 0 })
             NetworkLog.Closed(_logger, _session.Client.Address, reason);
         else if (lost.InnerException is not null)
             NetworkLog.Ended(_logger, _session.Client.Address, lost.Message);

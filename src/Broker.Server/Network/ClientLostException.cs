@@ -12,4 +12,8 @@ public sealed class ClientLostException : Exception
         : base(message, cause)
     {
     }
+
+    /// <summary>Like every exception with a cause, this is an ordinary disconnect and logs no warning.</summary>
+    internal static ClientLostException MidRequest() =>
+        new("it disconnected in the middle of a request", new EndOfStreamException());
 }

@@ -275,6 +275,10 @@ public sealed class ClientSession : IDisposable
         {
             begun.Failure = lost;
         }
+        catch (OperationCanceledException cancelled) when (Closed.IsCancellationRequested)
+        {
+            begun.Failure = new ClientLostException("the connection closed during a request", cancelled);
+        }
         catch (Exception failed)
         {
             NetworkLog.RequestFailed(_logger, key, Client.Address, failed);

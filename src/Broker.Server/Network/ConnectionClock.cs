@@ -61,7 +61,7 @@ internal sealed class ConnectionClock(
         else if (sendBegun == 0 && Volatile.Read(ref _isMidFrame) && quiet >= limits.StallTime)
             cutOff("it stalled in the middle of a request");
         else if (sendBegun == 0 && quiet >= limits.IdleTime && isIdle())
-            cutOff("it was idle");
+            cutOff(ClientConnection.IdleReason);
         else if (!Volatile.Read(ref _isStopped))
             deadlines.Add(this, deadlines.After(NextLook));
     }

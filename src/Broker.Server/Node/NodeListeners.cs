@@ -24,6 +24,9 @@ internal sealed class NodeListeners : IDisposable
 
     public Deadlines Deadlines { get; }
 
+    /// <summary>Null until clients are served.</summary>
+    public ClientResources? Clients { get; private set; }
+
     public ImmutableArray<BrokerListener> Advertised =>
         [.. _listeners.Select(one => new BrokerListener(
             one.Options.Name, WithPort(one.Options.Advertised, one.Listener.BoundAddress)))];
@@ -51,7 +54,7 @@ internal sealed class NodeListeners : IDisposable
 
     public void Serve(IRequestDispatcher dispatcher, NodeSecurity security, NodeWork work, TimeSpan grace)
     {
-        var resources = new ClientResources(
+        ClientResources resources = Clients = new ClientResources(
             _options,
             dispatcher,
             _environment.Time,

@@ -10,4 +10,5 @@ internal sealed record NodeParts(
     NodeStorage Storage,
     NodePeers Peers,
     NodeListeners Listeners,
-    IMetadataLog Log);
+    IMetadataLog Log,
+    NodeMetrics Metrics);

@@ -313,7 +313,10 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
 
             _open.Remove(open.Id);
             if (_table.Find(open.Id) is { } state && TransactionRules.TimeOut(state, Now) is { } next)
+            {
+                CoordinationLog.TransactionTimedOut(_resources.Logger, open.Id, state.Timeout);
                 Write(new TransactionRecord(open.Id, next), _ => { });
+            }
         }
     }
 

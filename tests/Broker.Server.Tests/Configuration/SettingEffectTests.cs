@@ -77,10 +77,13 @@ public sealed class SettingEffectTests
         Assert.Equal((12, jitterTicks), (raft.ElectionTicks, raft.ElectionJitterTicks));
     }
 
-    // The executable, which this suite does not reference, starts the HTTP server.
+    // The executable, which this suite does not reference, sets up logging and starts the HTTP server.
     private static bool IsRead(string option) => Read.Contains(option)
-        || RepositoryFiles.Read("src", "Broker.Cli", "Commands", "Serving", "BrokerService.cs").Contains(
+        || (ServingSource("BrokerService.cs") + ServingSource("ServeCommand.cs")).Contains(
             option.Replace("BrokerOptions.", "options.", StringComparison.Ordinal), StringComparison.Ordinal);
+
+    private static string ServingSource(string file) =>
+        RepositoryFiles.Read("src", "Broker.Cli", "Commands", "Serving", file);
 
     private static IEnumerable<string> Samples(SettingDefinition setting) =>
         decimal.TryParse(setting.Default, CultureInfo.InvariantCulture, out decimal number)

@@ -8,7 +8,7 @@ namespace Broker.Cli.Commands.Dev;
 /// <summary>What is shown once the cluster is ready: who is there, and what to try.</summary>
 internal static class DevBanner
 {
-    public static void Show(TestCluster cluster)
+    public static void Show(TestCluster cluster, HostAndPort http)
     {
         IReadOnlyList<TestBroker> brokers = cluster.Brokers;
         var table = new Table().Border(TableBorder.Rounded).Title("Three brokers, ready");
@@ -24,6 +24,8 @@ internal static class DevBanner
         }
 
         AnsiConsole.Write(table);
+        AnsiConsole.WriteLine($"Metrics: http://{http}/metrics");
+        AnsiConsole.WriteLine($"Health:  http://{http}/health/ready");
         HostAndPort first = brokers[0].Options.Listeners[0].Advertised;
         AnsiConsole.WriteLine("Try, in another terminal:");
         AnsiConsole.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  kcat -L -b {first}"));

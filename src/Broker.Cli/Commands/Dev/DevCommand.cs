@@ -13,6 +13,11 @@ internal sealed class DevCommand : Command
         DefaultValueFactory = _ => 9092,
     };
 
+    private readonly Option<ushort?> _httpPort = new("--http-port")
+    {
+        Description = "Port for metrics and health checks [default: --port + 200, or a free port if that is in use]",
+    };
+
     private readonly Option<DirectoryInfo?> _data = new("--data")
     {
         Description = "The data directory; by default a temporary one that is deleted on exit",
@@ -24,6 +29,7 @@ internal sealed class DevCommand : Command
         : base("dev", "Run a three-broker development cluster in this process")
     {
         Options.Add(_port);
+        Options.Add(_httpPort);
         Options.Add(_data);
         Options.Add(_verbose);
         SetAction((parsed, stop) => RunAsync(parsed, stop));
@@ -32,11 +38,12 @@ internal sealed class DevCommand : Command
     private async Task RunAsync(ParseResult parsed, CancellationToken stop)
     {
         LogLevel level = parsed.GetValue(_verbose) ? LogLevel.Information : LogLevel.Warning;
-        using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, level));
+        using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, LogLevel.Trace));
         string? directory = parsed.GetValue(_data)?.FullName;
         try
         {
-            await new DevCluster(parsed.GetValue(_port), directory, loggers).RunAsync(DevBanner.Show, stop);
+            await new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level)
+                .RunAsync(DevBanner.Show, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

@@ -27,6 +27,7 @@ internal sealed partial class BrokerService(
         using var trimmer = new MemoryTrimmer();
         try
         {
+            using IDisposable? otlp = OtlpExport.Start(options, loggers);
             await using HttpServer? http = options.HttpBind is { } bind
                 ? await HttpServer.StartAsync(
                     bind, () => node.IsReady, node, loggers, stopping.Token)

@@ -39,7 +39,7 @@ internal sealed partial class ServeCommand : Command
     private static IHost Build(BrokerOptions options)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        ConsoleLogs.Add(builder.Logging, LogLevel.Trace); // LoggerLevels filters, and can be changed at run time.
+        ConsoleLogs.Add(builder.Logging, LogLevel.Trace, options.LogFormat); // LoggerLevels filters at run time.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Invocation.StopLimit);
         builder.Services.AddSingleton(options);
         builder.Services.AddSingleton(services => new BrokerNode(

@@ -73,7 +73,7 @@ internal sealed class Admission(
             return;
 
         members.Remove(member);
-        rebalance.MemberRemoved(now);
+        rebalance.MemberRemoved(now, "the group exceeds group.max.size");
     }
 
     private bool CanFollow(JoinAsk ask)
@@ -124,7 +124,7 @@ internal sealed class Admission(
         members.AwaitJoin(member, answer);
         deadlines.EndSession(member, now + FirstJoin);
         rebalance.MemberAdded(ask.ProtocolType);
-        rebalance.Prepare(now);
+        rebalance.Prepare(now, $"member {id} joined");
     }
 
     private void JoinAgain(JoinAsk ask, Action<JoinAnswer> answer, TimeSpan now)
@@ -145,7 +145,7 @@ internal sealed class Admission(
 
         members.Update(member, ask);
         members.AwaitJoin(member, answer);
-        rebalance.Prepare(now);
+        rebalance.Prepare(now, $"member {member.Id} rejoined ({ask.Reason ?? "subscription or metadata change"})");
     }
 
     /// <summary>
@@ -174,7 +174,7 @@ internal sealed class Admission(
         deadlines.RestartSession(member, now);
         if (rebalance.State != GroupState.Stable || members.ElectProtocol() != rebalance.ProtocolName)
         {
-            rebalance.Prepare(now);
+            rebalance.Prepare(now, $"static member {ask.InstanceId} restarted");
             return;
         }
 

@@ -26,6 +26,8 @@ namespace Broker.Server.Groups.Classic;
 /// </summary>
 public sealed class ClassicGroup
 {
+    private const string RestoredReason = "the group changed its protocol or exceeds group.max.size";
+
     private readonly MemberTable _members = new();
     private readonly PromisedIds _promised = new();
     private readonly GroupDeadlines _deadlines = new();
@@ -80,7 +82,7 @@ public sealed class ClassicGroup
         // The limit was lowered meanwhile: those that join first stay. Or nobody led it, because it comes from the
         // newer protocol: its work has to be shared out anew.
         if (group.MemberCount > options.MaxSize || (metadata.LeaderId is null && group.MemberCount > 0))
-            group._rebalance.Prepare(now);
+            group._rebalance.Prepare(now, RestoredReason);
 
         return group;
     }
@@ -221,6 +223,14 @@ public sealed class ClassicGroup
         };
     }
 
+    /// <summary>Call right after creating or restoring the group.</summary>
+    internal void ReportTo(GroupEvents events)
+    {
+        _rebalance.Events = events;
+        if (State == GroupState.PreparingRebalance)
+            events.Rebalancing(GroupId, Generation, RestoredReason);
+    }
+
     private static bool IsSame(string? said, string? known) => said is null || said == known;
 
     private ErrorCode Check(in MemberClaim claim, out GroupMember member)
@@ -254,7 +264,7 @@ public sealed class ClassicGroup
             return error;
 
         _members.Remove(member);
-        _rebalance.MemberRemoved(now);
+        _rebalance.MemberRemoved(now, $"member {member.Id} left");
         return ErrorCode.None;
     }
 
@@ -272,6 +282,7 @@ public sealed class ClassicGroup
         }
 
         _members.Remove(member);
-        _rebalance.MemberRemoved(now);
+        _rebalance.Events?.Expired(GroupId, member.Id, "session");
+        _rebalance.MemberRemoved(now, $"member {member.Id} timed out");
     }
 }

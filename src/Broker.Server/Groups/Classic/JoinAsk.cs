@@ -32,4 +32,7 @@ public sealed record JoinAsk
 
     /// <summary>From JoinGroup 9 on (KIP-814): a leader can be told that there is nothing to share out.</summary>
     public bool CanSkipAssignment { get; init; }
+
+    /// <summary>The client's reason for joining (KIP-800), for the log.</summary>
+    internal string? Reason { get; init; }
 }

@@ -24,6 +24,8 @@ internal sealed class Rebalance(
     private bool _newcomerSeen;
     private bool _assignmentIsWritten;
 
+    public GroupEvents? Events { get; set; }
+
     public GroupState State { get; private set; } = GroupState.Empty;
 
     /// <summary>Rises with every rebalance that all who are left have joined.</summary>
@@ -55,16 +57,16 @@ internal sealed class Rebalance(
         _newcomerSeen |= Generation == 0;
     }
 
-    public void MemberRemoved(TimeSpan now)
+    public void MemberRemoved(TimeSpan now, string reason)
     {
         if (State is GroupState.Stable or GroupState.CompletingRebalance)
-            Prepare(now);
+            Prepare(now, reason);
         else
             CompleteJoinIfAllJoined(now);
     }
 
     /// <summary>Begins a rebalance where none is under way.</summary>
-    public void Prepare(TimeSpan now)
+    public void Prepare(TimeSpan now, string reason)
     {
         if (State is GroupState.PreparingRebalance or GroupState.Dead)
             return;
@@ -90,6 +92,7 @@ internal sealed class Rebalance(
         }
 
         State = GroupState.PreparingRebalance;
+        Events?.Rebalancing(groupId, Generation, reason);
         CompleteJoinIfAllJoined(now);
     }
 
@@ -121,10 +124,10 @@ internal sealed class Rebalance(
         deadlines.Sync = GroupDeadlines.Never;
         List<GroupMember> owing = [.. members.All.Where(member => member.OwesSync)];
         foreach (GroupMember member in owing)
-            members.Remove(member);
+            RemoveLate(member);
 
         if (owing.Count > 0)
-            Prepare(now);
+            Prepare(now, $"member {owing[0].Id} sent no SyncGroup request");
     }
 
     /// <summary>The leader has shared out the work: durable first, then told.</summary>
@@ -201,7 +204,7 @@ internal sealed class Rebalance(
         {
             // A static member keeps its place until its session ends.
             if (late.InstanceId is null)
-                members.Remove(late);
+                RemoveLate(late);
         }
 
         if (members.Count == 0)
@@ -210,6 +213,12 @@ internal sealed class Rebalance(
             BeginGeneration(now);
         else
             deadlines.Join = now + Longer(members.LongestRebalanceTimeout, Patience);
+    }
+
+    private void RemoveLate(GroupMember member)
+    {
+        members.Remove(member);
+        Events?.Expired(groupId, member.Id, "rebalance");
     }
 
     private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
@@ -251,11 +260,12 @@ internal sealed class Rebalance(
         if (error != ErrorCode.None)
         {
             DropAssignment(error, now);
-            Prepare(now);
+            Prepare(now, $"storing the assignment failed with {error}");
             return;
         }
 
         State = GroupState.Stable;
+        Events?.Stabilized(groupId, Generation, members.Count);
         foreach (GroupMember member in members.All)
         {
             member.Assignment = parts.GetValueOrDefault(member.Id);

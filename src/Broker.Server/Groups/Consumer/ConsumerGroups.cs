@@ -153,6 +153,8 @@ internal sealed partial class ConsumerGroups(
                 live.Seen = known.Shapes;
             else
                 live.Sessions.Bear(lost, Now + resources.Groups.Consumers.HeartbeatInterval);
+            if (error == ErrorCode.None && records.Length > 0)
+                resources.Events.Changed(before, after, lost);
             live.Sessions.Timeout = SessionTimeoutOf(live.Id);
             live.Sessions.Follow(table.ConsumerOf(live.Id) ?? new ConsumerGroup(live.Id), Now);
             for (int i = 0; i < asks.Count; i++)

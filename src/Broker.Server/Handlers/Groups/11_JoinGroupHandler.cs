@@ -45,6 +45,7 @@ internal sealed class JoinGroupHandler(MembershipService members)
             Protocols = [.. request.Protocols.Select(each => new MemberProtocol(each.Name, each.Metadata))],
             RequiresKnownMember = context.Version >= 4,
             CanSkipAssignment = context.Version >= 9,
+            Reason = request.Reason is { Length: > 0 } reason ? reason : null,
         };
     }
 

@@ -58,7 +58,7 @@ internal sealed class FrameReader
         while (message.Count < length)
         {
             if (!await FillAsync(1))
-                throw new ClientLostException("it ended in the middle of a SASL message");
+                throw ClientLostException.MidRequest();
 
             int count = Math.Min(length - message.Count, _to - _from);
             message.AddRange(_small.AsSpan(_from, count));
@@ -88,7 +88,7 @@ internal sealed class FrameReader
         }
 
         if (!await FillAsync(LengthSize + RequestFrame.MinLength))
-            throw new ClientLostException("it disconnected in the middle of a request");
+            throw ClientLostException.MidRequest();
 
         ReadOnlySpan<byte> head = _small.AsSpan(_from + LengthSize);
         short key = BinaryPrimitives.ReadInt16BigEndian(head);
@@ -100,7 +100,7 @@ internal sealed class FrameReader
         // Waiting for memory is no silence of the client's.
         _clock.Received(midFrame: false);
         if (!await _account.TakeAsync(length))
-            throw new ClientLostException("it waited for memory");
+            throw new ClientLostException("it closed while waiting for memory", new OperationCanceledException());
 
         if (!HeapGuard.HasHeadroom(length))
         {
@@ -128,7 +128,7 @@ internal sealed class FrameReader
             {
                 int received = await _transport.ReceiveAsync(frame.Memory[got..]);
                 if (received == 0)
-                    throw new ClientLostException("it disconnected in the middle of a request");
+                    throw ClientLostException.MidRequest();
 
                 got += received;
                 _account.Progress(received);
@@ -163,7 +163,7 @@ internal sealed class FrameReader
 
             int received = await _transport.ReceiveAsync(_small.AsMemory(_to));
             if (received == 0)
-                return _to == 0 ? false : throw new ClientLostException("it disconnected in the middle of a request");
+                return _to == 0 ? false : throw ClientLostException.MidRequest();
 
             _to += received;
             _clock.Received(midFrame: true);

@@ -1,0 +1,139 @@
+# Prometheus alert rules. Adjust the lag, rebalance and disk thresholds to your workload.
+groups:
+  - name: broker
+    rules:
+      - alert: BrokerDown
+        expr: up{job=~"broker.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped"
+          description: Check the host and the log, and restart the broker.
+
+      - alert: BrokerNotReady
+        expr: broker_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} does not serve clients"
+          description: Check its log. It needs a majority of the metadata voters to start.
+
+      - alert: NoMetadataLeader
+        expr: sum by (job) (broker_metadata_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The metadata quorum has no leader"
+          description: Start a majority of the metadata voters.
+
+      - alert: LeaderlessPartitions
+        expr: max by (job) (broker_partitions_leaderless) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions have no leader"
+          description: Run broker cluster health and start a majority of their replicas.
+
+      - alert: UnderMinIsrPartitions
+        expr: sum by (job) (broker_partitions_under_min_isr) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions reject acks=all writes"
+          description: Run broker cluster health and restore the missing replicas.
+
+      - alert: UnderReplicatedPartitions
+        expr: sum by (job) (broker_partitions_under_replicated) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions are under-replicated"
+          description: Run broker cluster health. Do not stop another broker.
+
+      - alert: ReplicasAbstaining
+        expr: broker_replication_abstaining > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} has replicas that cannot vote"
+          description: Check that their leaders are up and that re-replication makes progress.
+
+      - alert: CorruptDataFound
+        expr: increase(broker_replication_scrub_damaged_total[1h]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} found corrupt data"
+          description: Check the disk. The replica is re-replicated if another copy exists.
+
+      - alert: DiskSpaceLow
+        expr: broker_disk_free_bytes / broker_disk_capacity_bytes < 0.15
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} has less than 15% free disk space"
+          description: Lower retention, grow the disk or reassign partitions.
+
+      - alert: SlowDiskFlush
+        expr: histogram_quantile(0.99, rate(broker_replication_flush_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} takes over 500 ms to flush"
+          description: Check the load and health of the disk.
+
+      - alert: RequestErrors
+        expr: rate(broker_request_errors_total{error=~"UnknownServerError|KafkaStorageError|RequestTimedOut|NotEnoughReplicas.*"}[5m]) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} returns {{ $labels.error }} to {{ $labels.api }}"
+          description: Run broker cluster health and check the log.
+
+      - alert: ConsumerLagHigh
+        expr: max by (job, group, topic) (broker_group_lag) > 100000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} lags by {{ $value }} on {{ $labels.topic }}"
+          description: Run broker group describe. Restart or add consumers.
+
+      - alert: FrequentRebalances
+        expr: sum by (job) (increase(broker_group_rebalances_total[10m])) > 50
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Consumer groups keep rebalancing"
+          description: Search the logs for "is rebalancing" to find the group and the reason.
+
+      - alert: TransactionOpenTooLong
+        expr: broker_transaction_oldest_age_seconds > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} coordinates a transaction older than 15 minutes"
+          description: It blocks read_committed consumers. Check that its partitions have leaders.
+
+      - alert: ConnectionsNearLimit
+        expr: broker_connections / broker_connections_limit > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} is near max.connections"
+          description: Look for a connection leak, or raise the limit.
+
+      - alert: MemoryBudgetNearLimit
+        expr: broker_memory_used_bytes{budget!="tail_cache"} / broker_memory_limit_bytes > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} has nearly used up its {{ $labels.budget }} budget"
+          description: Look for slow clients, or give the broker more memory.
+
+      - alert: CertificateExpiresSoon
+        expr: broker_tls_certificate_expiry_seconds < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A TLS certificate of broker {{ $labels.broker }} expires within 14 days"
+          description: Replace the keystore file.

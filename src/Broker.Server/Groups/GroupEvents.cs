@@ -1,0 +1,67 @@
+using Broker.Server.Groups.Consumer;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Groups;
+
+/// <summary>Logs and counts the membership changes of a broker's groups, in both protocols. Thread-safe.</summary>
+internal sealed partial class GroupEvents(ILogger logger)
+{
+    private const int MaxReasonLength = 400;
+
+    private long _rebalances;
+    private long _expiredMembers;
+
+    public long Rebalances => Volatile.Read(ref _rebalances);
+
+    public long ExpiredMembers => Volatile.Read(ref _expiredMembers);
+
+    public void Rebalancing(string group, int generation, string reason)
+    {
+        Interlocked.Increment(ref _rebalances);
+
+        // Clients supply part of the reason.
+        string shown = reason[..Math.Min(reason.Length, MaxReasonLength)];
+        LogRebalancing(group, generation, shown);
+    }
+
+    public void Expired(string group, string member, string timeout)
+    {
+        Interlocked.Increment(ref _expiredMembers);
+        LogExpired(group, member, timeout);
+    }
+
+    /// <summary>Reports a committed change to a group of the consumer protocol.</summary>
+    public void Changed(ConsumerGroup before, ConsumerGroup after, IReadOnlyList<string> expired)
+    {
+        foreach (string member in expired)
+        {
+            bool isRevoking = before.Members.GetValueOrDefault(member)?.Holding.State == MemberState.Revoking;
+            Expired(after.Id, member, isRevoking ? "session or rebalance" : "session");
+        }
+
+        if (after.Epoch != before.Epoch)
+            Rebalancing(after.Id, before.Epoch, ReasonOf(before, after, expired));
+    }
+
+    [LoggerMessage(2402, LogLevel.Information, "Group {Group} is stable in generation {Generation}: {Members} members")]
+    public partial void Stabilized(string group, int generation, int members);
+
+    private static string ReasonOf(ConsumerGroup before, ConsumerGroup after, IReadOnlyList<string> expired)
+    {
+        if (expired.Count > 0)
+            return $"member {expired[0]} timed out";
+        if (after.Members.Keys.Except(before.Members.Keys).FirstOrDefault() is { } joined)
+            return $"member {joined} joined";
+        if (before.Members.Keys.Except(after.Members.Keys).FirstOrDefault() is { } left)
+            return $"member {left} left";
+        ConsumerMember? changed = after.Members.Values.FirstOrDefault(
+            member => !before.Members[member.Id].Subscription.SharesAs(member.Subscription));
+        return changed is null ? "topic metadata changed" : $"member {changed.Id} changed its subscription";
+    }
+
+    [LoggerMessage(2401, LogLevel.Information, "Group {Group} is rebalancing after generation {Generation}: {Reason}")]
+    private partial void LogRebalancing(string group, int generation, string reason);
+
+    [LoggerMessage(2403, LogLevel.Information, "Group {Group} removed member {Member}: its {Timeout} timeout expired")]
+    private partial void LogExpired(string group, string member, string timeout);
+}

@@ -1,0 +1,82 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Controller;
+using Broker.Server.Groups;
+
+namespace Broker.Server.Monitoring;
+
+/// <summary>
+/// The lag of the groups that this broker coordinates. A collection never waits for the network: for partitions without
+/// a local in-sync replica, it queries the leaders in the background and reports the result of the previous query.
+/// </summary>
+internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups, OffsetRanges ranges, int maxSeries)
+{
+    private readonly Lock _gate = new();
+    private volatile Dictionary<(string Group, PartitionId Id), long> _remote = [];
+    private Task _refresh = Task.CompletedTask;
+
+    public void Register(BrokerMeter meter) => meter.Gauges(
+        "broker.group.lag", null, "Offsets from a group's commits to the high watermarks, summed by topic.",
+        () => BrokerMeter.Largest(Read(), maxSeries, (Group: BrokerMeter.Other, Topic: BrokerMeter.Other))
+            .Select(lag => meter.Measure(lag.Value, new("group", lag.Key.Group), new("topic", lag.Key.Topic))));
+
+    private List<((string Group, string Topic), long)> Read()
+    {
+        List<((string, string), long)> lags = [];
+        List<Commit> remote = [];
+        foreach (Commit commit in Commits())
+        {
+            bool isInSync = commit.Topic.Partitions[commit.Index].InSync.Contains(cluster.Self);
+            if ((isInSync || LeaderOf(commit) == cluster.Self) && ranges.Local(commit.Id) is { } bounds)
+            {
+                lags.Add(((commit.Group, commit.Topic.Name), bounds.LagOf(commit.Offset)));
+                continue;
+            }
+
+            remote.Add(commit);
+            if (_remote.TryGetValue((commit.Group, commit.Id), out long lag))
+                lags.Add(((commit.Group, commit.Topic.Name), lag));
+        }
+
+        lock (_gate)
+        {
+            if (_refresh.IsCompleted)
+                _refresh = RefreshAsync(remote);
+        }
+
+        return lags;
+    }
+
+    private IEnumerable<Commit> Commits() =>
+        from coordinator in groups.All()
+        from commit in coordinator.Look(views => views.Commits()).Found ?? []
+        let topic = cluster.Image.FindTopic(commit.Partition.Topic)
+        where topic is not null && (uint)commit.Partition.Partition < topic.Partitions.Count && commit.Offset >= 0
+        select new Commit(commit.Group, topic, commit.Partition.Partition, commit.Offset);
+
+    private BrokerId LeaderOf(Commit commit) => cluster.LeaderOf(commit.Topic, commit.Index).Leader;
+
+    private async Task RefreshAsync(List<Commit> commits)
+    {
+        Dictionary<(string, PartitionId), long> lags = [];
+        foreach (IGrouping<BrokerId, Commit> led in commits.GroupBy(LeaderOf))
+        {
+            var found = await ranges.FetchAsync(led.Key, led.Select(commit => commit.Id).Distinct());
+            foreach (Commit commit in led)
+            {
+                // An unreachable leader must not look like a group that has caught up.
+                if (found.TryGetValue(commit.Id, out OffsetRanges.Bounds? bounds))
+                    lags[(commit.Group, commit.Id)] = bounds.LagOf(commit.Offset);
+                else if (_remote.TryGetValue((commit.Group, commit.Id), out long last))
+                    lags[(commit.Group, commit.Id)] = last;
+            }
+        }
+
+        _remote = lags;
+    }
+
+    private readonly record struct Commit(string Group, TopicImage Topic, int Index, long Offset)
+    {
+        public PartitionId Id => new(Topic.Id, Index);
+    }
+}

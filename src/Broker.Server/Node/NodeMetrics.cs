@@ -1,0 +1,97 @@
+using System.Buffers.Binary;
+using Broker.Protocol.Records;
+using Broker.Server.Configuration;
+using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Monitoring;
+using Broker.Server.Transactions;
+using Broker.Storage;
+
+namespace Broker.Server.Node;
+
+/// <summary>Registers the metrics of one run of a broker as its parts start.</summary>
+internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment environment) : IDisposable
+{
+    private readonly BrokerMeter _meter = new(environment.NewMeter("Broker.Node"), options.Id);
+
+    /// <summary>These are served even while the broker waits for a metadata quorum.</summary>
+    public void ObserveNode(BrokerNode node)
+    {
+        _meter.Gauge("broker.ready", null, "1 if the broker serves clients.", () => node.IsReady ? 1 : 0);
+        _meter.Gauge(
+            "broker.metadata.leader", null, "1 if this broker is the metadata leader.",
+            () => node.MetadataLeader == options.Id ? 1 : 0);
+        _meter.Gauge(
+            "broker.disk.free", "By", "Free space on the file system of data.dir.",
+            () => environment.Files.AvailableBytes(options.DataDirectory));
+        _meter.Gauge(
+            "broker.disk.capacity", "By", "Size of the file system of data.dir.",
+            () => environment.Files.TotalBytes(options.DataDirectory));
+    }
+
+    public void ObserveReplicas(NodePeers peers, NodeControl control, NodeReplicas replicas)
+    {
+        var ranges = new OffsetRanges(peers.Mesh, replicas.Partitions);
+        ranges.Serve();
+        new PartitionMetrics(control.View, replicas.Partitions, options.Metrics.MaxSeries).Register(_meter);
+        new ConsumerLag(control.View, replicas.Groups, ranges, options.Metrics.MaxSeries).Register(_meter);
+        _meter.Counter("broker.group.rebalances", "Group rebalances started.", () => replicas.Groups.Events.Rebalances);
+        _meter.Counter(
+            "broker.group.members.expired", "Group members removed after a timeout.",
+            () => replicas.Groups.Events.ExpiredMembers);
+        _meter.Gauge(
+            "broker.transactions.open", null, "Open transactions that this broker coordinates.",
+            () => TransactionAges(replicas.Transactions).Count());
+        _meter.Gauge(
+            "broker.transaction.oldest.age", "s", "Age of the oldest open transaction, or 0.",
+            () => TransactionAges(replicas.Transactions).Append(0).Max());
+    }
+
+    public void ObserveClients(NodeParts parts, NodeServices services, ApiDispatcher dispatcher)
+    {
+        var traffic = new TopicTraffic(
+            options.Metrics.MaxSeries, topic => services.Cluster.Image.FindTopic(topic) is not null);
+        traffic.Register(_meter);
+        services.FetchService.Fetched += traffic.Fetched;
+        services.ProduceService.Appended += (topic, batch) => traffic.Produced(
+            topic, batch.Length, RecordCountOf(batch.Buffer.Span.Slice(batch.Start, batch.Length)));
+
+        _meter.Gauge(
+            "broker.connections", null, "Open Kafka client connections.",
+            () => parts.Listeners.Clients?.Counts.Total ?? 0);
+        _meter.Gauge(
+            "broker.connections.limit", null, "The effective max.connections.",
+            () => options.Connections.MaxConnections);
+        ObserveMemory(parts, services.ResponseMemory.Budget, dispatcher.Buffers.Memory.Budget);
+    }
+
+    public void Dispose() => _meter.Dispose();
+
+    private static int RecordCountOf(ReadOnlySpan<byte> batch) =>
+        BinaryPrimitives.ReadInt32BigEndian(batch[RecordBatchLayout.RecordCount..]);
+
+    private void ObserveMemory(NodeParts parts, MemoryBudget responses, MemoryBudget messages)
+    {
+        TailCacheBudget cache = parts.Storage.Resources.TailCache;
+        (string Name, long Limit, Func<long> Used)[] budgets =
+        [
+            ("requests", options.Requests.QueuedRequestBytes, () => parts.Listeners.Clients?.RequestMemory.Used ?? 0),
+            ("responses", responses.Capacity, () => responses.Used),
+            ("messages", messages.Capacity, () => messages.Used),
+            ("tail_cache", cache.Limit, () => cache.Used),
+            ("heap", options.Resources.HeapBytes, () => GC.GetTotalMemory(forceFullCollection: false)),
+        ];
+        _meter.Gauges(
+            "broker.memory.used", "By", "Memory in use, by budget.",
+            () => _meter.By("budget", budgets.Select(budget => (budget.Name, budget.Used()))));
+        _meter.Gauges(
+            "broker.memory.limit", "By", "Size of each memory budget.",
+            () => _meter.By("budget", budgets.Select(budget => (budget.Name, budget.Limit))));
+    }
+
+    // In seconds. A transaction blocks read_committed consumers until its markers are written.
+    private IEnumerable<long> TransactionAges(TransactionCoordinators coordinators) =>
+        from coordinator in coordinators.All()
+        from state in coordinator.List().States
+        where state.Status == TransactionStatus.Ongoing || state.IsEnding
+        select (environment.Time.GetUtcNow().ToUnixTimeMilliseconds() - state.StartTime) / 1000;
+}
