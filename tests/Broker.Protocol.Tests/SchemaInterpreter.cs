@@ -104,6 +104,8 @@ internal sealed class SchemaInterpreter(ApiLimits limits, MessageSchema message,
             FieldKind.Int32 or FieldKind.BrokerId => Number(output, (int)number, 4),
             FieldKind.UInt32 => Number(output, (uint)number, 4),
             FieldKind.Int64 or FieldKind.ProducerId => Number(output, number, 8),
+            FieldKind.Float64 =>
+                BitConverter.Int64BitsToDouble(Number(output, BitConverter.DoubleToInt64Bits(number / 8.0), 8)),
             FieldKind.Uuid or FieldKind.TopicId => Uuid(output),
             FieldKind.String or FieldKind.TopicName => Text(output, isNull),
             FieldKind.Records or FieldKind.Bytes => Blob(output, isNull),

@@ -44,7 +44,7 @@ public sealed class LayeringTests
         from file in Files
         let visible = Imports(file).ToHashSet()
         let names = file.Unit.DescendantNodes().OfType<SimpleNameSyntax>()
-            .Select(name => name.Identifier.ValueText).ToHashSet()
+            .Select(name => name.Identifier.ValueText).Except(PropertyNames(file)).ToHashSet()
         from used in Files
         where visible.Contains(NamespaceOf(used)) && RankOf(used) > RankOf(file)
         from type in used.TopLevelTypes.Select(SourceFile.NameOf)
@@ -66,6 +66,13 @@ public sealed class LayeringTests
             ["IController", "IPartitions", "IElections", "GroupCoordinators", "TransactionCoordinators"])
         select $"{file.Path} uses {type}",
         "services authorize every access");
+
+    /// <summary>Names that refer to a property of the file, not to a type of the same name.</summary>
+    private static IEnumerable<string> PropertyNames(SourceFile file) =>
+        from property in file.Unit.DescendantNodes().OfType<PropertyDeclarationSyntax>()
+        let name = property.Identifier.ValueText
+        where property.Type.DescendantTokens().All(token => token.ValueText != name)
+        select name;
 
     private static string NamespaceOf(SourceFile file) => file.FolderInRoom.Replace('/', '.');
 
