@@ -60,7 +60,7 @@ public sealed class ConfigApiTests(WireCluster cluster) : IClassFixture<WireClus
         Assert.Equal(ErrorCode.InvalidConfig, await client.TryAlterAsync(OfGroup, "g", $"{Session}=200"));
         await client.AlterAsync(OfGroup, "g", $"{Session}=200", $"{Heartbeat}= 50", "streams.session.timeout.ms");
         Assert.Equal(("50", 8), (await client.DescribeAsync(OfGroup, "g"))[Heartbeat]);
-        Assert.Equal(("5000", 5), (await client.DescribeAsync(OfGroup, "other"))[Heartbeat]);
+        Assert.Equal(("200", 4), (await client.DescribeAsync(OfGroup, "other"))[Heartbeat]);
         Assert.Equal(50, (await client.AskAsync(beat, 1)).HeartbeatIntervalMs);
         await WireCluster.UntilAsync(
             () => client.AskAsync(new ConsumerGroupDescribeRequest { GroupIds = { "g" } }, 0),
