@@ -46,6 +46,8 @@ public static class BrokerOptionsLoader
             notices.Add($"These settings in {fileName} have no effect: {string.Join(", ", values.Ignored)}.");
         warnings = notices;
         BrokerOptions? options = errors.Count == 0 ? Bind(values, errors) : null;
+        if (options is not null)
+            notices.AddRange(UnusedSecuritySettings.Warnings(options));
         return options is not null && errors.Count == 0 ? options : throw new ConfigurationException(errors);
     }
 

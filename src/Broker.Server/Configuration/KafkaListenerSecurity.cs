@@ -42,15 +42,15 @@ internal static class KafkaListenerSecurity
         // Kafka's map may list unused names. With listeners.NAME.bind, plaintext by default, one may be a typo.
         bool keepsUnused = settings.All.Any(text =>
             ListenerSettings.Match(text.Key) is { } listener && !clients.Contains(listener.Name));
-        string secured = string.Join(',', map
-            .Where(entry => entry.Value != Plaintext && entry.Key != controller)
+        string used = string.Join(',', map
+            .Where(entry => entry.Key != controller && (entry.Key, entry.Value) is not ("plaintext", Plaintext))
             .Where(entry => settings.Find(ListenerSettings.BindKey(entry.Key)) is not null
                 || (keepsUnused && Upper(entry.Key) != entry.Value))
             .Select(entry => $"{entry.Key}:{entry.Value}"));
         source = settings.Find(MapKey) ?? source;
         settings.Remove(MapKey);
-        if (secured.Length > 0)
-            settings.AddDefault(source, MapKey, secured);
+        if (used.Length > 0)
+            settings.AddDefault(source, MapKey, used);
         settings.ReplacePrefix($"listener.name.{controller}.", "listener.name.peer.");
     }
 

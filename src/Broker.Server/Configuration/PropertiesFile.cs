@@ -24,6 +24,8 @@ internal static partial class PropertiesFile
             var setting = new SettingText(key, value.Trim(), origin) { MayBeUnknown = true };
             if (settings.Exists(earlier => earlier.Key == key && earlier.Value != setting.Value))
                 warnings.Add($"{key} is set more than once; {origin} overrides the earlier value.");
+            if (setting.Value is ['"' or '\'', .., '"' or '\''] || value.Contains(" #", StringComparison.Ordinal))
+                warnings.Add($"{key}: the quotes or trailing comment in {origin} are part of the value.");
             settings.RemoveAll(earlier => earlier.Key == key);
             settings.Add(setting);
         }

@@ -61,6 +61,38 @@ public sealed class KafkaPropertiesTests
     }
 
     [Fact]
+    public void Listeners_keep_their_security_protocols()
+    {
+        BrokerOptions options = Load(
+            """
+            listeners=SASL_SSL://:1,INNER://:2,SSL://:3,CONTROLLER://:9093
+            listener.security.protocol.map=INNER:SSL,SSL:PLAINTEXT,CONTROLLER:SSL,UNUSED:SSL
+            ssl.keystore.location=shared.pem
+            ssl.truststore.location=ca.crt
+            listener.name.controller.ssl.keystore.location=peer.pem
+            """);
+        Assert.Equal(
+            ["inner shared.pem 0", "sasl_ssl shared.pem 2"],
+            options.Security.Listeners.Select(
+                each => $"{each.Key} {each.Value.Tls?.Keystore} {each.Value.Mechanisms.Count}"));
+        Assert.True(options.Security.Peers is { AcceptsPlaintext: false, Tls.Keystore: "peer.pem" });
+    }
+
+    [Theory]
+    [InlineData("ssl.keystore.location=k", "does not enable TLS: ssl.keystore.location.")]
+    [InlineData("listener.name.plaintext.sasl.enabled.mechanisms=PLAIN", "does not enable SASL")]
+    [InlineData("allow.everyone.if.no.acl.found=false", "authorizer.class.name is not set")]
+    [InlineData(Map + "PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT\nssl.keystore.location=k\nssl.client.auth=required",
+        ": ssl.client.auth.")]
+    [InlineData("broker.rack='a'", "part of the value")]
+    [InlineData("broker.rack=a # first row", "part of the value")]
+    public void A_setting_that_is_probably_a_mistake_causes_a_warning(string lines, string warning)
+    {
+        BrokerOptionsLoader.Load("f", Combined + lines, [], [], out IReadOnlyList<string> warnings);
+        Assert.Contains(warning, Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Overrides_apply_across_spellings()
     {
         BrokerOptions options = BrokerOptionsLoader.Load(

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Broker.Server;
 using Broker.Server.Configuration;
+using Broker.Server.Node;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Cli.Commands.Serving;
 
@@ -21,6 +24,9 @@ internal sealed class CheckConfigCommand : Command
     private void Run(ParseResult parsed)
     {
         BrokerOptions options = _config.Load(parsed, out IReadOnlyList<string> warnings);
+        var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
+        if (SecurityCheck.Run(options, environment) is { Count: > 0 } open)
+            warnings = [.. warnings, $"Other hosts can connect without authentication to {string.Join(", ", open)}."];
         if (warnings.Count > 0 && parsed.GetValue(_strict))
             throw new ConfigurationException(warnings);
         foreach (string warning in warnings)

@@ -32,6 +32,16 @@ public sealed class ServeConfigurationTests(CliFixture cli) : IDisposable
         Assert.Equal(2, (await CheckAsync("utf-8", "--strict")).Code);
 
     [Fact]
+    public async Task Check_reads_the_keystore()
+    {
+        CliResult result = await CheckAsync(
+            "utf-8", "--set=listeners=SSL://:9092,CONTROLLER://:9093", $"--set=ssl.keystore.location={_folder}/no.pem");
+
+        Assert.Equal(2, result.Code);
+        Assert.Contains("no.pem", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_directory_that_Kafka_formatted_is_refused()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder, "meta.properties"), "version=1", Token);

@@ -1,0 +1,16 @@
+using Broker.Server.Configuration;
+
+namespace Broker.Server.Node;
+
+/// <summary>Validates the security configuration of a broker that is not running.</summary>
+public static class SecurityCheck
+{
+    /// <summary>Loads the certificates, keys and password files as a starting broker does.</summary>
+    /// <returns>The ports that other hosts could use without authentication.</returns>
+    /// <exception cref="ConfigurationException">A file is unreadable or invalid.</exception>
+    public static IReadOnlyList<string> Run(BrokerOptions options, BrokerEnvironment environment)
+    {
+        _ = new NodeSecurity(options, environment, () => throw new InvalidOperationException("No broker is running."));
+        return [.. NodeSecurity.OpenPorts(options)];
+    }
+}
