@@ -57,7 +57,7 @@ need_chaos_tools() {
 # Everything that stock clients, the load driver and the chaos runs need.
 install_test_tools() {
     need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
-        librdkafka-dev gcc libc6-dev pkg-config
+        librdkafka-dev gcc libc6-dev pkg-config curl
     need_chaos_tools
     need_prometheus
     need_node

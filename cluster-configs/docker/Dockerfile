@@ -1,0 +1,18 @@
+# Build from the repository root: docker build -f cluster-configs/docker/Dockerfile -t broker:0.1.0 .
+FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+RUN apt-get update && apt-get install -y --no-install-recommends binutils gcc libc6-dev zlib1g-dev
+WORKDIR /source
+COPY . .
+RUN scripts/package --only native --output /dist
+
+FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
+# curl is for health checks. 1654 is the base image's unprivileged user.
+RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/* \
+    && install -d -o 1654 -g 1654 -m 700 /var/lib/broker
+COPY --from=build /dist/broker /usr/local/bin/
+COPY --from=build /dist/LICENSE /usr/share/doc/broker/
+USER 1654:1654
+VOLUME /var/lib/broker
+EXPOSE 8080 9092 9192
+ENTRYPOINT ["broker"]
+CMD ["serve"]
