@@ -49,6 +49,13 @@ RootCommand root = new(
         new FeaturesCommand(),
         new FinalizeCommand(),
     },
+    new Command("tls", "Create certificates") { new CreateCertificatesCommand() },
+    new Command("user", "Manage users and their passwords")
+    {
+        new ListUsersCommand(),
+        new ChangeUserCommand(sets: true),
+        new ChangeUserCommand(sets: false),
+    },
     new Command("acl", "Manage ACLs and role memberships")
     {
         new ListAclsCommand(),

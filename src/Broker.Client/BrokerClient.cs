@@ -32,6 +32,7 @@ public sealed class BrokerClient : IAsyncDisposable
         Admin = new AdminClient(options, _pool, _metadata);
         Quorum = new QuorumClient(options, Admin);
         Acls = new AclClient(Admin);
+        Users = new UserClient(Admin);
         Quotas = new QuotaClient(Admin);
         Features = new FeatureClient(options, _pool, Admin);
         BrokerConfigs = new BrokerConfigClient(options, _pool, Admin);
@@ -55,6 +56,9 @@ public sealed class BrokerClient : IAsyncDisposable
 
     /// <summary>ACLs and role memberships.</summary>
     public AclClient Acls { get; }
+
+    /// <summary>Users and their passwords.</summary>
+    public UserClient Users { get; }
 
     /// <summary>Client quotas.</summary>
     public QuotaClient Quotas { get; }

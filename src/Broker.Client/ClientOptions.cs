@@ -1,4 +1,5 @@
 using Broker.Client.Connections;
+using Broker.Client.Security;
 using Broker.Model;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -15,6 +16,12 @@ public sealed record ClientOptions
 
     /// <summary>Sent with every request; brokers show it in their logs.</summary>
     public string ClientId { get; init; } = "broker-dotnet";
+
+    /// <summary>Encrypts connections. Default: plaintext.</summary>
+    public TlsOptions? Tls { get; init; }
+
+    /// <summary>Authenticates connections. Default: no SASL.</summary>
+    public SaslOptions? Sasl { get; init; }
 
     /// <summary>How long a connection may take to be made, and its first exchange. Default 5 s.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -88,6 +95,7 @@ public sealed record ClientOptions
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(SilenceLimit, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(RetryBackoff, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(RetryBackoffMax, RetryBackoff);
+        Sasl?.Validate();
         return this;
     }
 }

@@ -14,7 +14,7 @@ internal static class ClusterConfigs
 
     /// <summary>The settings of each broker. A later value of a key overrides an earlier one.</summary>
     public static List<KeyValuePair<string, string>[]> Create(
-        TestClusterOptions options, string root, PortReservation ports)
+        TestClusterOptions options, string root, PortReservation ports, TestSecurity? security)
     {
         int[] ids = [.. Enumerable.Range(1, options.Brokers)];
         string Address(int offset) => $"127.0.0.1:{options.FirstPort + offset ?? ports.Next()}";
@@ -30,7 +30,8 @@ internal static class ClusterConfigs
             settings["peer.bind"] = peers[id];
             settings["metadata.voters"] = string.Join(',', peers.Select(peer => $"{peer.Key}@{peer.Value}"));
             IEnumerable<KeyValuePair<string, string>>? own = options.BrokerSettings?.Invoke(id);
-            return settings.Concat(options.Settings).Concat(own ?? []).ToArray();
+            return settings.Concat(security?.CreateSettings(id) ?? [])
+                .Concat(options.Settings).Concat(own ?? []).ToArray();
         })];
     }
 

@@ -20,12 +20,13 @@ public sealed class TestCluster : IAsyncDisposable
     private readonly DirectoryInfo _root;
     private bool _disposed;
 
-    private TestCluster(TestClusterOptions options)
+    private TestCluster(TestClusterOptions options, bool isSecure)
     {
         Options = options;
         _root = options.DataDirectory is { } path
             ? Directory.CreateDirectory(path)
             : Directory.CreateTempSubdirectory("broker-cluster-");
+        Security = isSecure ? new TestSecurity(Path.Combine(_root.FullName, "tls")) : null;
     }
 
     /// <summary>The options that the cluster was started with.</summary>
@@ -37,8 +38,12 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The value for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', _brokers.Select(broker => broker.Address));
 
-    /// <summary>SDK options that connect to this cluster.</summary>
-    public ClientOptions ClientOptions => ClientOptions.For(BootstrapServers);
+    /// <summary>Null unless the cluster was started with <see cref="StartSecureAsync"/>.</summary>
+    public TestSecurity? Security { get; }
+
+    /// <summary>SDK options that connect to this cluster, as its super user if it is secure.</summary>
+    public ClientOptions ClientOptions =>
+        ClientOptions.For(BootstrapServers) with { Tls = Security?.Tls, Sasl = Security?.Admin };
 
     private IEnumerable<TestBroker> Connected =>
         _brokers.Where(broker => broker.IsRunning && (!broker.IsIsolated || _brokers.Count == 1));
@@ -54,14 +59,24 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Starts a cluster and waits until all brokers serve clients.</summary>
     /// <exception cref="ConfigurationException">A setting is unknown or invalid.</exception>
     /// <exception cref="TimeoutException">The brokers did not become ready.</exception>
-    public static async Task<TestCluster> StartAsync(TestClusterOptions options, CancellationToken token = default)
+    public static Task<TestCluster> StartAsync(TestClusterOptions options, CancellationToken token = default) =>
+        StartAsync(options, isSecure: false, token);
+
+    /// <summary>Starts a cluster with TLS, SASL and ACLs. <see cref="Security"/> has its CA and super user.</summary>
+    public static Task<TestCluster> StartSecureAsync(
+        TestClusterOptions? options = null, CancellationToken token = default) =>
+        StartAsync(options ?? new TestClusterOptions(), isSecure: true, token);
+
+    private static async Task<TestCluster> StartAsync(
+        TestClusterOptions options, bool isSecure, CancellationToken token)
     {
         options.Validate();
-        var cluster = new TestCluster(options);
+        var cluster = new TestCluster(options, isSecure);
         try
         {
             var links = new PeerLinks();
-            foreach (var config in ClusterConfigs.Create(options, cluster._root.FullName, cluster._ports))
+            string root = cluster._root.FullName;
+            foreach (var config in ClusterConfigs.Create(options, root, cluster._ports, cluster.Security))
                 cluster._brokers.Add(new TestBroker(cluster, config, links));
             await cluster.WaitUntilReadyAsync(token).ConfigureAwait(false);
             return cluster;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Broker.Chaos.Clusters;
 using Confluent.Kafka;
 using TopicPartition = Broker.Model.TopicPartition;
 
@@ -75,7 +76,7 @@ public sealed class RdkafkaLibrary(string bootstrap, TimeSpan? patience = null) 
     });
 
     /// <summary>What all clients of a run have in common, also those that a workload makes by itself.</summary>
-    public ClientConfig Settings() => new()
+    public ClientConfig Settings() => new(ClusterAccess.ForLibrdkafka(bootstrap))
     {
         BootstrapServers = bootstrap,
         SocketTimeoutMs = RequestMs,

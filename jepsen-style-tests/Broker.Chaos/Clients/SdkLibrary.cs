@@ -1,3 +1,4 @@
+using Broker.Chaos.Clusters;
 using Broker.Client;
 using Broker.Model;
 
@@ -23,7 +24,7 @@ public sealed class SdkLibrary(string bootstrap, TimeSpan? patience = null) : IC
     public string Bootstrap => bootstrap;
 
     private ClientOptions Options =>
-        ClientOptions.For(bootstrap) with { RequestTimeout = RequestLimit, OperationTimeout = OperationLimit };
+        ClusterAccess.For(bootstrap) with { RequestTimeout = RequestLimit, OperationTimeout = OperationLimit };
 
     public async Task<IRecordWriter> CreateWriterAsync()
     {

@@ -15,7 +15,7 @@ internal static class Wholeness
     {
         try
         {
-            await using BrokerClient client = await BrokerClient.ConnectAsync(ClientOptions.For(bootstrap), token);
+            await using BrokerClient client = await BrokerClient.ConnectAsync(ClusterAccess.For(bootstrap), token);
             ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
             QuorumDescription quorum = await client.Quorum.DescribeAsync(token);
             IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token);

@@ -124,6 +124,8 @@ internal sealed class RunCommand : RootCommand
 
     private readonly Option<TimeSpan?> _unavailability = UnavailabilityOption();
 
+    private readonly Option<bool> _secure = new("--secure") { Description = "Run with TLS, SASL and ACLs" };
+
     public RunCommand()
         : base("Inject faults into a cluster of broker processes under load, and check the history.")
     {
@@ -135,7 +137,7 @@ internal sealed class RunCommand : RootCommand
         Option[] options =
         [
             _workload, _faults, _throughout, _aims, _longestFault, _time, _nodes, _replicas, _seed, _rate, _client,
-            _patience, _healTimeout, _network, _unavailability, _report, _broker,
+            _patience, _healTimeout, _network, _secure, _unavailability, _report, _broker,
         ];
         Array.ForEach(options, Options.Add);
         Validators.Add(result =>
@@ -176,6 +178,7 @@ internal sealed class RunCommand : RootCommand
             Patience = parsed.GetRequiredValue(_patience),
             HealTimeout = parsed.GetRequiredValue(_healTimeout),
             Network = parsed.GetRequiredValue(_network),
+            IsSecure = parsed.GetValue(_secure),
             Broker = parsed.GetRequiredValue(_broker),
             Report = parsed.GetValue(_report) ?? NewFolder(parsed.GetRequiredValue(_workload)),
         };

@@ -31,7 +31,7 @@ public sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isPla
     private async Task<Victims?> AskAsync(Aim aim, Random dice)
     {
         int at = dice.Next(int.MaxValue);
-        ClientOptions options = ClientOptions.For(cluster.Bootstrap) with
+        ClientOptions options = ClusterAccess.For(cluster.Bootstrap) with
         {
             ConnectTimeout = Patience,
             RequestTimeout = Patience,

@@ -46,7 +46,7 @@ internal sealed class Observer(NodeCluster cluster, KeyTable keys, IRecorder rec
 
     private async Task LookAtLeadersAsync()
     {
-        ClientOptions options = ClientOptions.For(cluster.Bootstrap) with
+        ClientOptions options = ClusterAccess.For(cluster.Bootstrap) with
         {
             ConnectTimeout = Patience,
             RequestTimeout = Patience,

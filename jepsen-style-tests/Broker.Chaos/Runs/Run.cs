@@ -60,7 +60,8 @@ public sealed class Run
         }
 
         _progress.Say($"starting {_options.Nodes} brokers");
-        await cluster.StartAsync(token);
+        using ClusterAccess access = new(cluster, Path.Combine(_options.BrokerFolder, "tls"));
+        await (_options.IsSecure ? access.StartAsync(_options.Broker, token) : cluster.StartAsync(token));
         await workload.PrepareAsync(stage, token);
         Schedule schedule = new Schedule(_options.Seed, faults, _options.Aims)
         {

@@ -29,6 +29,9 @@ public sealed record RunOptions
     /// <summary>For how long clients play. Preparing, healing and reading back come besides.</summary>
     public TimeSpan Time { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>Whether the cluster uses TLS, SASL and ACLs.</summary>
+    public bool IsSecure { get; init; }
+
     public int Nodes { get; init; } = 3;
 
     /// <summary>How many each partition has.</summary>
@@ -81,7 +84,7 @@ public sealed record RunOptions
                 + $"--longest-fault {LongestFault.TotalSeconds}s --time {Time.TotalSeconds}s "
                 + $"--nodes {Nodes} --replicas {Replicas} --seed {Seed} --rate {Rate} --client {Client} "
                 + $"--patience {Patience.TotalSeconds}s "
-                + $"--network {Network}"),
+                + $"--network {Network}{(IsSecure ? " --secure" : "")}"),
         };
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Clients;
+using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Client;
 using Broker.Model;
@@ -33,7 +34,7 @@ public sealed record Stage(IClientLibrary Library, IRecorder Recorder, int Seed,
     /// <summary>Makes a topic, and gives each of its partitions a key.</summary>
     public async Task<ImmutableArray<int>> CreateTopicAsync(string name, int partitions, CancellationToken token)
     {
-        await using BrokerClient client = await BrokerClient.ConnectAsync(ClientOptions.For(Library.Bootstrap), token);
+        await using BrokerClient client = await BrokerClient.ConnectAsync(ClusterAccess.For(Library.Bootstrap), token);
         await client.Admin.CreateTopicAsync(name, TopicWith(partitions), token);
         return
         [

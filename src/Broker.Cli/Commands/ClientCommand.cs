@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Input;
 using Broker.Client;
 
 namespace Broker.Cli.Commands;
@@ -15,10 +16,17 @@ internal abstract class ClientCommand : Command
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable(BootstrapVariable) ?? DefaultBootstrap,
     };
 
+    private readonly Option<string> _profile = new("--profile", "--command-config")
+    {
+        Description = "A Kafka client properties file with TLS and SASL settings, or the NAME of "
+            + "~/.config/broker/NAME.properties (or set BROKER_PROFILE)",
+    };
+
     protected ClientCommand(string name, string description)
         : base(name, description)
     {
         Options.Add(_bootstrap);
+        Options.Add(_profile);
         SetAction(ConnectAndRunAsync);
     }
 
@@ -28,9 +36,21 @@ internal abstract class ClientCommand : Command
     /// <summary>The client connects on first use: validate all options before calling it.</summary>
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
 
+    private ClientOptions OptionsOf(ParseResult parsed)
+    {
+        string bootstrap = parsed.GetRequiredValue(_bootstrap);
+        string? name = parsed.GetValue(_profile) ?? Environment.GetEnvironmentVariable("BROKER_PROFILE");
+        if (string.IsNullOrEmpty(name))
+            return ClientOptions.For(bootstrap);
+
+        ConnectionProfile profile = ConnectionProfile.Open(name);
+        bool isExplicit = parsed.GetResult(_bootstrap) is { Implicit: false };
+        return profile.Apply(ClientOptions.For(isExplicit ? bootstrap : profile.BootstrapServers ?? bootstrap));
+    }
+
     private async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
     {
-        ClientOptions options = ClientOptions.For(parsed.GetRequiredValue(_bootstrap));
+        ClientOptions options = OptionsOf(parsed);
         await using BrokerClient client = BrokerClient.Create(options);
         await RunAsync(client, parsed, token);
         return ExitCode;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
+using Broker.Client.Security;
 using Broker.Client.Telemetry;
 using Broker.Model;
 using Broker.Protocol;
@@ -17,13 +17,13 @@ namespace Broker.Client.Connections;
 internal sealed class BrokerConnection : IAsyncDisposable
 {
     private const int MaxResponseBytes = 256 << 20;
+    private const int TlsAlertRecord = 0x1503;
 
-    private readonly Socket _socket;
+    private readonly BrokerSocket _socket = new();
     private readonly ClientOptions _options;
     private readonly NameCache _names;
     private readonly ProtocolWriter _writer = new();
     private readonly SemaphoreSlim _sending = new(1, 1);
-    private readonly List<ArraySegment<byte>> _segments = [];
     private readonly PendingResponses _pending = new();
     private readonly CancellationTokenSource _closing = new();
     private readonly VersionTable _versions = new();
@@ -31,10 +31,11 @@ internal sealed class BrokerConnection : IAsyncDisposable
     private int _nextCorrelationId;
     private long _throttledUntil;
     private bool _poolsResponses;
+    private long? _reauthenticateAt;
+    private bool _hasResponded;
 
-    private BrokerConnection(Socket socket, HostAndPort address, ClientOptions options, NameCache names)
+    private BrokerConnection(HostAndPort address, ClientOptions options, NameCache names)
     {
-        _socket = socket;
         _options = options;
         _names = names;
         Address = address;
@@ -49,29 +50,42 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     /// <exception cref="UnreachableException">Nobody listens there, or does not speak Kafka's protocol in time, or
     /// the client was closed meanwhile.</exception>
+    /// <exception cref="RequestException">TLS or SASL failed in a way that a retry does not fix.</exception>
     public static async Task<BrokerConnection> OpenAsync(
-        HostAndPort address,
-        ClientOptions options,
-        NameCache names,
-        CancellationToken closing
-    )
+        HostAndPort address, ClientOptions options, NameCache names, CancellationToken closing, bool isRetry = false)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(closing);
         using CancellationTokenSource time = new(options.ConnectTimeout, options.Clock);
         using CancellationTokenRegistration link = time.Token.UnsafeRegister(_ => limit.Cancel(), null);
-        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        BrokerConnection connection = new(socket, address, options, names);
+        BrokerConnection connection = new(address, options, names);
+        bool isNegotiated = false;
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, limit.Token).ConfigureAwait(false);
+            await connection._socket.ConnectAsync(address, options.Tls, limit.Token).ConfigureAwait(false);
             connection._receiving = connection.ReceiveAsync();
             await connection.NegotiateAsync(limit.Token).ConfigureAwait(false);
+            isNegotiated = true;
+            if (options.Sasl is not null)
+                await connection.AuthenticateAsync(limit.Token).ConfigureAwait(false);
             return connection;
         }
         catch (Exception e)
-            when (e is SocketException or OperationCanceledException or UnreachableException or ProtocolException)
         {
             await connection.DisposeAsync().ConfigureAwait(false);
+            if (e is not (SocketException or OperationCanceledException or IOException or ProtocolException))
+                throw;
+            if (e.InnerException is RequestException mismatch)
+                throw mismatch;
+
+            // A client certificate is rejected after the handshake. A broker that crashed does not get this far twice.
+            if (e is UnreachableException && connection._socket.IsEncrypted && !isNegotiated)
+            {
+                return isRetry
+                    ? throw TlsHandshake.Failure(
+                        address, "the client certificate is missing, expired or not trusted; see the broker's log", e)
+                    : await OpenAsync(address, options, names, closing, isRetry: true).ConfigureAwait(false);
+            }
+
             string cause = e switch
             {
                 OperationCanceledException when closing.IsCancellationRequested => "the client was closed",
@@ -150,13 +164,30 @@ internal sealed class BrokerConnection : IAsyncDisposable
             );
             frame = await answer.ConfigureAwait(false);
         }
+        catch (UnreachableException e) when (!_hasResponded && _options.Sasl is null
+            && request.ApiKey != ApiKey.SaslHandshake && e.InnerException is IOException or SocketException)
+        {
+            await SaslLogin.ThrowIfRequiredAsync(this, _options, token).ConfigureAwait(false);
+            throw;
+        }
 
+        _hasResponded = true;
         return frame;
     }
 
     /// <summary>Sends a request that gets no answer: produce with acks=0.</summary>
     public async Task SendOnlyAsync(IRequest request, CancellationToken token) =>
         await WriteAsync(request, _versions.Choose(request.ApiKey), expectsAnswer: false, token).ConfigureAwait(false);
+
+    /// <summary>For a login, which runs before the connection is shared or while the send lock is held.</summary>
+    public async Task<TResponse> SendExclusiveAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
+        where TResponse : class, IResponse, new()
+    {
+        short version = _versions.Choose(request.ApiKey);
+        Task<ResponseFrame> response = _pending.Add(Encode(request, version));
+        await _socket.SendAsync(_writer).WaitAsync(token).ConfigureAwait(false);
+        return Decode<TResponse>(await response.WaitAsync(token).ConfigureAwait(false), request.ApiKey, version);
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -195,25 +226,30 @@ internal sealed class BrokerConnection : IAsyncDisposable
         await _sending.WaitAsync(token).ConfigureAwait(false);
         try
         {
-            _writer.Reset();
-            int correlationId = _nextCorrelationId++;
-            Frame.WriteRequest(
-                _writer,
-                RequestHeader.For(request.ApiKey, version, correlationId, _options.ClientId),
-                request
-            );
+            if (_reauthenticateAt is { } due && due <= _options.Clock.GetTimestamp())
+            {
+                using CancellationTokenSource limit = new(_options.RequestTimeout, _options.Clock);
+                using CancellationTokenRegistration link = token.UnsafeRegister(_ => limit.Cancel(), null);
+                await AuthenticateAsync(limit.Token).ConfigureAwait(false);
+            }
+
+            int correlationId = Encode(request, version);
             Task<ResponseFrame> answer = expectsAnswer
                 ? _pending.Add(correlationId)
                 : Task.FromResult(default(ResponseFrame));
 
             // Not with the caller's token: half a frame would leave the connection without meaning.
-            await SendSegmentsAsync().ConfigureAwait(false);
+            await _socket.SendAsync(_writer).ConfigureAwait(false);
             return answer;
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException
+            or IOException or RequestException)
         {
-            UnreachableException broken = new($"the connection to {Address} was lost: {e.Message}", e);
+            // After a failed re-authentication, the next connection reports the cause as a final error.
+            UnreachableException broken =
+                e as UnreachableException ?? new($"the connection to {Address} was lost: {e.Message}", e);
             Close(broken);
+            token.ThrowIfCancellationRequested();
             throw broken;
         }
         finally
@@ -222,36 +258,16 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
     }
 
-    private async Task SendSegmentsAsync()
+    private async Task AuthenticateAsync(CancellationToken token) =>
+        _reauthenticateAt = await new SaslLogin(this, _options, token).RunAsync().ConfigureAwait(false);
+
+    /// <summary>Returns the request's correlation id.</summary>
+    private int Encode(IRequest request, short version)
     {
-        _segments.Clear();
-        foreach (ReadOnlyMemory<byte> segment in _writer.Segments)
-        {
-            _segments.Add(MemoryMarshal.TryGetArray(segment, out ArraySegment<byte> array) ? array : segment.ToArray());
-        }
-
-        long left = _writer.Length;
-        while (left > 0)
-        {
-            int sent = await _socket.SendAsync(_segments, SocketFlags.None).ConfigureAwait(false);
-            left -= sent;
-            Skip(sent);
-        }
-    }
-
-    private void Skip(int sent)
-    {
-        int whole = 0;
-        while (whole < _segments.Count && sent >= _segments[whole].Count)
-        {
-            sent -= _segments[whole++].Count;
-        }
-
-        _segments.RemoveRange(0, whole);
-        if (sent > 0)
-        {
-            _segments[0] = _segments[0][sent..];
-        }
+        _writer.Reset();
+        int id = _nextCorrelationId++;
+        Frame.WriteRequest(_writer, RequestHeader.For(request.ApiKey, version, id, _options.ClientId), request);
+        return id;
     }
 
     private async Task ReceiveAsync()
@@ -261,8 +277,10 @@ internal sealed class BrokerConnection : IAsyncDisposable
         {
             while (true)
             {
-                await ReadFullAsync(length).ConfigureAwait(false);
+                await _socket.ReadFullAsync(length, _closing.Token).ConfigureAwait(false);
                 int size = BinaryPrimitives.ReadInt32BigEndian(length);
+                if (size >> 16 == TlsAlertRecord)
+                    throw TlsHandshake.Failure(Address, "this listener requires TLS, but the client uses plaintext");
                 if (size is < sizeof(int) or > MaxResponseBytes)
                 {
                     throw new ProtocolException(
@@ -271,37 +289,16 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
                 byte[]? rented = _poolsResponses ? ArrayPool<byte>.Shared.Rent(size) : null;
                 Memory<byte> frame = (rented ?? GC.AllocateUninitializedArray<byte>(size)).AsMemory(0, size);
-                await ReadFullAsync(frame).ConfigureAwait(false);
+                await _socket.ReadFullAsync(frame, _closing.Token).ConfigureAwait(false);
                 _pending.Complete(BinaryPrimitives.ReadInt32BigEndian(frame.Span), new ResponseFrame(frame, rented));
             }
         }
         catch (Exception e)
-            when (e
-                    is SocketException
-                        or ObjectDisposedException
-                        or OperationCanceledException
-                        or IOException
-                        or ProtocolException
-            )
         {
             Close(
                 e as UnreachableException
                     ?? new UnreachableException($"the connection to {Address} was lost: {e.Message}", e)
             );
-        }
-    }
-
-    private async Task ReadFullAsync(Memory<byte> into)
-    {
-        while (!into.IsEmpty)
-        {
-            int read = await _socket.ReceiveAsync(into, SocketFlags.None, _closing.Token).ConfigureAwait(false);
-            if (read == 0)
-            {
-                throw new EndOfStreamException("the broker closed it");
-            }
-
-            into = into[read..];
         }
     }
 

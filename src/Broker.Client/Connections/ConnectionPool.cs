@@ -65,7 +65,7 @@ internal sealed class ConnectionPool(ClientOptions options) : IAsyncDisposable
             {
                 await (await connection.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
             }
-            catch (UnreachableException)
+            catch (Exception) when (connection.IsFaulted)
             {
                 // It never came about: nothing to close.
             }

@@ -17,7 +17,7 @@ internal sealed class FirstAnswer(ClientOptions options, ConnectionPool pool)
     {
         Queue<HostAndPort> next = new(addresses);
         List<Task<TResponse>> asked = [];
-        UnreachableException? last = null;
+        Exception? last = null;
         while (next.Count > 0 || asked.Count > 0)
         {
             if (next.TryDequeue(out HostAndPort address))
@@ -37,9 +37,10 @@ internal sealed class FirstAnswer(ClientOptions options, ConnectionPool pool)
                 asked.ForEach(Forget);
                 return response;
             }
-            catch (UnreachableException e)
+            catch (Exception e) when (e is UnreachableException or RequestException)
             {
-                last = e;
+                // One broker may have a bad certificate. If none responds, that says more than a refused connection.
+                last = last as RequestException ?? e;
             }
         }
 

@@ -202,7 +202,7 @@ internal sealed class Fetcher(
             await connection.SendAsync(new ApiVersionsRequest(), options.RequestTimeout + settings.MaxWait, token)
                 .ConfigureAwait(false);
         }
-        catch (UnreachableException)
+        catch (Exception e) when (e is UnreachableException or RequestException)
         {
             // The fetch fails too, and is retried.
         }

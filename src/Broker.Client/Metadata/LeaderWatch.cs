@@ -78,7 +78,8 @@ internal sealed class LeaderWatch(ClientOptions options, ConnectionPool pool, Me
             ClusterSnapshot now = await metadata.RefreshAsync(token).ConfigureAwait(false);
             return partitions.All(partition => now.AddressOfLeader(partition) is { } next && next != leader);
         }
-        catch (Exception e) when (e is UnreachableException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception e) when (
+            e is UnreachableException or RequestException or OperationCanceledException or ObjectDisposedException)
         {
             return false; // nobody knows of another one; or the answer is no longer waited for, and ends by that
         }

@@ -315,7 +315,7 @@ internal sealed class BatchSender(
             await metadata.RefreshAsync(CancellationToken.None).ConfigureAwait(false);
             queues.Wake();
         }
-        catch (Exception e) when (e is UnreachableException or ObjectDisposedException)
+        catch (Exception e) when (e is UnreachableException or RequestException or ObjectDisposedException)
         {
             // The batch is tried again anyway, and asks again then.
         }

@@ -1,4 +1,5 @@
 using Broker.Chaos.Clients;
+using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Client;
 
@@ -23,7 +24,7 @@ internal sealed class AdminProcess(Stage stage) : IAsyncDisposable
         {
             try
             {
-                _client ??= await BrokerClient.ConnectAsync(ClientOptions.For(stage.Library.Bootstrap) with
+                _client ??= await BrokerClient.ConnectAsync(ClusterAccess.For(stage.Library.Bootstrap) with
                 {
                     RequestTimeout = Patience,
                     OperationTimeout = Patience,

@@ -7,10 +7,12 @@ internal sealed partial class PrincipalRules
 {
     private readonly List<(Regex Pattern, string Replacement, string Case)> _rules = [];
 
+    public required string Text { get; init; }
+
     /// <summary>Null if the text is not a list of rules.</summary>
     public static PrincipalRules? Parse(string text)
     {
-        var parsed = new PrincipalRules();
+        var parsed = new PrincipalRules { Text = text };
         int end = 0;
         foreach (Match rule in Rule().Matches(text))
         {

@@ -116,7 +116,7 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
         if (Peers is null)
         {
             return string.IsNullOrEmpty(options.Rules.Apply(subject))
-                ? $"{SecuritySettings.MappingRules.Key} gives no user name for '{subject}'"
+                ? $"{SecuritySettings.MappingRules.Key}={options.Rules.Text} gives no user name for '{subject}'"
                 : null;
         }
 

@@ -1,0 +1,80 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol.Security;
+
+namespace Broker.Cli.Commands.Access;
+
+/// <summary><c>broker user set</c> and <c>delete</c>. No password is an argument, which others could see.</summary>
+internal sealed class ChangeUserCommand : ClientCommand
+{
+    private readonly bool _sets;
+    private readonly Argument<string> _user = new("user") { Description = "The user name, without User:" };
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    private readonly Option<int> _iterations = new("--iterations")
+    {
+        Description = $"Key derivation iterations, up to {ScramMechanism.MaxIterations}",
+        DefaultValueFactory = _ => ScramMechanism.MinIterations,
+    };
+
+    public ChangeUserCommand(bool sets)
+        : base(
+            sets ? "set" : "delete",
+            sets ? "Create a user or change its password, which is read from standard input" : "Delete a user")
+    {
+        _sets = sets;
+        Arguments.Add(_user);
+        Options.Add(_format);
+        if (sets)
+            Options.Add(_iterations);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string user = parsed.GetRequiredValue(_user);
+        if (_sets && user.StartsWith("User:", StringComparison.Ordinal))
+            throw new UsageException("write the user name without User:");
+
+        await (_sets
+            ? client.Users.SetPasswordAsync(user, await ReadPasswordAsync(token), parsed.GetValue(_iterations), token)
+            : client.Users.DeleteAsync(user, token));
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(new JsonObject { ["user"] = user, ["deleted"] = !_sets });
+        else
+            Console.WriteLine(_sets ? $"Set the password of '{user}'." : $"Deleted user '{user}'.");
+    }
+
+    private static async Task<string> ReadPasswordAsync(CancellationToken token)
+    {
+        if (Console.IsInputRedirected)
+        {
+            using var input = new StreamReader(Console.OpenStandardInput());
+            return await input.ReadLineAsync(token) is { Length: > 0 } line
+                ? line
+                : throw new UsageException("standard input has no password");
+        }
+
+        string password = await Task.Run(() => Prompt("Password: "), token).WaitAsync(token);
+        return password == await Task.Run(() => Prompt("Repeat it: "), token).WaitAsync(token)
+            ? password
+            : throw new UsageException("the passwords differ");
+    }
+
+    private static string Prompt(string label)
+    {
+        Console.Error.Write(label);
+        string text = "";
+        while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
+        {
+            if (key.Key == ConsoleKey.Backspace && text.Length > 0)
+                text = text[..^1];
+            else if (!char.IsControl(key.KeyChar))
+                text += key.KeyChar;
+        }
+
+        Console.Error.WriteLine();
+        return text;
+    }
+}

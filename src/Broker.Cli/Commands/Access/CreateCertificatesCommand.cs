@@ -1,0 +1,77 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Broker.Server.Security.Tls;
+
+namespace Broker.Cli.Commands.Access;
+
+/// <summary><c>broker tls create</c></summary>
+internal sealed class CreateCertificatesCommand : Command
+{
+    private const int MaxDays = 3650;
+
+    private readonly Argument<string> _directory = new("directory")
+    {
+        Description = "Where to write the files. An existing CA there is reused",
+    };
+
+    private readonly Option<string[]> _brokers = new("--broker")
+    {
+        Description = "[ID=]HOST,HOST…: the names and addresses of one broker. Repeatable; ids count from 1",
+    };
+
+    private readonly Option<string[]> _clients = new("--client") { Description = "A client's name. Repeatable" };
+    private readonly Option<bool> _renew = new("--renew") { Description = "Replace existing certificates" };
+
+    private readonly Option<int> _days = new("--days")
+    {
+        Description = "How long the certificates are valid",
+        DefaultValueFactory = _ => 365,
+    };
+
+    public CreateCertificatesCommand()
+        : base("create", "Create a CA, and certificates for brokers and clients")
+    {
+        Arguments.Add(_directory);
+        Array.ForEach<Option>([_brokers, _clients, _days, _renew], Options.Add);
+        SetAction(Run);
+    }
+
+    private static (int Id, string[] Hosts) ParseBroker(string text, int index)
+    {
+        string[] parts = text.Split('=', 2);
+        int id = index + 1;
+        return parts.Length == 1 || (int.TryParse(parts[0], out id) && id >= 0)
+            ? (id, parts[^1].Split(',', StringSplitOptions.TrimEntries))
+            : throw new UsageException($"--broker {text}: write HOST,HOST or ID=HOST,HOST");
+    }
+
+    private void Run(ParseResult parsed)
+    {
+        string directory = parsed.GetRequiredValue(_directory);
+        (int Id, string[] Hosts)[] brokers = [.. (parsed.GetValue(_brokers) ?? []).Select(ParseBroker)];
+        string[] clients = parsed.GetValue(_clients) ?? [];
+        string[] files = [.. brokers.Select(b => $"broker-{b.Id}.pem"), .. clients.Select(c => $"client-{c}.pem")];
+        if (files.Length == 0 || files.Distinct().Count() < files.Length)
+            throw new UsageException("give at least one --broker HOST or --client NAME, and no id or name twice");
+        if (parsed.GetValue(_days) is not (>= 1 and <= MaxDays and var days))
+            throw new UsageException($"--days must be from 1 to {MaxDays}");
+        if (!parsed.GetValue(_renew) && Array.Find(files, f => File.Exists(Path.Combine(directory, f))) is { } taken)
+            throw new UsageException($"{taken} exists; add --renew to replace it, or use --broker ID=HOST");
+
+        try
+        {
+            var authority = new CertificateAuthority(directory, TimeProvider.System);
+            TimeSpan validity = TimeSpan.FromDays(days);
+            Console.WriteLine($"{authority.CertificateFile}: ssl.truststore.location of all brokers and clients");
+            foreach ((int id, string[] hosts) in brokers)
+                Console.WriteLine($"{authority.IssueBroker(id, hosts, validity)}: keystore of {hosts[0]}");
+            foreach (string name in clients)
+                Console.WriteLine($"{authority.IssueClient(name, validity)}: keystore of User:CN={name}");
+            Console.WriteLine("Keep ca.key off the brokers. It is needed only to issue certificates.");
+        }
+        catch (CryptographicException e)
+        {
+            throw new IOException($"cannot use the CA in {directory}: {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Client.Access;
+
+namespace Broker.Cli.Commands.Access;
+
+/// <summary><c>broker user list</c></summary>
+internal sealed class ListUsersCommand : ClientCommand
+{
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    public ListUsersCommand()
+        : base("list", "List users and their SCRAM credentials") => Options.Add(_format);
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        IReadOnlyList<UserCredential> credentials = await client.Users.ListAsync(token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+        {
+            Json.Print(credentials.Select(each => new JsonObject
+            {
+                ["user"] = each.User,
+                ["mechanism"] = each.Mechanism,
+                ["iterations"] = each.Iterations,
+            }));
+            return;
+        }
+
+        TextTable.Print(
+            ["USER", "MECHANISM", "ITERATIONS"],
+            credentials.Select(each => new[] { each.User, each.Mechanism, $"{each.Iterations}" }));
+    }
+}

@@ -1,0 +1,124 @@
+using System.Text.RegularExpressions;
+using Broker.Client;
+using Broker.Client.Security;
+using Broker.Server.Configuration;
+
+namespace Broker.Cli.Input;
+
+/// <summary>A Kafka client's properties file, with Java's or librdkafka's keys. Errors never quote a value.</summary>
+internal sealed partial class ConnectionProfile(string path)
+{
+    private readonly Dictionary<string, string> _values = File.Exists(path)
+        ? JavaProperties.Parse(path, File.ReadAllText(path))
+        : throw new UsageException($"the connection profile {path} does not exist");
+
+    private readonly HashSet<string> _known = ["ssl.keystore.type", "ssl.truststore.type"];
+
+    public string? BootstrapServers => Get("bootstrap.servers");
+
+    /// <summary>Opens a file, or a profile by name if the text has neither a directory nor an extension.</summary>
+    public static ConnectionProfile Open(string nameOrPath)
+    {
+        string home = Environment.GetEnvironmentVariable("XDG_CONFIG_HOME") is { Length: > 0 } configured
+            ? configured
+            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".config");
+        bool isName = Path.GetFileNameWithoutExtension(nameOrPath) == nameOrPath;
+        return new(isName ? Path.Combine(home, "broker", nameOrPath + ".properties") : nameOrPath);
+    }
+
+    public ClientOptions Apply(ClientOptions options)
+    {
+        (TlsOptions tls, SaslOptions sasl) = (ReadTls(), ReadSasl());
+        string? protocol = Get("security.protocol")?.ToUpperInvariant();
+        string[] security = [.. _values.Keys.Where(key => SecurityKey().IsMatch(key))];
+        if (BootstrapServers is null && !_values.Keys.Any(key => DottedKey().IsMatch(key)))
+            throw Error("no settings found; write lines such as bootstrap.servers=host:9092");
+        foreach (string key in security.Except(_known))
+            Console.Error.WriteLine($"warning: {path}: {key} is not supported and is ignored");
+
+        options = options with { ClientId = Get("client.id") ?? options.ClientId };
+        return (protocol ?? (security.Length == 0 ? "PLAINTEXT" : "")) switch
+        {
+            "PLAINTEXT" => options,
+            "SSL" => options with { Tls = tls },
+            "SASL_PLAINTEXT" => options with { Sasl = sasl },
+            "SASL_SSL" => options with { Tls = tls, Sasl = sasl },
+            _ => throw Error("set security.protocol to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"),
+        };
+    }
+
+    private TlsOptions ReadTls()
+    {
+        const string HostNameCheck = "ssl.endpoint.identification.algorithm";
+        _known.Add(HostNameCheck);
+        return new TlsOptions
+        {
+            CaFile = FilePath("ssl.truststore.location", "ssl.ca.location"),
+            CaPassword = Get("ssl.truststore.password"),
+            CertificateFile = FilePath("ssl.keystore.location", "ssl.certificate.location"),
+            KeyFile = FilePath("ssl.keystore.key.location", "ssl.key.location"),
+            KeyPassword = Get("ssl.keystore.password", "ssl.key.password"),
+            VerifyHostName = _values.GetValueOrDefault(HostNameCheck) is not ("" or "none"),
+        };
+    }
+
+    private SaslOptions ReadSasl()
+    {
+        const string OAuth = "sasl.oauthbearer.";
+        _known.UnionWith([OAuth + "method", "sasl.login.callback.handler.class", "sasl.jaas.config"]);
+        Uri? endpoint = null;
+        if (Get(OAuth + "token.endpoint.url") is { } url && !Uri.TryCreate(url, UriKind.Absolute, out endpoint))
+            throw Error($"{OAuth}token.endpoint.url is not a URL");
+
+        return new SaslOptions
+        {
+            Mechanism = Get("sasl.mechanism", "sasl.mechanisms")?.ToUpperInvariant() switch
+            {
+                null or "SCRAM-SHA-256" => SaslMechanism.ScramSha256,
+                "SCRAM-SHA-512" => SaslMechanism.ScramSha512,
+                "PLAIN" => SaslMechanism.Plain,
+                "OAUTHBEARER" => SaslMechanism.OAuthBearer,
+                _ => throw Error("set sasl.mechanism to SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER"),
+            },
+            Username = Get("sasl.username", OAuth + "client.id", OAuth + "client.credentials.client.id")
+                ?? Jaas("username") ?? Jaas("clientId"),
+            Password = Get("sasl.password", OAuth + "client.secret", OAuth + "client.credentials.client.secret")
+                ?? Jaas("password") ?? Jaas("clientSecret") ?? Environment.GetEnvironmentVariable("BROKER_PASSWORD"),
+            Scope = Get(OAuth + "scope") ?? Jaas("scope"),
+            TokenEndpoint = endpoint is { IsFile: false } ? endpoint : null,
+            TokenProvider = endpoint is { IsFile: true }
+                ? async token => (await File.ReadAllTextAsync(endpoint.LocalPath, token)).Trim()
+                : null,
+        };
+    }
+
+    private string? Jaas(string option) => JaasOption().Matches(Get("sasl.jaas.config") ?? "")
+        .Where(match => match.Groups["name"].Value == option)
+        .Select(match => string.Concat(match.Groups["c"].Captures.Select(capture => capture.Value)))
+        .LastOrDefault();
+
+    /// <summary>A relative path is looked up beside the profile, then in the working directory as in Kafka.</summary>
+    private string? FilePath(params string[] keys)
+    {
+        string? file = Get(keys);
+        string beside = Path.Combine(Path.GetDirectoryName(path) ?? "", file ?? "");
+        return File.Exists(beside) ? beside : file;
+    }
+
+    private string? Get(params string[] keys)
+    {
+        _known.UnionWith(keys);
+        return keys.Select(key => _values.GetValueOrDefault(key)).FirstOrDefault(value => value is { Length: > 0 });
+    }
+
+    private UsageException Error(string problem) => new($"{path}: {problem}");
+
+    [GeneratedRegex("""\b(?<name>\w+)\s*=\s*(?:(?<q>["'])(?:\\(?<c>.)|(?<c>[^\\]))*?\k<q>|(?<c>[^\s;"']+))""")]
+    private static partial Regex JaasOption();
+
+    [GeneratedRegex(@"^(ssl|sasl|security)[._][\w.]+$", RegexOptions.IgnoreCase)]
+    private static partial Regex SecurityKey();
+
+    [GeneratedRegex(@"^\w+(\.\w+)+$")]
+    private static partial Regex DottedKey();
+}

@@ -1,0 +1,68 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Broker.Client.Security;
+using Broker.Model;
+using Broker.Protocol;
+
+namespace Broker.Client.Connections;
+
+/// <summary>The bytes of one connection, with or without TLS. One send and one receive may run at a time.</summary>
+internal sealed class BrokerSocket : IDisposable
+{
+    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private readonly List<ArraySegment<byte>> _segments = [];
+    private Stream? _tls;
+
+    public bool IsEncrypted => _tls is not null;
+
+    public async Task ConnectAsync(HostAndPort address, TlsOptions? tls, CancellationToken token)
+    {
+        await _socket.ConnectAsync(address.Host, address.Port, token).ConfigureAwait(false);
+        if (tls is not null)
+            _tls = await TlsHandshake.RunAsync(_socket, address, tls, token).ConfigureAwait(false);
+    }
+
+    public async Task SendAsync(ProtocolWriter writer)
+    {
+        _segments.Clear();
+        foreach (ReadOnlyMemory<byte> segment in writer.Segments)
+            _segments.Add(MemoryMarshal.TryGetArray(segment, out ArraySegment<byte> array) ? array : segment.ToArray());
+
+        if (_tls is not null)
+        {
+            await GatheredWrites.WriteAsync(_tls, _segments.Select(segment => (ReadOnlyMemory<byte>)segment))
+                .ConfigureAwait(false);
+            return;
+        }
+
+        while (_segments.Count > 0)
+            Skip(await _socket.SendAsync(_segments, SocketFlags.None).ConfigureAwait(false));
+    }
+
+    public async Task ReadFullAsync(Memory<byte> into, CancellationToken token)
+    {
+        while (!into.IsEmpty)
+        {
+            int read = await (_tls is null ? _socket.ReceiveAsync(into, token) : _tls.ReadAsync(into, token))
+                .ConfigureAwait(false);
+            into = read > 0 ? into[read..] : throw new EndOfStreamException("the broker closed it");
+        }
+    }
+
+    public void Dispose()
+    {
+        _socket.Dispose();
+        _tls?.Dispose();
+    }
+
+    private void Skip(int sent)
+    {
+        int whole = 0;
+        while (whole < _segments.Count && sent >= _segments[whole].Count)
+            sent -= _segments[whole++].Count;
+
+        _segments.RemoveRange(0, whole);
+        if (sent > 0)
+            _segments[0] = _segments[0][sent..];
+    }
+}

@@ -1,0 +1,14 @@
+namespace Broker.Client.Security;
+
+/// <summary>How a client proves its identity.</summary>
+public enum SaslMechanism
+{
+    ScramSha256,
+    ScramSha512,
+
+    /// <summary>Sends the password itself; use it only with TLS.</summary>
+    Plain,
+
+    /// <summary>Sends an OAuth 2.0 access token; use it only with TLS.</summary>
+    OAuthBearer,
+}

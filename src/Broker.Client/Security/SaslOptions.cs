@@ -1,0 +1,44 @@
+namespace Broker.Client.Security;
+
+/// <summary>SASL credentials. Connections re-authenticate by themselves before their session expires.</summary>
+public sealed record SaslOptions
+{
+    /// <summary>Default SCRAM-SHA-256.</summary>
+    public SaslMechanism Mechanism { get; init; }
+
+    /// <summary>The user name, or the OAuth client id for <see cref="TokenEndpoint"/>.</summary>
+    public string? Username { get; init; }
+
+    /// <summary>The password, or the OAuth client secret for <see cref="TokenEndpoint"/>.</summary>
+    public string? Password { get; init; }
+
+    /// <summary>Where OAUTHBEARER gets tokens with the client credentials grant. They are cached and renewed.</summary>
+    public Uri? TokenEndpoint { get; init; }
+
+    /// <summary>The scope to request from <see cref="TokenEndpoint"/>.</summary>
+    public string? Scope { get; init; }
+
+    /// <summary>Returns a token for each OAUTHBEARER authentication. May be called concurrently.</summary>
+    public Func<CancellationToken, Task<string>>? TokenProvider { get; init; }
+
+    internal string MechanismName => Mechanism switch
+    {
+        SaslMechanism.ScramSha256 => "SCRAM-SHA-256",
+        SaslMechanism.ScramSha512 => "SCRAM-SHA-512",
+        SaslMechanism.Plain => "PLAIN",
+        _ => "OAUTHBEARER",
+    };
+
+    /// <summary>Omits the password.</summary>
+    public override string ToString() => $"SaslOptions {{ Mechanism = {Mechanism}, Username = {Username} }}";
+
+    internal void Validate()
+    {
+        if ((Mechanism == SaslMechanism.OAuthBearer) != (TokenEndpoint is not null || TokenProvider is not null))
+            throw new ArgumentException("OAUTHBEARER, and no other mechanism, needs a token endpoint or provider.");
+        if (TokenEndpoint is not (null or { IsAbsoluteUri: true, Scheme: "https" or "http" }))
+            throw new ArgumentException("The token endpoint must be an https or http URL.");
+        if (TokenProvider is null && (string.IsNullOrEmpty(Username) || string.IsNullOrEmpty(Password)))
+            throw new ArgumentException($"{MechanismName} needs a user name and password (or client id and secret).");
+    }
+}

@@ -1,0 +1,16 @@
+namespace Broker.Server.Configuration;
+
+/// <summary>Reads a properties file that is not a broker's, such as the configuration of a Kafka client.</summary>
+public static class JavaProperties
+{
+    /// <summary>The last value of a key wins.</summary>
+    /// <exception cref="ConfigurationException">An escape sequence is malformed.</exception>
+    public static Dictionary<string, string> Parse(string fileName, string content)
+    {
+        List<string> errors = [];
+        IReadOnlyList<SettingText> entries = PropertiesFile.Parse(fileName, content, errors, []);
+        return errors.Count == 0
+            ? entries.ToDictionary(entry => entry.Key, entry => entry.Value)
+            : throw new ConfigurationException(errors);
+    }
+}
