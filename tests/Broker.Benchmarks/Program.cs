@@ -5,6 +5,7 @@ using Broker.Benchmarks.Groups;
 using Broker.Benchmarks.Metadata;
 using Broker.Benchmarks.Quorum;
 using Broker.Benchmarks.Replication;
+using Broker.Benchmarks.Sdk;
 
 // What a cluster does is measured over seconds, not by the benchmark runner.
 if (args is ["replication", .. string[] load])
@@ -31,6 +32,16 @@ if (args is ["topics", .. string[] topics])
 // What many groups of consumers cost: started by scripts/groups.
 if (args is ["groups", .. string[] groups])
     return await GroupLoad.RunAsync(groups);
+
+// The SDK beside Confluent.Kafka: started by scripts/bench-sdk.
+if (args is ["sdk", ..])
+    StreamProcessing.Librdkafka.UseBundled();
+if (args is ["sdk", "start"])
+    return await ClusterStart.RunAsync();
+if (args is ["sdk", "throughput", string servers, string count])
+    return await ThroughputComparison.RunAsync(servers, int.Parse(count));
+if (args is ["sdk", "failover", string brokers, .. string[] processIds])
+    return await FailoverComparison.RunAsync(brokers, [.. processIds.Select(int.Parse)]);
 
 // What a disk does, likewise.
 if (args is ["flush-layout", .. string[] rest])
