@@ -1,0 +1,110 @@
+using System.Text.Json.Nodes;
+using Broker.Interop.Tests.Clients;
+using Xunit;
+
+namespace Broker.Interop.Tests.Hosts;
+
+/// <summary>Starts clusters from the settings that the files in cluster-configs/ contain or render.</summary>
+public sealed class DeploymentSampleTests
+{
+    [Fact]
+    public Task Three_hosts_survive_one_failure() => RunHostsAsync("three-hosts.json", 3);
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task Five_hosts_survive_two_failures() => RunHostsAsync("five-hosts.json", 5);
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task The_Compose_services_form_a_cluster()
+    {
+        using HostNetwork network = await HostNetwork.CreateAsync();
+        using var deployment = new SampleDeployment(network);
+        JsonObject services = (await RenderAsync(network, "compose.json"))["services"]!.AsObject();
+        await deployment.CreateSecretsAsync(services.Select(service => $"{service.Key},localhost"));
+        foreach ((string name, JsonNode? service) in services)
+        {
+            await deployment.StartAsync(
+                name,
+                service!["secrets"]!.AsArray().Select(secret => $"{secret!["source"]}")
+                    .ToDictionary(secret => secret, secret => Read(deployment, secret)),
+                [.. service["environment"]!.AsObject().Select(variable => $"{variable.Key}={variable.Value}")]);
+        }
+
+        await deployment.VerifyAsync(failures: 1);
+        JsonNode probe = services["broker-3"]!["healthcheck"]!["test"]!;
+        await network["broker-3"].RunAsync([.. probe.AsArray().Skip(1)
+            .Select(word => $"{word}".Replace("/run/secrets", deployment.Secret(""), StringComparison.Ordinal))]);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task The_pods_of_the_Helm_chart_form_a_cluster()
+    {
+        using HostNetwork network = await HostNetwork.CreateAsync();
+        using var deployment = new SampleDeployment(network);
+        JsonArray objects = (await RenderAsync(network, "helm.json")).AsArray();
+        JsonNode Find(string kind) => objects.Single(each => $"{each?["kind"]}" == kind)!;
+        JsonNode spec = Find("StatefulSet")["spec"]!;
+        string domain = $"{spec["serviceName"]}.default.svc.cluster.local";
+        await deployment.CreateSecretsAsync($"broker.default.svc.cluster.local,*.{domain}");
+        var files = new Dictionary<string, string>
+        {
+            ["broker.json"] = (string)Find("ConfigMap")["data"]!["broker.json"]!,
+            ["tls.crt"] = Read(deployment, "broker-1.pem"),
+            ["tls.key"] = Read(deployment, "broker-1.pem"),
+            ["ca.crt"] = Read(deployment, "ca.crt"),
+            ["admin.password"] = Read(deployment, "admin.password"),
+        };
+        JsonArray variables = spec["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray();
+        for (int index = 0; index < (int)spec["replicas"]!; index++)
+            await deployment.StartAsync($"broker-{index}.{domain}", files, Expand(variables, index));
+
+        await deployment.VerifyAsync(failures: 1);
+    }
+
+    // Resolves field references and $(NAME) as the kubelet does.
+    private static string[] Expand(JsonArray variables, int podIndex)
+    {
+        Dictionary<string, string> fields =
+            new() { ["metadata.labels['apps.kubernetes.io/pod-index']"] = $"{podIndex}" };
+        Dictionary<string, string> values = [];
+        foreach (JsonNode variable in variables.OfType<JsonNode>())
+        {
+            values[$"{variable["name"]}"] = values.Aggregate(
+                (string?)variable["value"] ?? fields[$"{variable["valueFrom"]!["fieldRef"]!["fieldPath"]}"],
+                (text, earlier) => text.Replace($"$({earlier.Key})", earlier.Value, StringComparison.Ordinal));
+        }
+
+        return [.. values.Select(variable => $"{variable.Key}={variable.Value}")];
+    }
+
+    private static async Task RunHostsAsync(string sample, int count)
+    {
+        using HostNetwork network = await HostNetwork.CreateAsync();
+        using var deployment = new SampleDeployment(network);
+        string config = await File.ReadAllTextAsync(Path.Combine(Tree.Root, "cluster-configs", sample));
+        await deployment.CreateSecretsAsync(Enumerable.Range(1, count).Select(id => $"broker-{id}"));
+        for (int id = 1; id <= count; id++)
+        {
+            await deployment.StartAsync($"broker-{id}", new Dictionary<string, string>
+            {
+                ["broker.json"] = config.Replace("\"broker.id\": 1", $"\"broker.id\": {id}", StringComparison.Ordinal),
+                ["broker.pem"] = Read(deployment, $"broker-{id}.pem"),
+                ["ca.crt"] = Read(deployment, "ca.crt"),
+                ["admin.password"] = Read(deployment, "admin.password"),
+            });
+        }
+
+        await deployment.VerifyAsync(failures: count / 2);
+    }
+
+    private static string Read(SampleDeployment deployment, string name) => File.ReadAllText(deployment.Secret(name));
+
+    private static async Task<JsonNode> RenderAsync(HostNetwork network, string name)
+    {
+        string script = Path.Combine(Tree.Root, "scripts", "check-deployment");
+        await ChildProcess.RunAsync(script, [network.Folder], "", TimeSpan.FromMinutes(10));
+        return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(network.Folder, name)))!;
+    }
+}
