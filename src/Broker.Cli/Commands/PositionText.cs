@@ -8,7 +8,7 @@ namespace Broker.Cli.Commands;
 internal static class PositionText
 {
     public const string Forms = "earliest (beginning), latest (end), an offset, a time (2026-01-31T12:00:00Z or "
-        + "@UNIX_MILLISECONDS) or an age (90s, 15m, 2h, 7d)";
+        + "ms:UNIX_MILLISECONDS) or an age (90s, 15m, 2h, 7d)";
 
     private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
 
@@ -36,7 +36,8 @@ internal static class PositionText
 
     private static DateTimeOffset Time(string text, bool allowsAnyDate) => text switch
     {
-        ['@', .. var digits] when Number(digits) is { } unix => DateTimeOffset.FromUnixTimeMilliseconds(unix),
+        ['m', 's', ':', .. var digits] when Number(digits) is { } unix =>
+            DateTimeOffset.FromUnixTimeMilliseconds(unix),
         [.. var digits, var unit] when Number(digits) is { } count => unit switch
         {
             's' => Now.AddSeconds(-count),

@@ -8,6 +8,7 @@ public sealed class ResetGroupCommandTests(CliFixture cli)
 {
     [Theory]
     [InlineData("beginning", 0)]
+    [InlineData("ms:1000", 0)]
     [InlineData("2h", 1)]
     [InlineData("2999-01-31T12:00:00Z", 3)]
     public async Task It_commits_the_first_offset_at_or_after_the_position(string to, long expected)
