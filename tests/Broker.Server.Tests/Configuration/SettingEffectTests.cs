@@ -6,6 +6,7 @@ using Broker.MetadataQuorum;
 using Broker.Raft;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Authentication;
 using Broker.Server.Node;
 using Broker.Storage;
 using Xunit;
@@ -36,7 +37,14 @@ public sealed class SettingEffectTests
             .Where(type => !Loading.Contains(type.DeclaringType ?? type))
             .Where(type => type.Namespace != "Broker.Server.Configuration.Live"));
 
-    public static TheoryData<string> Keys => [.. Settings.All.Except([Settings.Rehearsal]).Select(each => each.Key)];
+    public static TheoryData<string> Keys =>
+        [.. Settings.All.Except([Settings.Rehearsal]).Select(each => each.Key).Except(StoreTypes)];
+
+    private static string[] StoreTypes => ["ssl.keystore.type", "ssl.truststore.type"];
+
+    [Fact]
+    public void Store_types_are_documented_as_having_no_effect() => Assert.All(
+        StoreTypes, key => Assert.StartsWith("Has no effect", Settings.All.Single(each => each.Key == key).Meaning));
 
     [Fact]
     public void The_rehearsal_setting_is_accepted_and_documented_as_having_no_effect()
@@ -53,9 +61,9 @@ public sealed class SettingEffectTests
     [MemberData(nameof(Keys))]
     public void A_setting_changes_an_option_that_the_broker_reads(string key)
     {
-        (string Name, string Value)[] defaults = [.. Flatten(Load())];
+        (string Name, string Value)[] defaults = [.. Flatten(Load(Prerequisites(key)))];
         string[] changed = [.. Samples(Settings.All.Single(setting => setting.Key == key))
-            .Select(value => TryLoad($"--{key}={value}")).OfType<BrokerOptions>()
+            .Select(value => TryLoad([.. Prerequisites(key), $"--{key}={value}"])).OfType<BrokerOptions>()
             .SelectMany(Flatten).Except(defaults).Select(option => option.Name).Distinct()];
 
         Assert.True(changed.Length > 0, $"No sample value of {key} changes any option.");
@@ -89,16 +97,27 @@ public sealed class SettingEffectTests
         decimal.TryParse(setting.Default, CultureInfo.InvariantCulture, out decimal number)
             ? new[] { number - 1, number + 1, number / 2, 3 }
                 .Select(each => each.ToString(CultureInfo.InvariantCulture))
-            : [.. setting.Allowed.Split(' ', ','), "3", "200000000", "c:1", "3@c:1"];
+            : [.. setting.Allowed.Split(' ', ','), "3", "200000000", "c:1", "3@c:1",
+                "c:SSL", "file:/k", "RULE:a/b/"];
+
+    /// <summary>A security setting applies only where TLS or SASL is on.</summary>
+    private static string[] Prerequisites(string key) => SecuritySettings.All.All(each => each.Key != key) ? [] :
+    [
+        "--listeners.ssl.bind=a:1", "--listeners.sasl_ssl.bind=a:2", "--peer.ssl.migration=true",
+        "--ssl.keystore.location=k", "--ssl.truststore.location=t", "--sasl.bootstrap.user=u",
+        "--sasl.oauthbearer.expected.issuer=https://i", "--sasl.oauthbearer.expected.audience=b",
+        key == "sasl.bootstrap.password" ? $"--{key}=p" : "--sasl.bootstrap.password.file=p",
+        "--listener.name.c.connections.max.reauth.ms=7",
+    ];
 
     private static BrokerOptions Load(params string[] settings) =>
         BrokerOptionsLoader.Load("test", Minimal, [], settings);
 
-    private static BrokerOptions? TryLoad(string setting)
+    private static BrokerOptions? TryLoad(string[] settings)
     {
         try
         {
-            return Load(setting);
+            return Load(settings);
         }
         catch (ConfigurationException)
         {
@@ -110,8 +129,9 @@ public sealed class SettingEffectTests
         .Where(property => property.Name != nameof(BrokerOptions.Given))
         .SelectMany(property => property.GetValue(options) switch
         {
+            Dictionary<string, ListenerProtocol> listeners => listeners.Values.SelectMany(Flatten),
             IEnumerable items => [(NameOf(property), string.Join(',', items.Cast<object>()))],
-            { } nested and not ValueType => Flatten(nested),
+            { } nested and not ValueType => Flatten(nested).Append((NameOf(property), "set")),
             var value => [(NameOf(property), $"{value}")],
         });
 

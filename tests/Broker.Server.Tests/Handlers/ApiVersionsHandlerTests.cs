@@ -80,7 +80,7 @@ public sealed class ApiVersionsHandlerTests : IDisposable
 
     [Theory]
     [InlineData(1000, 0, "1000")]
-    [InlineData(17, 0, "SaslHandshake")]
+    [InlineData(38, 0, "CreateDelegationToken")]
     [InlineData(-1, 0, "-1")]
     [InlineData(3, 14, "0 to 13")]
     [InlineData(1, 3, "4 to 18")]

@@ -1,0 +1,175 @@
+using System.Text;
+using Broker.Client;
+using Broker.Client.Security;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Xunit;
+
+namespace Broker.Server.Tests.Security.Authentication;
+
+public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<SecureBroker>
+{
+    private static readonly ApiKey[] Handshake = [ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];
+
+    public static TheoryData<ApiKey> Apis => [.. ApiCatalogue.All.Select(api => api.Key).Except(Handshake)];
+
+    [Theory]
+    [MemberData(nameof(Apis))]
+    public async Task Every_api_is_refused_before_during_and_after_a_failed_login(ApiKey api)
+    {
+        IRequest[] steps =
+        [
+            new SaslHandshakeRequest { Mechanism = "PLAIN" },
+            new SaslAuthenticateRequest { AuthBytes = "wrong"u8.ToArray() },
+        ];
+        for (short version = ApiCatalogue.Of(api).FirstServed; version <= ApiCatalogue.Of(api).MaxVersion; version++)
+        {
+            for (int count = 0; count <= steps.Length; count++)
+            {
+                using var client = new RawClient(broker.AddressOf("sasl"));
+                foreach (IRequest step in steps[..count])
+                    Assert.NotNull(await client.SendAsync(step, 1));
+                Assert.Null(await client.SendAsync(SecuredBench.RequestOf(api, version, TopicId.Empty), version));
+            }
+        }
+
+        await broker.AuditedAsync($"\"{api} was sent before SASL");
+    }
+
+    [Fact]
+    public async Task Handshakes_are_small_and_have_a_deadline()
+    {
+        using var large = new RawClient(broker.AddressOf("sasl"));
+        Assert.Null(await large.SendAsync([0, 2, 0, 0, 0, 18, .. new byte[16]]));
+        await broker.AuditedAsync("exceeds sasl.server.max.receive.size");
+
+        using var silent = new RawClient(broker.AddressOf("hasty"));
+        Assert.Null(await silent.SendAsync([]));
+    }
+
+    [Theory]
+    [InlineData(SaslMechanism.Plain)]
+    [InlineData(SaslMechanism.ScramSha256)]
+    [InlineData(SaslMechanism.ScramSha512)]
+    public async Task A_password_works_until_it_is_changed_or_deleted(SaslMechanism mechanism)
+    {
+        var user = new SaslOptions { Mechanism = mechanism, Username = $"é,=2C {mechanism}", Password = "sécret,1" };
+        await using BrokerClient admin = await broker.Cluster.ConnectAsync();
+        string unknown = await RejectionAsync(user);
+        await admin.Users.SetPasswordAsync(user.Username, user.Password);
+        await using (BrokerClient client = await ConnectAsync(user))
+        {
+            var denied = await Assert.ThrowsAsync<RequestException>(() => client.Users.ListAsync());
+            Assert.Contains($"User:{user.Username} lacks", denied.Message);
+        }
+
+        await admin.Users.SetPasswordAsync(user.Username, "sécret,2");
+        Assert.Equal(unknown, await RejectionAsync(user));
+        await admin.Users.DeleteAsync(user.Username);
+        Assert.Contains("invalid user name or password", await RejectionAsync(user with { Password = "sécret,2" }));
+        Assert.DoesNotContain("sécret", string.Concat(broker.Audit.Lines) + user);
+    }
+
+    [Fact]
+    public async Task A_client_learns_whether_the_listener_uses_sasl()
+    {
+        Assert.Contains("requires SASL", await RejectionAsync(null));
+        var error = await Assert.ThrowsAsync<RequestException>(
+            () => BrokerClient.ConnectAsync(broker.On("open") with { Sasl = broker.Security.Admin }));
+        Assert.Contains("offers no SASL", error.Message);
+    }
+
+    [Fact]
+    public async Task Handshake_version_0_takes_raw_messages()
+    {
+        using var client = new RawClient(broker.AddressOf("sasl"));
+        await client.SendAsync(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 0);
+        Assert.Empty((await client.SendAsync([0, 0, 0, (byte)AdminLogin.Length, .. AdminLogin]))!);
+        Assert.NotNull(await client.SendAsync(new MetadataRequest(), 9));
+    }
+
+    [Fact]
+    public async Task An_expired_session_is_closed_unless_the_client_reauthenticates()
+    {
+        await using BrokerClient sdk =
+            await BrokerClient.ConnectAsync(broker.On("short") with { Sasl = broker.Security.Admin });
+        using var raw = new RawClient(broker.AddressOf("short"));
+        await LogInAsync(raw, "PLAIN", AdminLogin);
+        await Task.Delay(600);
+
+        Assert.Null(await raw.SendAsync(new MetadataRequest(), 9));
+        await sdk.Users.ListAsync();
+        await broker.AuditedAsync("the session expired");
+        Assert.True(broker.Audit.Lines.Count(line => line.EndsWith("\"short\" mechanism=\"SCRAM-SHA-256\"")) >= 2);
+    }
+
+    [Fact]
+    public async Task Reauthentication_cannot_change_the_user()
+    {
+        using var client = new RawClient(broker.AddressOf("sasl"));
+        string bearer = $"n,,\u0001auth=Bearer {broker.Sign(SecureBroker.Claims)}\u0001\u0001";
+        await LogInAsync(client, "OAUTHBEARER", Encoding.UTF8.GetBytes(bearer));
+        await LogInAsync(client, "PLAIN", AdminLogin);
+        Assert.Null(await client.SendAsync(new MetadataRequest(), 9));
+        await broker.AuditedAsync("the user cannot change");
+    }
+
+    [Theory]
+    [InlineData("4000000000", "1000000000", "has expired")]
+    [InlineData("\"exp\"", "\"other\"", "no 'exp'")]
+    [InlineData("\"exp\"", "\"nbf\":3999999999,\"exp\"", "not yet valid")]
+    [InlineData("issuer", "other", "issuer differs")]
+    [InlineData("broker", "other", "audience")]
+    [InlineData("sub", "other", "no 'sub'")]
+    public async Task A_token_with_a_wrong_claim_is_rejected(string from, string to, string reason) =>
+        Assert.Contains(reason, await RejectionAsync(Bearer(broker.Sign(SecureBroker.Claims.Replace(from, to)))));
+
+    [Fact]
+    public async Task Only_the_current_signing_keys_are_trusted()
+    {
+        string claims = SecureBroker.Claims;
+        var next = SecureBroker.NewKey(broker.Key.KeyId);
+        Assert.Contains("signature", await RejectionAsync(Bearer(broker.Sign(claims, next))));
+        Assert.Contains("signature", await RejectionAsync(Bearer(new JsonWebTokenHandler().CreateToken(claims))));
+
+        next.KeyId = "second";
+        broker.Publish(next);
+        await using (BrokerClient withRole = await ConnectAsync(Bearer(broker.Sign(claims, next))))
+            await withRole.Users.ListAsync();
+        Assert.Contains("signature", await RejectionAsync(Bearer(broker.Sign(claims))));
+        broker.Publish(broker.Key);
+    }
+
+    [Fact]
+    public async Task Configs_show_no_password()
+    {
+        await using BrokerClient admin = await broker.Cluster.ConnectAsync();
+        var configs = await admin.BrokerConfigs.DescribeAsync(new BrokerId(1));
+        Assert.Null(configs.Single(config => config.Name == "sasl.bootstrap.password").Value);
+        Assert.DoesNotContain(
+            broker.Security.Admin.Password!, string.Concat(configs) + string.Concat(broker.Cluster[1].Options.Given));
+    }
+
+    private byte[] AdminLogin => Encoding.UTF8.GetBytes($"\0admin\0{broker.Security.Admin.Password}");
+
+    private static async Task LogInAsync(RawClient client, string mechanism, byte[] message)
+    {
+        await client.SendAsync(new SaslHandshakeRequest { Mechanism = mechanism }, 1);
+        Assert.NotNull(await client.SendAsync(new SaslAuthenticateRequest { AuthBytes = message }, 1));
+    }
+
+    private static SaslOptions Bearer(string token) =>
+        new() { Mechanism = SaslMechanism.OAuthBearer, TokenProvider = _ => Task.FromResult(token) };
+
+    private Task<BrokerClient> ConnectAsync(SaslOptions? sasl) => BrokerClient.ConnectAsync(
+        broker.Cluster.ClientOptions with { Sasl = sasl, ConnectTimeout = TimeSpan.FromMinutes(1) });
+
+    private async Task<string> RejectionAsync(SaslOptions? sasl)
+    {
+        var error = await Assert.ThrowsAsync<RequestException>(() => ConnectAsync(sasl));
+        Assert.Equal(ErrorCode.SaslAuthenticationFailed, error.Code);
+        return error.Message;
+    }
+}

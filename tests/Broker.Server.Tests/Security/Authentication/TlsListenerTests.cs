@@ -1,0 +1,142 @@
+using System.Diagnostics.Metrics;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Broker.Client;
+using Broker.Client.Security;
+using Broker.Model;
+using Broker.Protocol.Security;
+using Broker.Server.Http;
+using Broker.Server.Security.Tls;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace Broker.Server.Tests.Security.Authentication;
+
+public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<SecureBroker>
+{
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+
+    private CertificateAuthority Authority => broker.Security.Authority;
+
+    private CertificateAuthority Stranger => new(broker.Folder.FullName, TimeProvider.System);
+
+    private TlsOptions Admin => broker.Security.Tls with { CertificateFile = Authority.IssueClient("Admin", Day) };
+
+    [Fact]
+    public async Task A_client_certificate_in_any_format_names_the_user()
+    {
+        TlsOptions pem = Admin;
+        using var certificate = X509Certificate2.CreateFromPemFile(pem.CertificateFile!);
+        (string pkcs12, string key) = (pem.CertificateFile + ".p12", pem.CertificateFile + ".key");
+        File.WriteAllBytes(pkcs12, certificate.Export(X509ContentType.Pkcs12, "pw"));
+        File.WriteAllText(key, certificate.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem(
+            "pw", new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 10)));
+        foreach (TlsOptions tls in new[] { pem, pem with { CertificateFile = pkcs12 }, pem with { KeyFile = key } })
+        {
+            await using BrokerClient client = await ConnectAsync(tls with { KeyPassword = "pw" });
+            Assert.Empty(await client.Users.ListAsync());
+        }
+
+        Assert.Contains("password", await RejectionAsync(pem with { CertificateFile = pkcs12 }));
+    }
+
+    [Theory]
+    [InlineData("no certificate")]
+    [InlineData("has expired")]
+    [InlineData("is not trusted")]
+    [InlineData("gives no user name")]
+    public async Task A_bad_client_certificate_is_reported_on_both_sides(string reason)
+    {
+        string? file = reason switch
+        {
+            "has expired" => Authority.IssueClient("old", -Day / 2),
+            "is not trusted" => Stranger.IssueClient("admin", Day),
+            "gives no user name" => Authority.IssueBroker(9, ["localhost"], Day),
+            _ => null,
+        };
+        Assert.Contains("client certificate", await RejectionAsync(Admin with { CertificateFile = file }));
+        await broker.AuditedAsync(reason);
+    }
+
+    [Fact]
+    public async Task A_client_explains_why_it_cannot_connect()
+    {
+        Assert.Contains("is not trusted", await RejectionAsync(Admin with { CaFile = Stranger.CertificateFile }));
+        Assert.Contains("host name", await RejectionAsync(Admin with { Configure = tls => tls.TargetHost = "other" }));
+        Assert.Contains("requires TLS", await RejectionAsync(null));
+        await broker.AuditedAsync("plaintext was sent to a TLS port");
+        var closed = await Assert.ThrowsAsync<UnreachableException>(
+            () => BrokerClient.ConnectAsync(broker.On("open") with { Tls = Admin }));
+        Assert.Contains("check that this listener uses TLS", closed.Message);
+    }
+
+    [Fact]
+    public async Task A_client_certificate_does_not_pass_as_a_broker()
+    {
+        HostAndPort peer = broker.Cluster[1].Options.PeerAdvertised;
+        using var tcp = new TcpClient(peer.Host, peer.Port);
+        await using var tls = new SslStream(tcp.GetStream());
+        await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+        {
+            TargetHost = peer.Host,
+            CertificateChainPolicy = Certificates.LoadTrust(Authority.CertificateFile, null),
+            ClientCertificateContext = Certificates.LoadIdentity(Authority.IssueClient("broker", Day), null, null),
+        });
+        await Assert.ThrowsAnyAsync<IOException>(async () => await tls.ReadExactlyAsync(new byte[1]));
+        await broker.AuditedAsync("'CN=broker' is not a broker's subject");
+    }
+
+    [Fact]
+    public async Task A_replaced_certificate_is_served_and_a_corrupt_one_is_ignored()
+    {
+        string file = Authority.IssueBroker(1, ["127.0.0.1", "renewed"], 7.5 * Day);
+        await Eventually.HoldsAsync(() => DaysLeft("mtls").Contains(7));
+        File.WriteAllText(file, "-----BEGIN CERT");
+        await Task.Delay(1100);
+
+        await using BrokerClient client = await ConnectAsync(Admin with { Configure = t => t.TargetHost = "renewed" });
+        Assert.Empty(await client.Users.ListAsync());
+    }
+
+    [Fact]
+    public async Task Http_is_served_over_tls()
+    {
+        await using HttpServer server = await HttpServer.StartAsync(
+            new HostAndPort("127.0.0.1", 0), () => true, broker.Cluster[1].Node, NullLoggerFactory.Instance, default);
+        using var http = new HttpClient(new SocketsHttpHandler
+        {
+            UseProxy = false,
+            SslOptions = { CertificateChainPolicy = Certificates.LoadTrust(Authority.CertificateFile, null) },
+        });
+        string url = $"://{server.BoundAddress}/health/live";
+        Assert.Equal("live\n", await http.GetStringAsync("https" + url));
+        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync("http" + url));
+    }
+
+    private static List<int> DaysLeft(string listener)
+    {
+        List<int> days = [];
+        using var meters = new MeterListener();
+        meters.InstrumentPublished = (instrument, self) =>
+        {
+            if (instrument.Name == "broker.tls.certificate.expiry")
+                self.EnableMeasurementEvents(instrument);
+        };
+        meters.SetMeasurementEventCallback<long>((_, seconds, tags, _) =>
+        {
+            if (listener.Equals(tags[^1].Value))
+                days.Add(TimeSpan.FromSeconds(seconds).Days);
+        });
+        meters.Start();
+        meters.RecordObservableInstruments();
+        return days;
+    }
+
+    private Task<BrokerClient> ConnectAsync(TlsOptions? tls) =>
+        BrokerClient.ConnectAsync(broker.On("mtls") with { Tls = tls, ConnectTimeout = TimeSpan.FromMinutes(1) });
+
+    private async Task<string> RejectionAsync(TlsOptions? tls) =>
+        (await Assert.ThrowsAsync<RequestException>(() => ConnectAsync(tls))).Message;
+}
