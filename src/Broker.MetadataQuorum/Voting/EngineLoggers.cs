@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.MetadataQuorum;
@@ -17,6 +18,9 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
 
     /// <summary>"Replication … is failed": Raft's normal search for the end of a follower's log.</summary>
     public const int LogMismatch = 74015;
+
+    /// <summary>"Failed to process request", which is also logged when a peer just closes its connection.</summary>
+    public const int RequestFailed = 74028;
 
     public ILogger CreateLogger(string categoryName) => new EngineLogger(loggers.CreateLogger(categoryName));
 
@@ -41,6 +45,8 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
             Exception? exception,
             Func<TState, Exception?, string> formatter)
         {
+            if (eventId.Id == RequestFailed && exception?.GetBaseException() is SocketException or EndOfStreamException)
+                return;
             if (eventId.Id is not (MemberUnavailable or MemberBehind or LogMismatch))
                 logger.Log(logLevel, eventId, state, exception, formatter);
         }

@@ -44,7 +44,7 @@ internal sealed partial class LogBursts(TimeProvider time)
         3101 => "Elected leader",
         3102 => "Lost leadership",
         3103 => "Replayed the logs",
-        3113 => "Deleted the local replicas",
+        2212 or 3113 => "Deleted the local replicas",
         _ => null,
     };
 

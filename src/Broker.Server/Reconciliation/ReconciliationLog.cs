@@ -16,6 +16,9 @@ internal static partial class ReconciliationLog
     [LoggerMessage(2203, LogLevel.Information, "Deleted the data of {Count} partitions whose topics were deleted.")]
     public static partial void Deleted(ILogger logger, int count);
 
+    [LoggerMessage(2212, LogLevel.Information, "{Partition}: deleted the replica of a deleted topic.")]
+    public static partial void ReplicaDeleted(ILogger logger, PartitionId partition);
+
     [LoggerMessage(2204, LogLevel.Warning,
         "{Partition}: not in the cluster metadata; moved the stray replica to {Place}.")]
     public static partial void SetAside(ILogger logger, PartitionId partition, string place);

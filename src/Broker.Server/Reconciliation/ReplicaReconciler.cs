@@ -156,6 +156,7 @@ internal sealed class ReplicaReconciler(
         else
         {
             await replicas.DeleteAsync(id);
+            ReconciliationLog.ReplicaDeleted(logger, id);
         }
     }
 
