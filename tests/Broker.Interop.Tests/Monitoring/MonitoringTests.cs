@@ -1,0 +1,221 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Broker.Interop.Tests.Clients;
+using Broker.Interop.Tests.Cluster;
+using Confluent.Kafka;
+using Xunit;
+
+namespace Broker.Interop.Tests.Monitoring;
+
+/// <summary>The metrics, alert rules, dashboard and logs of real broker processes.</summary>
+public sealed class MonitoringTests : IDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+
+    private readonly DirectoryInfo _certificates = Directory.CreateTempSubdirectory("monitoring-");
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _certificates.Delete(recursive: true);
+
+    [Fact]
+    public async Task Every_query_has_data_and_alerts_fire_when_brokers_are_killed()
+    {
+        await ChildProcess.RunAsync("promtool", ["check", "config", Prometheus.Shipped("prometheus.yml")]);
+        CreateCertificate();
+        await using ProcessCluster cluster = await ProcessCluster.StartAsync(configure: config =>
+        {
+            config["security.inter.broker.protocol"] = "SSL";
+            config["ssl.keystore.location"] = $"{_certificates}/broker-1.pem";
+            config["ssl.truststore.location"] = $"{_certificates}/ca.crt";
+            config["offsets.topic.num.partitions"] = 1;
+            config["transaction.state.log.num.partitions"] = 1;
+            config["group.initial.rebalance.delay.ms"] = 0;
+        });
+        using var prometheus = new Prometheus(cluster.Brokers.Select(broker => broker.Http));
+        using IAdminClient admin = new AdminClientBuilder(ConfigOf(cluster)).Build();
+        await admin.CreateTopicsAsync([
+            new() { Name = "orders", NumPartitions = 3, Configs = new() { ["min.insync.replicas"] = "3" } },
+            new()
+            {
+                Name = "single", NumPartitions = 3, ReplicationFactor = 1,
+                Configs = new() { ["min.insync.replicas"] = "1" },
+            }]);
+        await RunClientsAsync(cluster);
+
+        await CheckValuesAsync(prometheus, admin);
+        await CheckQueriesAsync(prometheus);
+        await CheckDocumentationAsync(prometheus);
+        await CheckLogsAsync(cluster);
+        await prometheus.UntilAsync("absent(ALERTS{severity='critical'} or ALERTS{alertname=~'Under.*'})");
+        await prometheus.UntilFiringAsync("CertificateExpiresSoon");
+        string healthyLogs = string.Join('\n', cluster.Brokers.Select(broker => broker.Printed));
+
+        await cluster.Broker(3).KillAsync();
+        await prometheus.UntilFiringAsync("BrokerDown");
+        await prometheus.UntilFiringAsync("UnderReplicatedPartitions");
+        await prometheus.UntilFiringAsync("UnderMinIsrPartitions");
+        await prometheus.UntilAsync("sum(broker_partitions_under_replicated) == 5");
+        await prometheus.UntilAsync("sum(broker_partitions_under_min_isr) == 3");
+        await cluster.Broker(2).KillAsync();
+        await prometheus.UntilFiringAsync("LeaderlessPartitions");
+        await prometheus.UntilFiringAsync("NoMetadataLeader");
+
+        // A loaded machine may cause warnings about slow peers, but never about clients or with a stack trace.
+        MatchCollection noise = Regex.Matches(healthyLogs, @"(?m)^.*(fail:|warn: (Broker\.Network|DotNext)|   at ).*");
+        Assert.True(noise.Count == 0, string.Join('\n', noise));
+    }
+
+    [Fact]
+    public async Task A_broker_pushes_otlp_and_logs_json_without_warning_about_disconnects()
+    {
+        string url = $"http://127.0.0.1:{FreePorts.Take(1)[0]}/";
+        using var collector = new HttpListener { Prefixes = { url } };
+        collector.Start();
+        await using ProcessCluster cluster = await ProcessCluster.StartAsync(1, configure: config =>
+        {
+            (config["default.replication.factor"], config["min.insync.replicas"]) = (1, 1);
+            (config["metrics.otlp.endpoint"], config["metrics.otlp.interval.ms"]) = (url, 200);
+            config["logging.format"] = "json";
+        });
+        using (var client = new TcpClient())
+        {
+            await client.ConnectAsync(IPEndPoint.Parse(cluster.Bootstrap), Token);
+            await client.GetStream().WriteAsync(new byte[] { 0, 0, 0, 40, 0 }, Token);
+        }
+
+        await cluster.RunAsync("topic", "create", "orders");
+        await Deadline.UntilAsync("an export that names the topic", Limit, async () =>
+        {
+            HttpListenerContext export = await collector.GetContextAsync().WaitAsync(Limit, Token);
+            using HttpListenerResponse response = export.Response;
+            using var body = new StreamReader(export.Request.InputStream);
+            Assert.Equal("/v1/metrics", export.Request.RawUrl);
+            return Regex.IsMatch(await body.ReadToEndAsync(Token), @"(?s)broker\.topic\.size.*orders");
+        });
+        collector.Stop();
+        await UntilLoggedAsync(cluster, "Cannot export metrics");
+
+        JsonNode[] lines = [.. cluster.Broker(1).Printed.Trim().Split('\n').Select(line => JsonNode.Parse(line)!)];
+        Assert.Contains(lines, line => $"{line["State"]?["Partition"]}" == "orders-0");
+        Assert.DoesNotContain(
+            lines, line => $"{line["LogLevel"]}" != "Information" && $"{line["Category"]}" != "Broker.Metrics");
+    }
+
+    // Valid for two days, so that its alert fires.
+    private void CreateCertificate()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=broker", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        using X509Certificate2 certificate =
+            request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(2));
+        string pem = certificate.ExportCertificatePem();
+        File.WriteAllText($"{_certificates}/ca.crt", pem);
+        File.WriteAllLines($"{_certificates}/broker-1.pem", [key.ExportPkcs8PrivateKeyPem(), pem]);
+    }
+
+    private static ClientConfig ConfigOf(ProcessCluster cluster) => new() { BootstrapServers = cluster.Bootstrap };
+
+    // Leaves 10 records in each partition, a group at offset 4, and two abandoned transactions.
+    private static async Task RunClientsAsync(ProcessCluster cluster)
+    {
+        TopicPartition[] partitions =
+            [.. Enumerable.Range(0, 6).Select(index => new TopicPartition(index < 3 ? "orders" : "single", index % 3))];
+        using var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig(ConfigOf(cluster)) { EnableIdempotence = true }).Build();
+        await Task.WhenAll(partitions.SelectMany(partition => Enumerable.Repeat(partition, 10))
+            .Select(partition => producer.ProduceAsync(partition, new() { Value = "v" }, Token)));
+        foreach (GroupProtocol protocol in Enum.GetValues<GroupProtocol>())
+        {
+            using var consumer = new ConsumerBuilder<Null, string>(new ConsumerConfig(ConfigOf(cluster))
+            {
+                GroupId = $"{protocol}",
+                GroupProtocol = protocol,
+                AutoOffsetReset = AutoOffsetReset.Earliest,
+                EnableAutoCommit = false,
+            }).Build();
+            consumer.Subscribe(["orders", "single"]);
+            Assert.NotNull(consumer.Consume(Limit));
+            consumer.Commit(partitions.Select(partition => new TopicPartitionOffset(partition, 4)));
+
+            using var abandoned = new ProducerBuilder<Null, string>(new ProducerConfig(ConfigOf(cluster))
+            {
+                TransactionalId = $"{protocol}",
+                TransactionTimeoutMs = protocol == GroupProtocol.Classic ? 5000 : 600_000,
+            }).Build();
+            abandoned.InitTransactions(Limit);
+            abandoned.BeginTransaction();
+            abandoned.SendOffsetsToTransaction([new(partitions[0], 9)], consumer.ConsumerGroupMetadata, Limit);
+            consumer.Close();
+        }
+    }
+
+    private static async Task CheckValuesAsync(Prometheus prometheus, IAdminClient admin)
+    {
+        await prometheus.UntilAsync("sum(broker_topic_produced_records_total{topic='orders'}) == 30");
+        await prometheus.UntilAsync("sum(broker_topic_fetched_bytes_total) > 0");
+        await prometheus.UntilAsync("count(broker_group_lag == 18) == 4");
+        await prometheus.UntilAsync("sum(broker_group_rebalances_total) >= 4");
+        await prometheus.UntilAsync("sum(broker_metadata_leader) == 1");
+        await prometheus.UntilAsync("broker_replication_flush_seconds_bucket{le='0.001'}");
+
+        await admin.DeleteRecordsAsync([new TopicPartitionOffset("orders", 0, 9)]);
+        await admin.DeleteTopicsAsync(["single"]);
+        await prometheus.UntilAsync("broker_group_lag{topic='orders'} == 13");
+        await prometheus.UntilAsync("absent({topic='single'})");
+        await prometheus.UntilAsync("broker_transaction_oldest_age_seconds > 0 and broker_transactions_open == 1");
+    }
+
+    private static async Task CheckQueriesAsync(Prometheus prometheus)
+    {
+        JsonNode dashboard = JsonNode.Parse(await File.ReadAllTextAsync(Prometheus.Shipped("dashboard.json"), Token))!;
+        foreach (JsonNode? target in dashboard["panels"]!.AsArray().SelectMany(panel => panel!["targets"]!.AsArray()))
+        {
+            await prometheus.UntilAsync(
+                $"{target!["expr"]}".Replace("$job", "broker").Replace("$__rate_interval", "1m"));
+        }
+
+        // Without its threshold and its filter for server errors, a rule has data in a healthy cluster.
+        foreach (JsonNode? rule in (await prometheus.GetAsync("rules"))["groups"]![0]!["rules"]!.AsArray())
+        {
+            Assert.Equal("ok", $"{rule!["health"]}");
+            await prometheus.UntilAsync(Regex.Replace($"{rule["query"]}", @" [<>=]+ [^<>=]+$|\{error=~.*?\}", ""));
+        }
+    }
+
+    private static async Task CheckDocumentationAsync(Prometheus prometheus)
+    {
+        string page = await File.ReadAllTextAsync(Path.Combine(Tree.Root, "docs", "metrics.md"), Token);
+        string[] documented = [.. Regex.Matches(page, @"(?m)^\| `(broker_\w+?)(?:_total)?` \| (\w+) \|.*\| (.*) \|$")
+            .Select(row => $"{row.Groups[1]} {row.Groups[2]} {row.Groups[3]}")];
+        string[] served = [.. (await prometheus.GetAsync("metadata")).AsObject()
+            .Where(each => each.Key.StartsWith("broker_", StringComparison.Ordinal))
+            .Select(each => $"{each.Key.Replace("_total", "")} {each.Value![0]!["type"]} {each.Value[0]!["help"]}")];
+        Assert.Empty(served.Except(documented));
+        Assert.Empty(documented.Except(served));
+    }
+
+    private static async Task CheckLogsAsync(ProcessCluster cluster)
+    {
+        await UntilLoggedAsync(cluster, "orders-0: elected leader");
+        await UntilLoggedAsync(cluster, "single-0: deleted");
+        await UntilLoggedAsync(cluster, "Aborting the transaction of Classic");
+        foreach (string group in Enum.GetNames<GroupProtocol>())
+        {
+            await UntilLoggedAsync(cluster, $"Group {group} is rebalancing .* joined");
+            await UntilLoggedAsync(cluster, $"Group {group} is rebalancing .* left");
+        }
+    }
+
+    private static Task UntilLoggedAsync(ProcessCluster cluster, string pattern) => Deadline.UntilAsync(
+        $"a log line like '{pattern}'",
+        Limit,
+        () => Task.FromResult(cluster.Brokers.Any(broker => Regex.IsMatch(broker.Printed, pattern))));
+}

@@ -1,0 +1,48 @@
+using System.Diagnostics.Metrics;
+using Broker.Server.Http;
+using OpenTelemetry;
+using OpenTelemetry.Metrics;
+using Xunit;
+
+namespace Broker.Server.Tests.Monitoring;
+
+public sealed class ExportTests
+{
+    private const string Name = "broker.topic.churn";
+
+    [Fact]
+    public void Only_current_series_are_exported_up_to_the_documented_capacity()
+    {
+        const int PerRound = 500;
+        int first = 0;
+        using var meter = new Meter("Churn");
+        meter.CreateObservableGauge(Name, () => Enumerable.Range(first, PerRound)
+            .Select(id => new Measurement<long>(1, new KeyValuePair<string, object?>("topic", id))));
+        using var exporter = new SeriesCounter();
+        using MeterProvider provider = Sdk.CreateMeterProviderBuilder().AddBrokerMeters().AddMeter(meter.Name)
+            .AddReader(new BaseExportingMetricReader(exporter)).Build();
+
+        for (; first < 10_000; first += PerRound)
+        {
+            provider.ForceFlush();
+            Assert.Equal((first, PerRound), (first, exporter.Series));
+        }
+    }
+
+    private sealed class SeriesCounter : BaseExporter<Metric>
+    {
+        public int Series { get; private set; }
+
+        public override ExportResult Export(in Batch<Metric> batch)
+        {
+            Series = 0;
+            foreach (Metric metric in batch)
+            {
+                foreach (ref readonly MetricPoint point in metric.GetMetricPoints())
+                    Series += metric.Name == Name && point.Tags.Count == 1 ? 1 : 0;
+            }
+
+            return ExportResult.Success;
+        }
+    }
+}
