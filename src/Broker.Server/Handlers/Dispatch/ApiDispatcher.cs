@@ -77,8 +77,7 @@ public sealed class ApiDispatcher : IRequestDispatcher
         {
             var context = new RequestContext(session, frame, ReadHeader(frame), _buffers)
             {
-                // A forwarded request was charged on the broker that received it.
-                Quotas = Quotas is { IsActive: true } && !session.Client.IsBroker ? Quotas : null,
+                Quotas = Quotas is { IsActive: true } && IsCharged(session) ? Quotas : null,
             };
             ResponseFrame? response = await handler.HandleAsync(context);
             _metrics[key]!.Answered(_deadlines.Since(begun), size, response?.Length ?? 0);
@@ -89,6 +88,11 @@ public sealed class ApiDispatcher : IRequestDispatcher
             throw new ClientLostException($"its {handler.Api.Key} request is malformed: {malformed.Message}");
         }
     }
+
+    // A forwarded request was charged on the broker that received it. Before authentication, anyone could use up the
+    // quota of another client's id.
+    private static bool IsCharged(ClientSession session) =>
+        !session.Client.IsBroker && session.Sasl is not { HasAuthenticated: false };
 
     private ApiHandler? Find(short key) => (uint)key < (uint)_handlers.Length ? _handlers[key] : null;
 
