@@ -175,8 +175,8 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
                 if (answer.ErrorCode != ErrorCode.None)
                 {
                     throw new ClientLostException(
-                        $"its acks=0 produce request to {topic.Name}-{answer.Index} failed: "
-                        + (answer.ErrorMessage ?? ErrorText.MessageFor(answer.ErrorCode)));
+                        $"its acks=0 produce request to {AuditLog.Escape(topic.Name)}-{answer.Index} failed: "
+                        + AuditLog.Escape(answer.ErrorMessage ?? ErrorText.MessageFor(answer.ErrorCode)));
                 }
             }
         }

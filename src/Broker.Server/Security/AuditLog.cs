@@ -21,6 +21,8 @@ internal sealed partial class AuditLog(ILogger logger)
     /// </summary>
     public static CancellationToken Uncancelled => CancellationToken.None;
 
+    public bool LogsChanges => logger.IsEnabled(LogLevel.Information);
+
     public void Authenticated(Principal principal, string address, string listener, string mechanism) =>
         LogAuthenticated(logger, new(principal.ToString()), new(address), new(listener), new(mechanism));
 
@@ -44,6 +46,9 @@ internal sealed partial class AuditLog(ILogger logger)
         else if (result == ErrorCode.RequestTimedOut)
             Changed(call, action, resource.ToString(), $"(timed out, outcome unknown) {detail}");
     }
+
+    /// <summary>Like <see cref="Quote"/>, without the enclosing quotes.</summary>
+    public static string Escape(string text) => Quote(text)[1..^1];
 
     /// <summary>Quotes untrusted text for a log line, escaping all but printable ASCII and letters.</summary>
     public static string Quote(string? text)

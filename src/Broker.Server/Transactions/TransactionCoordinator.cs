@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Server.Coordination;
 using Broker.Server.Groups;
 using Broker.Server.Partitions;
+using Broker.Server.Security;
 using Broker.Server.Transactions.Log;
 using Broker.Server.Transactions.Rules;
 using Broker.Storage;
@@ -314,7 +315,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             _open.Remove(open.Id);
             if (_table.Find(open.Id) is { } state && TransactionRules.TimeOut(state, Now) is { } next)
             {
-                CoordinationLog.TransactionTimedOut(_resources.Logger, open.Id, state.Timeout);
+                string escapedId = AuditLog.Escape(open.Id);
+                CoordinationLog.TransactionTimedOut(_resources.Logger, escapedId, state.Timeout);
                 Write(new TransactionRecord(open.Id, next), _ => { });
             }
         }

@@ -40,6 +40,8 @@ internal sealed class ConfigAlteration(
         var answers = new (ErrorCode, string?)[resources.Count];
         var wishes = ImmutableArray.CreateBuilder<TopicConfigWish>();
         var asked = new List<int>();
+        // A new log level may silence the audit log, so it takes effect after this request is audited.
+        bool defersLevels = !validateOnly && audit.LogsChanges;
         for (int i = 0; i < answers.Length; i++)
         {
             ConfigResource resource = resources[i];
@@ -51,7 +53,7 @@ internal sealed class ConfigAlteration(
             else if (resource.Type == ConfigResource.Broker)
                 answers[i] = await AlterBrokerAsync(resource, isCurrent, validateOnly, cancellation);
             else if (resource.Type == ConfigResource.BrokerLogger)
-                answers[i] = loggers.Alter(resource, validateOnly);
+                answers[i] = loggers.Alter(resource, validateOnly || defersLevels);
             else if (resource.Type == ConfigResource.Group)
                 answers[i] = isCurrent ? await AlterGroupAsync(resource, validateOnly, cancellation) : NoLeader;
             else if (WishOf(resource, isCurrent, out answers[i]) is { } wish)
@@ -71,6 +73,12 @@ internal sealed class ConfigAlteration(
 
         for (int i = 0; i < answers.Length && !validateOnly; i++)
             Audit(call, resources[i], answers[i].Item1);
+        for (int i = 0; i < answers.Length && defersLevels; i++)
+        {
+            if (resources[i].Type == ConfigResource.BrokerLogger && answers[i].Item1 == ErrorCode.None)
+                answers[i] = loggers.Alter(resources[i], validateOnly: false);
+        }
+
         return answers;
     }
 
