@@ -45,7 +45,7 @@ internal sealed class FetchHandler(
         bool byId = context.Version >= FirstById;
         FetchRound round = fetch.Rent();
         exchange.Kept = round;
-        exchange.Response.ErrorCode = Begin(round, request, byId, out FetchSession? session);
+        exchange.Response.ErrorCode = Begin(round, request, byId, context.Call.Principal, out FetchSession? session);
         if (exchange.Response.ErrorCode != ErrorCode.None)
             return true;
 
@@ -83,23 +83,23 @@ internal sealed class FetchHandler(
     private bool AreLedElsewhere(IEnumerable<FetchPart> parts, string listener) =>
         parts.All(part => finder.IsLedElsewhere(part.Topic, part.Index, listener));
 
-    private ErrorCode Begin(FetchRound round, FetchRequest request, bool byId, out FetchSession? kept)
+    private ErrorCode Begin(FetchRound round, FetchRequest request, bool byId, Principal user, out FetchSession? kept)
     {
         kept = null;
         int most = limits.MaxPartitions;
         if (request.SessionEpoch is InitialEpoch or FinalEpoch)
         {
-            sessions.Close(request.SessionId);
+            sessions.Close(request.SessionId, user);
             return FetchDecoding.TryAdd(round, request, most) ? ErrorCode.None : ErrorCode.InvalidRequest;
         }
 
-        if (sessions.Use(request.SessionId) is not { } session)
+        if (sessions.Use(request.SessionId, user) is not { } session)
             return ErrorCode.FetchSessionIdNotFound;
 
         int before = session.Count;
         ErrorCode refusal = session.Begin(request, byId, most, round);
         if (session.Count == 0 || session.Count > most || (session.Count > before && !sessions.Fits(0)))
-            sessions.Close(session.Id);
+            sessions.Close(session.Id, user);
         else
             kept = session;
         return refusal;
@@ -136,7 +136,7 @@ internal sealed class FetchHandler(
             response.SessionId = session.Id;
         }
         else if (request.SessionEpoch == InitialEpoch)
-            response.SessionId = sessions.Open(round, context.Version >= FirstById);
+            response.SessionId = sessions.Open(round, context.Version >= FirstById, context.Call.Principal);
 
         Fill(response, round, context);
     }

@@ -17,7 +17,7 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
     private const string OnlyPreferred =
         "Unclean leader election is not supported: a replica that lacks acknowledged records cannot become leader.";
 
-    /// <param name="wanted">Null for all; the result then omits partitions that needed no election.</param>
+    /// <param name="wanted">Null for all; the result then omits hidden topics and unneeded elections.</param>
     public async Task<(ErrorCode Error, List<(TopicPartition, (ErrorCode, string?))> Results)> ElectAsync(
         CallContext call, IReadOnlyList<TopicPartition>? wanted, sbyte type)
     {
@@ -40,6 +40,7 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
         if (type == Preferred)
             audit.Changed(call, "ElectLeaders", Resource.Cluster, ErrorCode.None, $"partitions={ids.Length}");
         return (ErrorCode.None, [.. partitions.Zip(results)
+            .Where(each => wanted is not null || authorizer.CanSeeTopic(call, each.First.Topic))
             .Where(each => wanted is not null || each.Second.Code != ErrorCode.ElectionNotNeeded)]);
     }
 

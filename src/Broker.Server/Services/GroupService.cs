@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
@@ -34,7 +35,7 @@ internal sealed class GroupService(
         return result;
     }
 
-    /// <summary>A consumer protocol group also requires Describe on the topics that it consumes.</summary>
+    /// <summary>A consumer protocol group also requires Describe on the topics that its members name.</summary>
     public GroupDetails Describe(CallContext call, string group, bool allowEmptyId = true)
     {
         if (_finder.Find(call, AclOperation.Describe, group, out ErrorCode error, allowEmptyId) is not { } coordinator)
@@ -42,10 +43,10 @@ internal sealed class GroupService(
 
         (error, (ConsumerGroup? consumer, (GroupState state, GroupMetadata? classic))) =
             coordinator.Look(known => (known.DescribeConsumer(group), known.Describe(group)));
-        IEnumerable<string> topics = consumer?.Topics.Keys ?? [];
+        IEnumerable<string> topics = consumer?.Members.Values.SelectMany(member => member.Subscription.Topics) ?? [];
         return topics.Any(topic => authorizer.Denies(call, AclOperation.Describe, Resource.Topic(topic)))
             ? new GroupDetails(ErrorCode.TopicAuthorizationFailed)
-            : new GroupDetails(error, consumer, state, classic);
+            : new GroupDetails(error, WithVisibleTopics(call, consumer), state, classic);
     }
 
     public async Task<ErrorCode> DeleteAsync(CallContext call, string group)
@@ -78,6 +79,28 @@ internal sealed class GroupService(
                 Assignment = Subscriptions.Write(member.Holding.Assigned, group.Topics),
             }),
         ]);
+
+    // Patterns match all topics. Denying the request for a hidden match would reveal that such a topic exists.
+    private ConsumerGroup? WithVisibleTopics(CallContext call, ConsumerGroup? group)
+    {
+        if (group is null || !authorizer.IsEnabled)
+            return group;
+        foreach (ConsumerMember member in group.Members.Values)
+        {
+            Holding holding = member.Holding with
+            {
+                Assigned = member.Holding.Assigned.Where(IsVisible),
+                Revoking = member.Holding.Revoking.Where(IsVisible),
+            };
+            group = group.With(member with { Target = member.Target.Where(IsVisible), Holding = holding });
+        }
+
+        IEnumerable<string> hidden = group.Topics.Keys.Where(topic => !authorizer.CanSeeTopic(call, topic));
+        return group with { Topics = group.Topics.RemoveRange(hidden) };
+
+        bool IsVisible(PartitionId id) =>
+            cluster.Image.FindTopic(id.Topic) is { } topic && authorizer.CanSeeTopic(call, topic.Name);
+    }
 }
 
 /// <param name="Consumer">Set if the group uses the consumer protocol; the classic fields then do not apply.</param>

@@ -137,6 +137,56 @@ public sealed class VisibilityTests : IDisposable
         Assert.Equal([ErrorCode.TopicAuthorizationFailed], (await SendAsync(Handlers, next, 11)).Errors);
     }
 
+    [Fact]
+    public async Task A_fetch_session_is_private_to_its_user()
+    {
+        Handlers.Partitions.Host(_topic, 0);
+        Grant(Handlers, OnTopic(Read));
+        FetchRequest first = DepartureTests.Fetching(0);
+        first.SessionEpoch = 0;
+        var next = new FetchRequest { SessionId = (await Handlers.AskAsync(first, 11)).SessionId, SessionEpoch = 1 };
+
+        Handlers.Session.Client = Handlers.Session.Client with { Principal = new("bob") };
+        Assert.Equal([ErrorCode.FetchSessionIdNotFound], (await SendAsync(Handlers, next, 11)).Errors);
+        await Handlers.AskAsync(new FetchRequest { SessionId = next.SessionId, SessionEpoch = -1 }, 11);
+
+        Handlers.Session.Client = Handlers.Session.Client with { Principal = new("alice") };
+        Assert.Equal(next.SessionId, (await Handlers.AskAsync(next, 11)).SessionId);
+    }
+
+    [Theory]
+    [InlineData(ApiKey.ConsumerGroupDescribe)]
+    [InlineData(ApiKey.DescribeGroups)]
+    public async Task Describing_a_group_does_not_reveal_what_its_pattern_matches(ApiKey api)
+    {
+        Grant(Handlers, OnGroup(Read), OnTopic(Read));
+        var join = new ConsumerGroupHeartbeatRequest { GroupId = Name, MemberId = "m", RebalanceTimeoutMs = 1000 };
+        (join.SubscribedTopicRegex, join.SubscribedTopicNames, join.TopicPartitions) = ("acc.*", [Name], []);
+        await _bench.AskAsync(join, 1);
+        IRequest describe = RequestOf(api, 1, default);
+
+        (List<ErrorCode> errors, byte[] bytes) = await SendAsync(Handlers, describe, 1);
+        Assert.Empty(errors);
+        Assert.Equal(-1, bytes.AsSpan().IndexOf("accounts"u8));
+
+        Grant(Handlers, OnGroup(Describe), OnTopic(Describe, "*"));
+        Assert.NotEqual(-1, (await SendAsync(Handlers, describe, 1)).Bytes.AsSpan().IndexOf("accounts"u8));
+
+        Grant(Handlers, OnGroup(All));
+        Assert.Equal([ErrorCode.TopicAuthorizationFailed], (await SendAsync(Handlers, describe, 1)).Errors);
+    }
+
+    [Fact]
+    public async Task An_election_of_all_partitions_reports_only_visible_topics()
+    {
+        Grant(Handlers, OnCluster(Alter), OnTopic(Describe));
+
+        (_, byte[] bytes) = await SendAsync(Handlers, new ElectLeadersRequest { TopicPartitions = null }, 2);
+
+        Assert.NotEqual(-1, bytes.AsSpan().IndexOf("orders"u8));
+        Assert.Equal(-1, bytes.AsSpan().IndexOf("accounts"u8));
+    }
+
     [Theory]
     [InlineData("Role:writers", "192.0.2.1", ErrorCode.None)]
     [InlineData("Role:writers", "192.0.2.2", ErrorCode.TopicAuthorizationFailed)]

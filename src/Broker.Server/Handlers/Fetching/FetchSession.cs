@@ -1,6 +1,7 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Partitions;
+using Broker.Server.Security;
 using Broker.Server.Services.Fetching;
 
 namespace Broker.Server.Handlers.Fetching;
@@ -38,6 +39,9 @@ internal sealed class FetchSession
     }
 
     public int Id { get; }
+
+    /// <summary>The user who opened the session. No other may use or close it: its responses name its topics.</summary>
+    public Principal? Owner { get; init; }
 
     public int Count => Volatile.Read(ref _count);
 

@@ -1,3 +1,4 @@
+using Broker.Server.Security;
 using Broker.Server.Services.Fetching;
 
 namespace Broker.Server.Handlers.Fetching;
@@ -36,11 +37,11 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     }
 
     /// <summary>Null: there is none of that id, or none any more.</summary>
-    public FetchSession? Use(int id)
+    public FetchSession? Use(int id, Principal? user = null)
     {
         lock (_gate)
         {
-            if (!_byId.TryGetValue(id, out FetchSession? session))
+            if (!_byId.TryGetValue(id, out FetchSession? session) || session.Owner != user)
                 return null;
 
             session.UsedAt = time.GetTimestamp();
@@ -53,7 +54,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     /// <summary>Makes a session of a full fetch that was answered.</summary>
     /// <param name="byId">It calls topics by their ids.</param>
     /// <returns>Its id; 0 where there is no room.</returns>
-    public int Open(FetchRound round, bool byId)
+    public int Open(FetchRound round, bool byId, Principal? user = null)
     {
         lock (_gate)
         {
@@ -63,7 +64,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
             int id = newId();
             while (_byId.ContainsKey(id))
                 id = newId();
-            var session = new FetchSession(id, byId, round);
+            var session = new FetchSession(id, byId, round) { Owner = user };
             session.MadeAt = session.UsedAt = time.GetTimestamp();
             _byId.Add(id, session);
             _byUse.AddLast(session.Node);
@@ -71,14 +72,14 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
         }
     }
 
-    public void Close(int id)
+    public void Close(int id, Principal? user = null)
     {
         if (id == 0)
             return;
 
         lock (_gate)
         {
-            if (_byId.TryGetValue(id, out FetchSession? session))
+            if (_byId.TryGetValue(id, out FetchSession? session) && session.Owner == user)
                 Remove(session);
         }
     }
