@@ -193,10 +193,11 @@ internal sealed class RecordReader<TKey, TValue>(
                 }
             }
         }
-        catch (ProtocolException e)
+        catch (Exception e)
         {
+            // Whatever the cause, the buffer has moved past records that were not returned: fetch them again.
             cursor.DropBuffer();
-            cursor.Error = new ProtocolException(
+            cursor.Error = e is not ProtocolException ? e : new ProtocolException(
                 $"{cursor.Partition} can't be read at offset {cursor.Position}: {e.Message}", e);
         }
 
