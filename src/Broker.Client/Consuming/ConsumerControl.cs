@@ -157,10 +157,12 @@ internal abstract class ConsumerControl : IConsumerControl
 
     public Task CommitAsync(CancellationToken token = default)
     {
+        // Disposal revokes the partitions also after the loop body has thrown, and while it is still running.
+        bool storesCurrent = Settings.AutoStoreOffsets && !State.InRevokeCallback.Value;
         lock (State.Lock)
         {
             foreach (PartitionCursor cursor in State.Cursors.Values)
-                cursor.Stored = Settings.AutoStoreOffsets ? cursor.Delivered : cursor.Stored;
+                cursor.Stored = storesCurrent ? cursor.Delivered : cursor.Stored;
         }
 
         return Offsets.CommitAsync(null, token);

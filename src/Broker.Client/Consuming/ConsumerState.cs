@@ -23,6 +23,9 @@ internal sealed class ConsumerState(TimeProvider clock)
     /// <summary>No records are returned while a rebalance changes the assignment.</summary>
     public bool IsRebalancing { get; set; }
 
+    /// <summary>True in code that runs on behalf of <see cref="RebalanceCallbacks.OnRevoked"/>.</summary>
+    public AsyncLocal<bool> InRevokeCallback { get; } = new();
+
     /// <summary>Whether the application's loop body is running.</summary>
     public bool IsProcessing { get; set; }
 

@@ -69,7 +69,8 @@ public interface IConsumerControl : IAsyncDisposable
 
     /// <summary>
     /// Commits the stored offsets. With <see cref="ConsumerOptions.AutoStoreOffsets"/>, first stores every record
-    /// returned so far, including the current one.
+    /// returned so far, including the current one. In <see cref="RebalanceCallbacks.OnRevoked"/>, it leaves out the
+    /// records of an iteration that did not complete.
     /// </summary>
     /// <exception cref="RequestException">The member lost its partitions, or the commit failed.</exception>
     Task CommitAsync(CancellationToken token = default);

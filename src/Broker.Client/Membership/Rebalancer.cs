@@ -38,7 +38,7 @@ internal sealed class Rebalancer(
                 // After a failed callback, the stored offsets may cover work that it should have saved.
                 if (offsets.Generation is null)
                     await NotifyAsync("lost", callbacks()?.OnLost, removed).ConfigureAwait(false);
-                else if (await NotifyAsync("revoked", callbacks()?.OnRevoked, removed).ConfigureAwait(false))
+                else if (await NotifyRevokedAsync(removed).ConfigureAwait(false))
                     await offsets.FinalCommitAsync().ConfigureAwait(false);
                 state.Assign([.. owned.Except(removed)]);
             }
@@ -61,6 +61,13 @@ internal sealed class Rebalancer(
     {
         state.Update(() => _isClosing = true);
         return ChangeToAsync([]);
+    }
+
+    // Async, so that the flag does not flow back to the caller.
+    private async Task<bool> NotifyRevokedAsync(TopicPartition[] partitions)
+    {
+        state.InRevokeCallback.Value = true;
+        return await NotifyAsync("revoked", callbacks()?.OnRevoked, partitions).ConfigureAwait(false);
     }
 
     private async Task<bool> NotifyAsync(

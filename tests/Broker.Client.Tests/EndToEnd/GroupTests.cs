@@ -61,6 +61,27 @@ public sealed class GroupTests(SharedCluster shared) : ClusterTest(shared)
     }
 
     [Fact]
+    public async Task A_commit_on_revocation_leaves_out_the_record_whose_processing_failed()
+    {
+        await FillAsync(1, 10);
+        await using var consumer = Client.CreateConsumer<string, int>(InGroup with { AutoCommit = false });
+        consumer.Rebalance = new() { OnRevoked = (_, token) => consumer.CommitAsync(token) };
+        consumer.Subscribe(Topic);
+        await Assert.ThrowsAsync<TimeoutException>(async () =>
+        {
+            await foreach (var record in consumer.ReadAsync(Token))
+            {
+                if (record.Value == 4)
+                    throw new TimeoutException();
+            }
+        });
+
+        await consumer.UnsubscribeAsync();
+
+        Assert.Equal(new Offset(4), await consumer.CommittedAsync(First, Token));
+    }
+
+    [Fact]
     public async Task Only_stored_offsets_are_committed_when_processing_is_elsewhere()
     {
         await FillAsync(1, 10);
