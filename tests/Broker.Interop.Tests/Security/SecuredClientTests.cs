@@ -12,8 +12,24 @@ public sealed class SecuredClientTests(SecuredCluster secured) : IClassFixture<S
 
     private string Scratch => secured.Cluster[1].Options.DataDirectory + "-scratch";
 
+    // Debian's kcat is built without OIDC, so unsigned tokens are the only ones that it can send.
+    [Fact]
+    public async Task Kcats_unsigned_token_is_rejected()
+    {
+        Dictionary<string, string> config = secured.ConfigFor("PLAIN");
+        config["sasl.mechanism"] = "OAUTHBEARER";
+        config["enable.sasl.oauthbearer.unsecure.jwt"] = "true";
+        config["sasl.oauthbearer.config"] = "principal=admin";
+        var error = await Assert.ThrowsAsync<StockClientException>(
+            () => ChildProcess.RunAsync("kcat", ["-P", "-t", "any", "-F", Profile(config)], "hello\n"));
+        Assert.Contains("Authentication failed: the token", error.Message);
+    }
+
     [Theory]
-    [MemberData(nameof(Mechanisms))]
+    [InlineData("SSL")]
+    [InlineData("PLAIN")]
+    [InlineData("SCRAM-SHA-256")]
+    [InlineData("SCRAM-SHA-512")]
     public async Task Kcat_writes_and_reads(string mechanism)
     {
         string[] common = ["-t", await NewTopicAsync(), "-F", Profile(secured.ConfigFor(mechanism))];
