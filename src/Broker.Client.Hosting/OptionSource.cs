@@ -25,6 +25,10 @@ internal sealed record OptionSource(
                     .Where(each => !Subsections.Contains(each.Key.Split(':')[0], StringComparer.OrdinalIgnoreCase)))
                 .Build();
             ClientOptions options = Bind<ClientOptions>(own, new() { BootstrapServers = [] }, PathOf(section));
+
+            // The binder ignores an empty object, but "Tls": {} must not connect in plaintext.
+            if (section.GetChildren().Any(child => child.Key.Equals("Tls", StringComparison.OrdinalIgnoreCase)))
+                options = options with { Tls = options.Tls ?? new() };
             return options.BootstrapServers is { Count: > 0 } ? options : throw new InvalidOperationException(
                 $"{section.GetSection("BootstrapServers").Path} is not configured; set it to a list of host:port");
         }

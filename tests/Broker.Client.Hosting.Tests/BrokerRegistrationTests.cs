@@ -1,3 +1,4 @@
+using Broker.Client.Security;
 using Broker.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -25,6 +26,20 @@ public sealed class BrokerRegistrationTests
             new() { RateLimit = 0.5, Consumer = new() { GroupId = "pay", Rack = "east", MinBytes = 3 } },
             source.Handler("pay"));
         Assert.Equal(2, source.Handler("other").Consumer.MinBytes);
+    }
+
+    [Fact]
+    public void Security_options_bind_and_an_empty_tls_section_enables_tls()
+    {
+        ClientOptions secure = OptionSource.From(Section(
+            "BootstrapServers=a:1 Tls:CaFile=ca.crt Sasl:Mechanism=Plain Sasl:Username=shop Sasl:Password=x")).Client();
+        IConfiguration empty = new ConfigurationBuilder()
+            .AddJsonStream(new MemoryStream([.. """{"BootstrapServers": "a:1", "Tls": {}}"""u8])).Build();
+
+        Assert.Equal(new() { CaFile = "ca.crt" }, secure.Tls);
+        Assert.Equal(new() { Mechanism = SaslMechanism.Plain, Username = "shop", Password = "x" }, secure.Sasl);
+        Assert.Equal(new(), OptionSource.From(empty).Client().Tls);
+        Assert.Null(OptionSource.From(Section("BootstrapServers=a:1")).Client().Tls);
     }
 
     [Fact]
