@@ -4,6 +4,7 @@ using Broker.Client.Security;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Tests.Handlers;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Xunit;
 
@@ -140,6 +141,22 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
             await withRole.Users.ListAsync();
         Assert.Contains("signature", await RejectionAsync(Bearer(broker.Sign(claims))));
         broker.Publish(broker.Key);
+    }
+
+    [Theory]
+    [InlineData("", 1, 4096, 32, ErrorCode.UnacceptableCredential)]
+    [InlineData("u", 3, 4096, 32, ErrorCode.UnsupportedSaslMechanism)]
+    [InlineData("u", 1, 0, 32, ErrorCode.UnacceptableCredential)]
+    [InlineData("u", 1, 16385, 32, ErrorCode.UnacceptableCredential)]
+    [InlineData("u", 2, 4096, 32, ErrorCode.UnacceptableCredential)]
+    public async Task An_invalid_credential_is_refused(string user, int type, int iterations, int size, ErrorCode code)
+    {
+        using var bench = new HandlerBench();
+        var request = new AlterUserScramCredentialsRequest();
+        AlterUserScramCredentialsRequest.Upsertion entry = request.Upsertions.Add();
+        (entry.Name, entry.Mechanism, entry.Iterations) = (user, (sbyte)type, iterations);
+        (entry.Salt, entry.SaltedPassword) = (new byte[16], new byte[size]);
+        Assert.Equal(code, (await bench.AskAsync(request, 0)).Results.Single().ErrorCode);
     }
 
     [Fact]

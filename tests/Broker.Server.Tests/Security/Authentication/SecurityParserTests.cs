@@ -27,6 +27,14 @@ public sealed class SecurityParserTests(SecureBroker broker) : IClassFixture<Sec
         "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", await RunAsync("SCRAM-SHA-256", Utf8(First), Utf8(Final)));
 
     [Fact]
+    public void Credentials_survive_a_snapshot()
+    {
+        ClusterImage image = broker.Cluster[1].Node.Cluster!.Image with { Access = Image.Access };
+        AccessRules restored = ImageCodec.Decode(new(ImageCodec.Encode(image))).Access;
+        Assert.Equal(Image.Access.Credentials.Single(), Assert.Single(restored.Credentials));
+    }
+
+    [Fact]
     public async Task No_mutated_password_exchange_succeeds_or_crashes()
     {
         foreach (byte[] first in Mutations(First, 1000))
