@@ -138,7 +138,7 @@ internal sealed class ScriptedBroker : IAsyncDisposable
     private static ApiVersionsResponse Versions()
     {
         var response = new ApiVersionsResponse();
-        foreach (ApiDescription api in ApiCatalogue.All)
+        foreach (ApiDescription api in ApiCatalogue.All.Where(each => each.Key != ApiKey.SaslHandshake))
         {
             ApiVersionsResponse.ApiVersion served = response.ApiKeys.Add();
             (served.ApiKey, served.MinVersion, served.MaxVersion) = ((short)api.Key, api.MinVersion, api.MaxVersion);
