@@ -43,8 +43,9 @@ internal sealed class BrokerSocket : IDisposable
     {
         while (!into.IsEmpty)
         {
-            int read = await (_tls is null ? _socket.ReceiveAsync(into, token) : _tls.ReadAsync(into, token))
-                .ConfigureAwait(false);
+            int read = _tls is null
+                ? await _socket.ReceiveAsync(into, token).ConfigureAwait(false)
+                : await _tls.ReadAsync(into, token).ConfigureAwait(false);
             into = read > 0 ? into[read..] : throw new EndOfStreamException("the broker closed it");
         }
     }
