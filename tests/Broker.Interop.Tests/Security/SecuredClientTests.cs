@@ -13,6 +13,8 @@ public sealed class SecuredClientTests(SecuredCluster secured) : IClassFixture<S
     private string Scratch => secured.Cluster[1].Options.DataDirectory + "-scratch";
 
     // Debian's kcat is built without OIDC, so unsigned tokens are the only ones that it can send.
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task Kcats_unsigned_token_is_rejected()
     {
@@ -52,7 +54,7 @@ public sealed class SecuredClientTests(SecuredCluster secured) : IClassFixture<S
         Dictionary<string, string> config = secured.ConfigFor(mechanism);
         config["message.timeout.ms"] = "30000";
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).Build();
-        Assert.Equal(0, (await producer.ProduceAsync(topic, new() { Value = "hello" })).Offset.Value);
+        Assert.Equal(0, (await producer.ProduceAsync(topic, new() { Value = "hello" }, Token)).Offset.Value);
         Assert.Contains(topic, await CliAsync(config, "topic list"));
     }
 

@@ -55,7 +55,7 @@ public sealed class ServeConfigurationTests(CliFixture cli) : IDisposable
     [Fact]
     public async Task A_broker_configured_by_variables_notifies_systemd_once_it_has_a_quorum()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(2);
+        await using TestCluster cluster = await TestCluster.StartAsync(2, Token);
         await cluster[1].KillAsync();
         await cluster[2].KillAsync();
         string path = Path.Combine(_folder, "notify");

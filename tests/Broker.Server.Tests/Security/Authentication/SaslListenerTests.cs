@@ -16,6 +16,8 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
 
     public static TheoryData<ApiKey> Apis => [.. ApiCatalogue.All.Select(api => api.Key).Except(Handshake)];
 
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Theory]
     [MemberData(nameof(Apis))]
     public async Task Every_api_is_refused_before_during_and_after_a_failed_login(ApiKey api)
@@ -57,18 +59,18 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
     public async Task A_password_works_until_it_is_changed_or_deleted(SaslMechanism mechanism)
     {
         var user = new SaslOptions { Mechanism = mechanism, Username = $"é,=2C {mechanism}", Password = "sécret,1" };
-        await using BrokerClient admin = await broker.Cluster.ConnectAsync();
+        await using BrokerClient admin = await broker.Cluster.ConnectAsync(Token);
         string unknown = await RejectionAsync(user);
-        await admin.Users.SetPasswordAsync(user.Username, user.Password);
+        await admin.Users.SetPasswordAsync(user.Username, user.Password, token: Token);
         await using (BrokerClient client = await ConnectAsync(user))
         {
-            var denied = await Assert.ThrowsAsync<RequestException>(() => client.Users.ListAsync());
+            var denied = await Assert.ThrowsAsync<RequestException>(() => client.Users.ListAsync(token: Token));
             Assert.Contains($"User:{user.Username} lacks", denied.Message);
         }
 
-        await admin.Users.SetPasswordAsync(user.Username, "sécret,2");
+        await admin.Users.SetPasswordAsync(user.Username, "sécret,2", token: Token);
         Assert.Equal(unknown, await RejectionAsync(user));
-        await admin.Users.DeleteAsync(user.Username);
+        await admin.Users.DeleteAsync(user.Username, token: Token);
         Assert.Contains("invalid user name or password", await RejectionAsync(user with { Password = "sécret,2" }));
         Assert.DoesNotContain("sécret", string.Concat(broker.Audit.Lines) + user);
     }
@@ -78,7 +80,7 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
     {
         Assert.Contains("requires SASL", await RejectionAsync(null));
         var error = await Assert.ThrowsAsync<RequestException>(
-            () => BrokerClient.ConnectAsync(broker.On("open") with { Sasl = broker.Security.Admin }));
+            () => BrokerClient.ConnectAsync(broker.On("open") with { Sasl = broker.Security.Admin }, Token));
         Assert.Contains("offers no SASL", error.Message);
     }
 
@@ -95,13 +97,13 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
     public async Task An_expired_session_is_closed_unless_the_client_reauthenticates()
     {
         await using BrokerClient sdk =
-            await BrokerClient.ConnectAsync(broker.On("short") with { Sasl = broker.Security.Admin });
+            await BrokerClient.ConnectAsync(broker.On("short") with { Sasl = broker.Security.Admin }, Token);
         using var raw = new RawClient(broker.AddressOf("short"));
         await LogInAsync(raw, "PLAIN", AdminLogin);
-        await Task.Delay(600);
+        await Task.Delay(600, Token);
 
         Assert.Null(await raw.SendAsync(new MetadataRequest(), 9));
-        await sdk.Users.ListAsync();
+        await sdk.Users.ListAsync(token: Token);
         await broker.AuditedAsync("the session expired");
         Assert.True(broker.Audit.Lines.Count(line => line.EndsWith("\"short\" mechanism=\"SCRAM-SHA-256\"")) >= 2);
     }
@@ -138,7 +140,7 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
         next.KeyId = "second";
         broker.Publish(next);
         await using (BrokerClient withRole = await ConnectAsync(Bearer(broker.Sign(claims, next))))
-            await withRole.Users.ListAsync();
+            await withRole.Users.ListAsync(token: Token);
         Assert.Contains("signature", await RejectionAsync(Bearer(broker.Sign(claims))));
         broker.Publish(broker.Key);
     }
@@ -162,8 +164,8 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
     [Fact]
     public async Task Configs_show_no_password()
     {
-        await using BrokerClient admin = await broker.Cluster.ConnectAsync();
-        var configs = await admin.BrokerConfigs.DescribeAsync(new BrokerId(1));
+        await using BrokerClient admin = await broker.Cluster.ConnectAsync(Token);
+        var configs = await admin.BrokerConfigs.DescribeAsync(new BrokerId(1), token: Token);
         Assert.Null(configs.Single(config => config.Name == "sasl.bootstrap.password").Value);
         Assert.DoesNotContain(
             broker.Security.Admin.Password!, string.Concat(configs) + string.Concat(broker.Cluster[1].Options.Given));

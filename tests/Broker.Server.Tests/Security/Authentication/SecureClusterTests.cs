@@ -7,25 +7,27 @@ namespace Broker.Server.Tests.Security.Authentication;
 
 public sealed class SecureClusterTests
 {
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task Records_and_a_changed_password_survive_failover_and_restart()
     {
-        await using TestCluster cluster = await TestCluster.StartSecureAsync();
-        await cluster.CreateTopicAsync("orders");
-        await using (BrokerClient first = await cluster.ConnectAsync())
-            await first.Users.SetPasswordAsync("admin", "changed");
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(token: Token);
+        await cluster.CreateTopicAsync("orders", token: Token);
+        await using (BrokerClient first = await cluster.ConnectAsync(Token))
+            await first.Users.SetPasswordAsync("admin", "changed", token: Token);
 
         await using BrokerClient client = await BrokerClient.ConnectAsync(
-            cluster.ClientOptions with { Sasl = cluster.Security!.Admin with { Password = "changed" } });
+            cluster.ClientOptions with { Sasl = cluster.Security!.Admin with { Password = "changed" } }, Token);
         await using var producer = client.CreateProducer<string, string>();
         string[] values = [new('x', 900_000), "after"];
-        await producer.SendAsync("orders", "k", values[0]);
-        await cluster.KillLeaderAsync("orders");
-        await producer.SendAsync("orders", "k", values[1]);
-        await cluster.HealAsync();
+        await producer.SendAsync("orders", "k", values[0], Token);
+        await cluster.KillLeaderAsync("orders", token: Token);
+        await producer.SendAsync("orders", "k", values[1], Token);
+        await cluster.HealAsync(Token);
 
         Assert.Equal(values, await ReadAsync(client, values.Length));
-        await Assert.ThrowsAsync<RequestException>(() => cluster.ConnectAsync());
+        await Assert.ThrowsAsync<RequestException>(() => cluster.ConnectAsync(Token));
     }
 
     [Fact]
@@ -33,7 +35,8 @@ public sealed class SecureClusterTests
     public async Task A_plaintext_cluster_is_secured_by_rolling_restarts()
     {
         var audit = new AuditLines();
-        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Loggers = audit });
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Loggers = audit }, Token);
         var authority = new CertificateAuthority(cluster[1].Options.DataDirectory + "-tls", TimeProvider.System);
         Dictionary<string, string>[] steps =
         [
@@ -46,21 +49,21 @@ public sealed class SecureClusterTests
             new() { ["security.inter.broker.protocol"] = "SSL" },
             new() { ["peer.ssl.migration"] = "false" },
         ];
-        await cluster.CreateTopicAsync("orders");
-        await using BrokerClient client = await cluster.ConnectAsync();
+        await cluster.CreateTopicAsync("orders", token: Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using var producer = client.CreateProducer<string, string>();
         List<string> sent = [];
         foreach ((var step, TestBroker broker) in steps.SelectMany(_ => cluster.Brokers, (step, each) => (step, each)))
         {
             broker.Configure(step);
             sent.Add($"{sent.Count}");
-            await Task.WhenAll(broker.RestartAsync(), producer.SendAsync("orders", "k", sent[^1]));
+            await Task.WhenAll(broker.RestartAsync(Token), producer.SendAsync("orders", "k", sent[^1], Token));
         }
 
         Assert.Equal(sent, await ReadAsync(client, sent.Count));
         Assert.DoesNotContain(audit.Lines, line => line.Contains("plaintext was sent"));
         var refused = await Assert.ThrowsAsync<RequestException>(
-            () => BrokerClient.ConnectAsync(ClientOptions.For($"{cluster[1].Options.PeerAdvertised}")));
+            () => BrokerClient.ConnectAsync(ClientOptions.For($"{cluster[1].Options.PeerAdvertised}"), Token));
         Assert.Contains("requires TLS", refused.Message);
     }
 

@@ -24,6 +24,8 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
 
     private TlsOptions Admin => broker.Security.Tls with { CertificateFile = Authority.IssueClient("Admin", Day) };
 
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task A_client_certificate_in_any_format_names_the_user()
     {
@@ -36,7 +38,7 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
         foreach (TlsOptions tls in new[] { pem, pem with { CertificateFile = pkcs12 }, pem with { KeyFile = key } })
         {
             await using BrokerClient client = await ConnectAsync(tls with { KeyPassword = "pw" });
-            Assert.Empty(await client.Users.ListAsync());
+            Assert.Empty(await client.Users.ListAsync(token: Token));
         }
 
         Assert.Contains("password", await RejectionAsync(pem with { CertificateFile = pkcs12 }));
@@ -68,7 +70,7 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
         Assert.Contains("requires TLS", await RejectionAsync(null));
         await broker.AuditedAsync("plaintext was sent to a TLS port");
         var closed = await Assert.ThrowsAsync<UnreachableException>(
-            () => BrokerClient.ConnectAsync(broker.On("open") with { Tls = Admin }));
+            () => BrokerClient.ConnectAsync(broker.On("open") with { Tls = Admin }, Token));
         Assert.Contains("check that this listener uses TLS", closed.Message);
     }
 
@@ -83,8 +85,8 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
             TargetHost = peer.Host,
             CertificateChainPolicy = Certificates.LoadTrust(Authority.CertificateFile, null),
             ClientCertificateContext = Certificates.LoadIdentity(Authority.IssueClient("broker", Day), null, null),
-        });
-        await Assert.ThrowsAnyAsync<IOException>(async () => await tls.ReadExactlyAsync(new byte[1]));
+        }, Token);
+        await Assert.ThrowsAnyAsync<IOException>(async () => await tls.ReadExactlyAsync(new byte[1], Token));
         await broker.AuditedAsync("'CN=broker' is not a broker's subject");
     }
 
@@ -94,25 +96,25 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
         string file = Authority.IssueBroker(1, ["127.0.0.1", "renewed"], 7.5 * Day);
         await Eventually.HoldsAsync(() => DaysLeft("mtls").Contains(7));
         File.WriteAllText(file, "-----BEGIN CERT");
-        await Task.Delay(1100);
+        await Task.Delay(1100, Token);
 
         await using BrokerClient client = await ConnectAsync(Admin with { Configure = t => t.TargetHost = "renewed" });
-        Assert.Empty(await client.Users.ListAsync());
+        Assert.Empty(await client.Users.ListAsync(token: Token));
     }
 
     [Fact]
     public async Task Http_is_served_over_tls()
     {
         await using HttpServer server = await HttpServer.StartAsync(
-            new HostAndPort("127.0.0.1", 0), () => true, broker.Cluster[1].Node, NullLoggerFactory.Instance, default);
+            new HostAndPort("127.0.0.1", 0), () => true, broker.Cluster[1].Node, NullLoggerFactory.Instance, Token);
         using var http = new HttpClient(new SocketsHttpHandler
         {
             UseProxy = false,
             SslOptions = { CertificateChainPolicy = Certificates.LoadTrust(Authority.CertificateFile, null) },
         });
         string url = $"://{server.BoundAddress}/health/live";
-        Assert.Equal("live\n", await http.GetStringAsync("https" + url));
-        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync("http" + url));
+        Assert.Equal("live\n", await http.GetStringAsync("https" + url, Token));
+        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync("http" + url, Token));
     }
 
     private static List<int> DaysLeft(string listener)
