@@ -11,7 +11,7 @@ public sealed class ThreeHostTests
     private const string Topic = "file";
 
     private static readonly byte[] Content =
-        File.ReadAllBytes(Path.Combine(Path.GetDirectoryName(Tree.Executable)!, "Broker.Server.dll"));
+        File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Broker.Server.dll"));
 
     [Fact]
     public async Task A_file_survives_a_leader_kill_a_disk_replacement_and_an_address_change()
