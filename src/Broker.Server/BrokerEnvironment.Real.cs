@@ -1,7 +1,7 @@
 using Broker.MetadataQuorum;
 using Broker.Replication;
-using Broker.Server.Configuration.Live;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Network;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
