@@ -17,12 +17,14 @@ internal static class BufferPool
 
     public static long MaxKeptBytes { get; set; } = 256L << 20;
 
+    public static bool UsesExactClasses { get; set; }
+
     public static byte[] Take(int length)
     {
         if (length > LargestPooled)
             return Allocate(length);
         int smallest = ClassOf(length);
-        int largest = Math.Min(smallest + ClassesToAnOctave, Shelves.Length - 1);
+        int largest = UsesExactClasses ? smallest : Math.Min(smallest + ClassesToAnOctave, Shelves.Length - 1);
         for (int i = smallest; i <= largest; i++)
         {
             if (Shelves[i].TryTake() is not { } bytes)

@@ -43,6 +43,12 @@ public sealed class SharedBuffer
     /// <summary>Sets how many bytes of unused buffers the process keeps for reuse.</summary>
     public static void LimitPool(long bytes) => BufferPool.MaxKeptBytes = bytes;
 
+    /// <summary>
+    /// Makes <see cref="Capacity"/> depend on the requested length alone, not on what the process has pooled. Caches
+    /// and budgets count capacity, so a simulation needs this to be reproducible.
+    /// </summary>
+    public static void UseExactSizeClasses() => BufferPool.UsesExactClasses = true;
+
     /// <summary>Drops the pooled buffers that were not needed since the previous call.</summary>
     public static void TrimPool() => BufferPool.Trim();
 

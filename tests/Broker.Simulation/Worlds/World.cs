@@ -3,6 +3,7 @@ using Broker.Replication;
 using Broker.Simulation.Invariants;
 using Broker.Simulation.Network;
 using Broker.Simulation.Time;
+using Broker.Storage;
 
 namespace Broker.Simulation.Worlds;
 
@@ -11,6 +12,7 @@ public abstract class World
 {
     protected World(int seed, WorldOptions options, TextWriter? lines)
     {
+        SharedBuffer.UseExactSizeClasses();
         Seed = seed;
         Options = options;
         Queue = new EventQueue(new Random(seed), new Trace(lines));

@@ -1,5 +1,7 @@
+using Broker.Simulation.Running;
 using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
+using Broker.Storage;
 using Xunit;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;
@@ -75,6 +77,17 @@ public sealed class ClusterSeedTests
 
         Assert.Null(world.Run());
         Assert.True(world.Acknowledged > 100, $"only {world.Acknowledged} batches were acknowledged");
+    }
+
+    [Fact]
+    public void A_seed_does_not_depend_on_buffers_pooled_by_earlier_runs()
+    {
+        WorldOutcome first = WorldOutcome.Of(new ClusterWorld(14, WorldOptions.Gone));
+        List<SharedBuffer> small = [.. Enumerable.Range(0, 20_000).Select(_ => SharedBuffer.Rent(256))];
+        Enumerable.Range(0, 20_000).Select(_ => SharedBuffer.Rent(512)).ToList().ForEach(buffer => buffer.Release());
+
+        Assert.Equal(first, WorldOutcome.Of(new ClusterWorld(14, WorldOptions.Gone)));
+        small.ForEach(buffer => buffer.Release());
     }
 
     private static void TrySeeds(int first, WorldOptions options)
