@@ -88,8 +88,8 @@ public sealed partial class RaftCore
     private void BeginAbstaining(in RaftStart start)
     {
         HasForgottenVotes = start.HasForgottenVotes;
-        if (start is { IsRelaxed: false, TailBound: { } bound })
-            _tailBound = (start.Hard.Term, bound);
+        if (!start.IsRelaxed)
+            _tailBound = (start.Hard.Term, start.TailBound ?? new LogIndex(long.MaxValue));
         bool lacksMore = start.Abstains || start.HasForgottenVotes;
         _lacksTailOnly = start.MayHaveLostTail && !lacksMore;
         if (lacksMore || start.MayHaveLostTail)

@@ -43,7 +43,12 @@ public sealed class LossLessonTests
         world =>
         {
             foreach (BrokerSeat seat in world.Seats)
+            {
+                // The workload also deletes topics, which may leave no log to corrupt.
+                int before = world.Acknowledged;
+                Require(world, () => world.Acknowledged > before);
                 Lose(world, seat.Id, world.Losses.FlipBit);
+            }
         },
         brokers: 5);
 

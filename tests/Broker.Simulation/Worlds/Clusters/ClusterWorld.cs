@@ -193,7 +193,8 @@ public sealed class ClusterWorld : World
         if (Faults.Lost is not { } lost)
             return null;
 
-        if (!RunUntil(Options.Recovery, () => RestartsAllButLost() && LeftOn(lost.Id).Count == 0))
+        if (!RunUntil(Options.Recovery, () => RestartsAllButLost() && LeftOn(lost.Id).Count == 0)
+            && LeftOn(lost.Id, except: NeedsEveryVoter).Count > 0)
         {
             return Findings.First ?? $"Liveness: {lost.Name} is lost, after {Options.Recovery.TotalSeconds} s still "
                 + $"has {string.Join(", ", LeftOn(lost.Id))}; {Describe()}";
@@ -235,13 +236,19 @@ public sealed class ClusterWorld : World
     }
 
     // Of one or two replicas, those that are left are no majority.
-    private List<string> LeftOn(BrokerId lost) =>
+    private List<string> LeftOn(BrokerId lost, Predicate<PartitionId>? except = null) =>
     [
         .. from topic in Metadata.Image.Topics.Values
-           from partition in topic.Partitions
+           from index in Enumerable.Range(0, topic.Partitions.Count)
+           let partition = topic.Partitions[index]
            where partition.Replicas.Contains(lost) && partition.Target.Length > 2
+           where except?.Invoke(new PartitionId(topic.Id, index)) != true
            select $"a partition of {topic.Name} on {string.Join(',', partition.Replicas)}",
     ];
+
+    // A survivor cut a tail that it may have acknowledged, so the lost broker may hold the only copy (decision 0026).
+    private bool NeedsEveryVoter(PartitionId id) =>
+        ReplicasOf(id).Select(Seat).Any(seat => seat.IsReady && DiskLosses.HasUncertainTail(seat, id));
 
     private void Count()
     {
