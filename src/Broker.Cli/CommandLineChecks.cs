@@ -12,7 +12,7 @@ internal static class CommandLineChecks
         Token[] unescaped = [.. parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)];
         foreach (Token token in parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(each => each.Tokens))
         {
-            if (token.Value is ['-', _, ..] && unescaped.Contains(token))
+            if (token.Value is ['-', '-', ..] or ['-', _] && unescaped.Contains(token))
                 throw new UsageException($"unknown option {token.Value}; see --help, or put -- before such a name");
         }
 

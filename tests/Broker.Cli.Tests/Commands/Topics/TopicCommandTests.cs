@@ -28,5 +28,6 @@ public sealed class TopicCommandTests(CliFixture cli)
         Assert.Equal(1, (await cli.RunAsync("topic", "create", topic)).Code);
         Assert.Contains("exists", (await cli.RunAsync("topic", "create", topic, "--if-not-exists")).Success());
         Assert.Contains("not exist", (await cli.RunAsync("topic", "delete", "--if-exists", "--", "-x")).Success());
+        Assert.Contains("not exist", (await cli.RunAsync("topic", "delete", "--if-exists", "-old")).Success());
     }
 }
