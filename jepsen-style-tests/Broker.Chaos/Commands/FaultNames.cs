@@ -32,7 +32,7 @@ internal static class FaultNames
         string[] known = [.. FaultCatalogue.Descriptions.Select(fault => fault.Name)];
         foreach (string name in names.Except(known).Where(name => name != None))
         {
-            result.AddError($"unknown fault '{name}'; use {string.Join(", ", known)}, or {None}");
+            result.AddError($"unknown fault '{name}'; use one of {string.Join(", ", known)}, or {None}");
         }
 
         return [.. names.Intersect(known)];
