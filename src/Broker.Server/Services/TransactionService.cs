@@ -64,7 +64,11 @@ internal sealed class TransactionService(
         if (valid.Length < results.Count)
             (coordinator, error) = (null, ErrorCode.OperationNotAttempted);
         if (coordinator is not null && claim.Joins)
-            error = await coordinator.AddAsync(claim.Id, claim.Producer, claim.Epoch, valid);
+        {
+            error = await coordinator.AddAsync(
+                claim.Id, claim.Producer, claim.Epoch, valid, TransactionCoordinator.ClientAddTimeout);
+        }
+
         foreach (TopicPartition partition in valid)
             results[partition] = coordinator is null || claim.Joins ? error : Verify(coordinator, claim, partition);
         return results;
@@ -88,7 +92,8 @@ internal sealed class TransactionService(
             return ErrorCode.CoordinatorNotAvailable;
 
         var partition = new TopicPartition(topic.Name, KeyPartitions.Of(group, topic.Partitions.Count));
-        return await coordinator.AddAsync(claim.Id, claim.Producer, claim.Epoch, [partition]);
+        return await coordinator.AddAsync(
+            claim.Id, claim.Producer, claim.Epoch, [partition], TransactionCoordinator.ClientAddTimeout);
     }
 
     /// <param name="bumpEpoch">The producer can continue with a new epoch (KIP-890).</param>

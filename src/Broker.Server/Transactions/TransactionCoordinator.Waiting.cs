@@ -10,6 +10,12 @@ namespace Broker.Server.Transactions;
 // tells them CONCURRENT_TRANSACTIONS, and they ask again after a pause: longer than the rest of the ending takes.
 internal sealed partial class TransactionCoordinator
 {
+    /// <summary>
+    /// For clients that add partitions themselves. If librdkafka aborts after CONCURRENT_TRANSACTIONS, no transaction
+    /// is open, and the INVALID_TXN_STATE that follows is fatal. So the wait outlasts a failover or a slow disk.
+    /// </summary>
+    public static readonly TimeSpan ClientAddTimeout = TimeSpan.FromSeconds(10);
+
     private readonly Settlements _settlements = new();
 
     /// <summary>
@@ -34,7 +40,11 @@ internal sealed partial class TransactionCoordinator
 
     /// <summary>Adds partitions to a transaction, and begins it if need be. Waits a little for the last one.</summary>
     public async Task<ErrorCode> AddAsync(
-        string id, ProducerId producer, short epoch, IReadOnlyCollection<TopicPartition> partitions)
+        string id,
+        ProducerId producer,
+        short epoch,
+        IReadOnlyCollection<TopicPartition> partitions,
+        TimeSpan? timeout = null)
     {
         long begun = _resources.Time.GetTimestamp();
         ErrorCode error;
@@ -43,14 +53,14 @@ internal sealed partial class TransactionCoordinator
             error = await DecideAsync(
                 id, (state, now) => TransactionRules.Add(state, producer, epoch, partitions, now));
         }
-        while (error == ErrorCode.ConcurrentTransactions && await SettlesAsync(id, begun));
+        while (error == ErrorCode.ConcurrentTransactions && await SettlesAsync(id, begun, timeout));
         return error;
     }
 
     // False: it takes too long.
-    private async Task<bool> SettlesAsync(string id, long begun)
+    private async Task<bool> SettlesAsync(string id, long begun, TimeSpan? timeout = null)
     {
-        TimeSpan left = TransactionCoordinators.Patience - _resources.Time.GetElapsedTime(begun);
+        TimeSpan left = (timeout ?? TransactionCoordinators.Patience) - _resources.Time.GetElapsedTime(begun);
         if (left <= TimeSpan.Zero)
             return false;
 

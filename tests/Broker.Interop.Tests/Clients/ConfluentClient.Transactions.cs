@@ -14,6 +14,9 @@ internal sealed partial class ConfluentClient
             producer.BeginTransaction();
             foreach (string value in values)
                 producer.Produce(topic, new Message<string, string> { Key = value, Value = value });
+
+            // Otherwise an abort discards the records, and can race with librdkafka adding their partition.
+            producer.Flush(Limit);
             if (commits)
                 producer.CommitTransaction(Limit);
             else

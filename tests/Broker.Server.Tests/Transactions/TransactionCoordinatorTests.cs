@@ -66,6 +66,20 @@ public sealed class TransactionCoordinatorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_client_that_adds_partitions_outlasts_slow_markers()
+    {
+        (ProducerId producer, short epoch) = await _bench.BeginAsync();
+        await _bench.DoneAsync(_bench.Coordinator.EndAsync(Id, producer, epoch, commit: true));
+        Task<ErrorCode> next = _bench.Coordinator.AddAsync(
+            Id, producer, epoch, Accounts(1), TransactionCoordinator.ClientAddTimeout);
+        await Eventually.HoldsAsync(() => _bench.Markers.Waiting == 1);
+        _bench.Time.Advance(TimeSpan.FromSeconds(2));
+        _bench.Markers.Answer(EndOutcome.Ended);
+
+        Assert.Equal(ErrorCode.None, await _bench.DoneAsync(next));
+    }
+
+    [Fact]
     public async Task Who_waits_for_markers_that_do_not_come_is_told_so()
     {
         (ProducerId producer, short epoch) = await _bench.BeginAsync();
