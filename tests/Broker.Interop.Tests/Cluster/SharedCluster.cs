@@ -31,6 +31,11 @@ public sealed class SharedCluster : IAsyncLifetime
         broker["group.initial.rebalance.delay.ms"] = 300;
         broker["broker.rack"] = RackOf((int)broker["broker.id"]!);
         broker["replica.selector"] = "rack";
+
+        // These tests expect stable leaders, also while their clients starve the brokers of CPU.
+        broker["raft.election.min.ms"] = 2000;
+        broker["raft.election.max.ms"] = 4000;
+        broker["leader.rebalance.delay.ms"] = 3_600_000;
     });
 
     public async ValueTask DisposeAsync()
