@@ -12,7 +12,7 @@ public static class FeatureLevel
     public const int AccessControl = 7;
 
     /// <summary>The newest level that this build reads and writes.</summary>
-    public const int Newest = 7;
+    public const int Newest = 8;
 
     /// <summary>From here on replicas can be moved.</summary>
     public const int Reassignments = 2;
@@ -63,4 +63,10 @@ public static class FeatureLevel
 
     /// <summary>A broker's registration can be removed.</summary>
     public const int UnregisterBroker = 7;
+
+    /// <summary>Small entries may be durable only in the shared journal, which an older broker would ignore.</summary>
+    public const int SharedJournal = 8;
+
+    /// <summary>Share groups, their configs and their delivery state are stored.</summary>
+    public const int ShareGroups = 8;
 }
