@@ -83,6 +83,13 @@ public enum ApiKey : short
     ListConfigResources = 74,
     ListClientMetricsResources = ListConfigResources,
     DescribeTopicPartitions = 75,
+    ShareGroupHeartbeat = 76,
+    ShareGroupDescribe = 77,
+    ShareFetch = 78,
+    ShareAcknowledge = 79,
     AddRaftVoter = 80,
     RemoveRaftVoter = 81,
+    DescribeShareGroupOffsets = 90,
+    AlterShareGroupOffsets = 91,
+    DeleteShareGroupOffsets = 92,
 }

@@ -67,6 +67,11 @@ public static class ErrorText
         ErrorCode.NonEmptyGroup => "The group has members.",
         ErrorCode.GroupIdNotFound => "The group does not exist.",
         ErrorCode.UnknownTopicId => "The topic id does not exist.",
+        ErrorCode.InvalidRecordState =>
+            "This consumer does not hold the record's lock: it expired, or the record was already acknowledged.",
+        ErrorCode.ShareSessionNotFound => "The share session does not exist; open a new one.",
+        ErrorCode.InvalidShareSessionEpoch => "The share session epoch is out of sequence; open a new session.",
+        ErrorCode.ShareSessionLimitReached => "The broker has reached group.share.max.share.sessions.",
         _ => NameOf(code),
     };
 
