@@ -12,7 +12,7 @@ public sealed class LayeringTests
     private static readonly string[] Order =
     [
         "Configuration", "Timing", "Security",
-        "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Groups",
+        "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Queues", "Groups",
         "Transactions",
         "Monitoring", "Services",
         "Network", "Handlers",

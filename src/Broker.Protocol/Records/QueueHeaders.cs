@@ -1,0 +1,50 @@
+namespace Broker.Protocol.Records;
+
+/// <summary>
+/// The record headers that share groups obey or write. Text is UTF-8, and numbers are non-negative ASCII decimals of at
+/// most 18 digits. Consumer groups ignore these headers.
+/// </summary>
+public static class QueueHeaders
+{
+    /// <summary>The earliest delivery time, in Unix milliseconds.</summary>
+    public const string DeliverAt = "broker-deliver-at";
+
+    /// <summary>The earliest delivery time, in milliseconds after the record's timestamp.</summary>
+    public const string Delay = "broker-delay-ms";
+
+    /// <summary>The time from which the record is no longer delivered, in Unix milliseconds.</summary>
+    public const string ExpiresAt = "broker-expires-at";
+
+    /// <summary>The expiry time, in milliseconds after the record's timestamp.</summary>
+    public const string TimeToLive = "broker-ttl-ms";
+
+    /// <summary>The prefix of every header that the broker adds to a dead letter.</summary>
+    public const string DeadLetterPrefix = "broker-dlq-";
+
+    /// <summary>The topic of the original record.</summary>
+    public const string DeadLetterTopic = DeadLetterPrefix + "topic";
+
+    /// <summary>The partition of the original record.</summary>
+    public const string DeadLetterPartition = DeadLetterPrefix + "partition";
+
+    /// <summary>The offset of the original record.</summary>
+    public const string DeadLetterOffset = DeadLetterPrefix + "offset";
+
+    /// <summary>The timestamp of the original record, or -1 if it had none.</summary>
+    public const string DeadLetterTimestamp = DeadLetterPrefix + "timestamp";
+
+    /// <summary>The share group that gave up on the record.</summary>
+    public const string DeadLetterGroup = DeadLetterPrefix + "group";
+
+    /// <summary>How many times the record was delivered.</summary>
+    public const string DeadLetterDeliveryCount = DeadLetterPrefix + "delivery-count";
+
+    /// <summary>One of <c>rejected</c>, <c>delivery-limit</c> and <c>expired</c>.</summary>
+    public const string DeadLetterReason = DeadLetterPrefix + "reason";
+
+    /// <summary>How many times the record has been dead-lettered, starting at 1.</summary>
+    public const string DeadLetterHops = DeadLetterPrefix + "hops";
+
+    /// <summary>Put before the names of a dead letter's delay and expiry headers, which disables them.</summary>
+    public const string DeadLetterOriginalPrefix = DeadLetterPrefix + "original-";
+}

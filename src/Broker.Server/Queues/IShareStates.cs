@@ -1,0 +1,24 @@
+using Broker.Model;
+
+namespace Broker.Server.Queues;
+
+/// <summary>
+/// Administers a share group's delivery state on the partition leaders, local or remote. Calls retry until the timeout
+/// and return one result per partition, in order. The caller authorizes. Thread-safe.
+/// </summary>
+internal interface IShareStates
+{
+    Task<ShareStateResult[]> DescribeAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>Discards the state and starts at the given offsets, which are clamped to the log's range.</summary>
+    Task<ShareStateResult[]> ResetAsync(
+        string group,
+        IReadOnlyList<(PartitionId Partition, long StartOffset)> offsets,
+        TimeSpan timeout,
+        CancellationToken cancellation);
+
+    /// <summary>Discards the state, if there is any.</summary>
+    Task<ShareStateResult[]> DeleteAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+}

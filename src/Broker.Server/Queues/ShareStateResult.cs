@@ -1,0 +1,22 @@
+using Broker.Protocol;
+
+namespace Broker.Server.Queues;
+
+/// <summary>A share group's progress in one partition.</summary>
+/// <param name="StartOffset">The first unfinished offset, or -1 if the group has no state here.</param>
+/// <param name="Backlog">Unfinished offsets below the high watermark (Kafka's lag), or -1 without state.</param>
+internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, int LeaderEpoch = -1, long Backlog = -1)
+{
+    public long InFlight { get; init; }
+
+    /// <summary>Records that are backing off, or that a fetch has found to be not yet due.</summary>
+    public long Delayed { get; init; }
+
+    /// <summary>The age of the batch that holds the first unfinished record; 0 without a backlog.</summary>
+    public long OldestAgeMs { get; init; }
+
+    public long PendingDeadLetters { get; init; }
+
+    /// <summary>Why the pending dead letters could not be written, if the last attempt failed.</summary>
+    public string? DeadLetterError { get; init; }
+}
