@@ -10,9 +10,16 @@ public static class GroupConfigPlanner
     public static Refusal? Require(ClusterImage image) =>
         FeatureLevelPlanner.Require(image, FeatureLevel.ExtendedConfigs, "Changing the configs of a group");
 
+    /// <summary>Null if the cluster's feature level supports all of these changes.</summary>
+    public static Refusal? Require(ClusterImage image, IEnumerable<ConfigChange> changes) =>
+        changes.Any(change => change.Operation == ConfigOperation.Set
+            && ShareConfigTable.All.Any(config => config.Name == change.Name))
+            ? FeatureLevelPlanner.Require(image, FeatureLevel.ShareGroups, "A share group config")
+            : Require(image);
+
     public static Plan Change(ClusterImage image, GroupConfigSpec spec)
     {
-        if (Require(image) is { } tooOld)
+        if (Require(image, spec.Changes) is { } tooOld)
             return tooOld;
 
         ImmutableSortedDictionary<string, string> before = image.ConfigsOfGroup(spec.Group);

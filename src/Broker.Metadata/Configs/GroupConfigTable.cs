@@ -22,12 +22,14 @@ public static class GroupConfigTable
             1,
             int.MaxValue,
             "A consumer protocol member is removed after this long without a heartbeat."),
+        .. ShareConfigTable.All,
     ];
 
     /// <summary>Pairs of numeric configs of which the first must be less than the second.</summary>
     internal static readonly ImmutableArray<(string Lower, string Upper)> Ordered =
     [
         (ConsumerHeartbeatIntervalMs, ConsumerSessionTimeoutMs),
+        (ShareConfigTable.HeartbeatIntervalMs, ShareConfigTable.SessionTimeoutMs),
     ];
 
     public static TopicConfigDefinition? Find(string name) => All.FirstOrDefault(config => config.Name == name);

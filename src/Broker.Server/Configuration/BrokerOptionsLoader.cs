@@ -216,6 +216,7 @@ public static class BrokerOptionsLoader
         MinSessionTimeout = values.Get(Settings.GroupMinSession),
         MaxSessionTimeout = values.Get(Settings.GroupMaxSession),
         MaxSize = values.Get(Settings.GroupMaxSize),
+        Share = ShareSettings.Read(values),
         Consumers = new ConsumerGroupOptions
         {
             SessionTimeout = values.Get(Settings.ConsumerSession),

@@ -19,6 +19,7 @@ internal static class BrokerOptionsRules
 
         CheckAdvertised(Settings.PeerAdvertised.Key, options.PeerAdvertised, errors);
         CheckVoter(options, errors);
+        ShareSettings.Check(options.Groups.Share, errors);
         CheckSharedAddresses(options, errors);
         Below(Settings.Heartbeat, options.Raft.Heartbeat, Settings.ElectionMin, options.Raft.ElectionMin, errors);
         Below(Settings.ElectionMin, options.Raft.ElectionMin, Settings.ElectionMax, options.Raft.ElectionMax, errors);
@@ -82,7 +83,7 @@ internal static class BrokerOptionsRules
             errors.Add($"http.bind: another listener also binds {http}; use a different port.");
     }
 
-    private static void Below(
+    public static void Below(
         SettingDefinition lower, TimeSpan low, SettingDefinition upper, TimeSpan high, List<string> errors)
     {
         if (low >= high)

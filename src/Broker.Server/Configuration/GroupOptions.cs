@@ -17,4 +17,6 @@ public sealed record GroupOptions
 
     /// <summary>Of the newer protocol.</summary>
     public required ConsumerGroupOptions Consumers { get; init; }
+
+    internal ShareGroupOptions Share { get; init; } = new();
 }

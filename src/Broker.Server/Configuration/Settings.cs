@@ -348,7 +348,7 @@ public static class Settings
         OffsetsPartitions, OffsetsReplicas, OffsetMetadataLength, OffsetsRetention, OffsetCommitTimeout,
         GroupInitialRebalanceDelay, GroupMinSession, GroupMaxSession, GroupMaxSize,
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,
-        ConsumerMigration,
+        ConsumerMigration, .. ShareSettings.All,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
         .. AuthorizationSettings.All, .. MonitoringSettings.All,
         .. SecuritySettings.All,

@@ -55,7 +55,7 @@ internal sealed class ConfigAlteration(
             else if (resource.Type == ConfigResource.BrokerLogger)
                 answers[i] = loggers.Alter(resource, validateOnly || defersLevels);
             else if (resource.Type == ConfigResource.Group)
-                answers[i] = isCurrent ? await AlterGroupAsync(resource, validateOnly, cancellation) : NoLeader;
+                answers[i] = isCurrent ? await AlterGroupAsync(call, resource, validateOnly, cancellation) : NoLeader;
             else if (WishOf(resource, isCurrent, out answers[i]) is { } wish)
             {
                 wishes.Add(wish);
@@ -138,12 +138,14 @@ internal sealed class ConfigAlteration(
     }
 
     private async Task<(ErrorCode, string?)> AlterGroupAsync(
-        ConfigResource resource, bool validateOnly, CancellationToken cancellation)
+        CallContext call, ConfigResource resource, bool validateOnly, CancellationToken cancellation)
     {
         // Checked here too, because a metadata leader of an older version cannot decode the request.
         ClusterImage image = cluster.Image;
-        if (GroupConfigPlanner.Require(image) is { } tooOld)
+        if (GroupConfigPlanner.Require(image, resource.Changes) is { } tooOld)
             return RefusalCode.Of(ControllerFault.Refused, tooOld);
+        if (ShareConfigCheck.Of(call, resource, options.Own.Groups.Share, image, authorizer) is { } invalid)
+            return invalid;
 
         Dictionary<string, string> defaults = GroupConfigEntries.Defaults(options.Own, image);
         var spec = new GroupConfigSpec(resource.Name, resource.ReplacesAll, resource.Changes, defaults);

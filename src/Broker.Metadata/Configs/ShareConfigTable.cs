@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using System.Xml;
+using static Broker.Metadata.TopicConfigDefinition;
+
+namespace Broker.Metadata;
+
+/// <summary>The share group rows of <see cref="GroupConfigTable"/>.</summary>
+public static class ShareConfigTable
+{
+    public const string DeadLetterCopy = "errors.deadletterqueue.copy.record.enable";
+    public const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
+    public const string AutoOffsetReset = "share.auto.offset.reset";
+    public const string DeliveryCountLimit = "share.delivery.count.limit";
+    public const string HeartbeatIntervalMs = "share.heartbeat.interval.ms";
+    public const string IsolationLevel = "share.isolation.level";
+    public const string MaxRecordLocks = "share.partition.max.record.locks";
+    public const string LockDurationMs = "share.record.lock.duration.ms";
+    public const string RenewEnable = "share.renew.acknowledge.enable";
+    public const string MaxRetryBackoffMs = "share.retry.backoff.max.ms";
+    public const string RetryBackoffMs = "share.retry.backoff.ms";
+    public const string SessionTimeoutMs = "share.session.timeout.ms";
+
+    private const string ByDuration = "by_duration:";
+
+    public static readonly ImmutableArray<TopicConfigDefinition> All =
+    [
+        Flag(DeadLetterCopy, true, "Whether a dead letter contains the original record as well as its origin."),
+        Custom(
+            DeadLetterTopic,
+            TopicConfigType.String,
+            "",
+            "a topic name that does not start with '__', or empty",
+            text => text == "" || (TopicNames.Check(text) is null && !text.StartsWith("__", StringComparison.Ordinal)),
+            "The topic for records that are rejected or reach the delivery limit. If empty, they are skipped."),
+        Whole("share.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once."),
+        Custom(
+            AutoOffsetReset,
+            TopicConfigType.String,
+            "latest",
+            "latest, earliest, or by_duration: and an ISO 8601 duration in days or less, such as by_duration:PT1H",
+            text => text is "latest" or "earliest" || ResetDurationOf(text) is not null,
+            "Where the group starts in a partition for which it has no delivery state."),
+        Whole(DeliveryCountLimit, 5, 1, int.MaxValue, "The maximum number of deliveries of a record."),
+        Whole(HeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often share group members heartbeat."),
+        Choice(
+            IsolationLevel,
+            ["read_uncommitted", "read_committed"],
+            "Whether records of open and aborted transactions are delivered."),
+        Whole(MaxRecordLocks, 2_000, 1, int.MaxValue, "The maximum number of locked records per partition."),
+        Whole(LockDurationMs, 30_000, 1, int.MaxValue, "How long a consumer has to acknowledge or renew a record."),
+        Flag(RenewEnable, true, "Whether consumers may renew their locks."),
+        Whole(MaxRetryBackoffMs, 300_000, 0, int.MaxValue, "The retry backoff stops doubling at this value."),
+        Whole(RetryBackoffMs, 0, 0, int.MaxValue, "The delay before the first redelivery; it doubles with each one."),
+        Whole(SessionTimeoutMs, 45_000, 1, int.MaxValue, "A member is removed after this long without a heartbeat."),
+    ];
+
+    /// <summary>The duration of a <c>by_duration:PnDTnHnMnS</c> value; null for any other text.</summary>
+    public static TimeSpan? ResetDurationOf(string text)
+    {
+        if (!text.StartsWith(ByDuration, StringComparison.Ordinal))
+            return null;
+
+        // Years and months have no fixed length, and P1M is usually a mistake for PT1M.
+        string duration = text[ByDuration.Length..].ToUpperInvariant();
+        if (duration.Split('T')[0].AsSpan().ContainsAny("YM-"))
+            return null;
+
+        try
+        {
+            return XmlConvert.ToTimeSpan(duration);
+        }
+        catch (Exception error) when (error is FormatException or OverflowException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,43 @@
+namespace Broker.Server.Configuration;
+
+/// <summary>The effective config of one share group; see <see cref="Metadata.ShareConfigTable"/>.</summary>
+internal sealed record ShareGroupConfig
+{
+    public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
+
+    public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(5);
+
+    public TimeSpan LockDuration { get; init; } = TimeSpan.FromSeconds(30);
+
+    public int DeliveryCountLimit { get; init; } = 5;
+
+    /// <summary>Per partition.</summary>
+    public int MaxRecordLocks { get; init; } = 2_000;
+
+    public bool RenewEnabled { get; init; } = true;
+
+    public bool ReadCommitted { get; init; }
+
+    public ShareOffsetReset OffsetReset { get; init; }
+
+    /// <summary>How far back <see cref="ShareOffsetReset.ByDuration"/> starts. May reach before 1970.</summary>
+    public TimeSpan OffsetResetDuration { get; init; }
+
+    /// <summary>The delay before the first redelivery.</summary>
+    public TimeSpan RetryBackoff { get; init; }
+
+    /// <summary>Never less than <see cref="RetryBackoff"/>.</summary>
+    public TimeSpan MaxRetryBackoff { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Null if there is none. The topic may have been deleted since it was configured.</summary>
+    public string? DeadLetterTopic { get; init; }
+
+    public bool CopiesDeadLetters { get; init; } = true;
+}
+
+internal enum ShareOffsetReset
+{
+    Latest,
+    Earliest,
+    ByDuration,
+}

@@ -1,0 +1,40 @@
+using System.Globalization;
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Configuration;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services.Configs;
+
+/// <summary>The checks of share group configs that depend on the caller or on this broker's settings.</summary>
+internal static class ShareConfigCheck
+{
+    /// <returns>Null if the changes may go to the controller, which validates their syntax.</returns>
+    public static (ErrorCode, string?)? Of(
+        in CallContext call, ConfigResource group, ShareGroupOptions options, ClusterImage image, Authorizer authorizer)
+    {
+        foreach (ConfigChange change in group.Changes.Where(change => change.Operation == ConfigOperation.Set))
+        {
+            string value = change.Value!.Trim();
+            if (options.BoundsOf(change.Name) is { } bounds
+                && long.TryParse(value, CultureInfo.InvariantCulture, out long number)
+                && (number < bounds.Min || number > bounds.Max))
+            {
+                return (ErrorCode.InvalidConfig, $"Group config '{change.Name}' is {number}; it must be from "
+                    + $"{bounds.Min} ({bounds.MinKey}) to {bounds.Max} ({bounds.MaxKey}).");
+            }
+
+            if (change.Name != ShareConfigTable.DeadLetterTopic || TopicNames.Check(value) is not null)
+                continue;
+
+            // The broker writes dead letters on behalf of the user who configured the topic.
+            if (authorizer.Denial(call, AclOperation.Write, Resource.Topic(value)) is { } denial)
+                return denial;
+            if (image.FindTopic(value) is null)
+                return (ErrorCode.InvalidConfig, $"Dead-letter topic '{value}' does not exist; create it first.");
+        }
+
+        return null;
+    }
+}
