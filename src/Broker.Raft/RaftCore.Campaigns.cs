@@ -3,10 +3,22 @@ namespace Broker.Raft;
 // How a replica comes to ask for votes, and why it did.
 public sealed partial class RaftCore
 {
+    /// <summary>The number of terms that this replica has entered since it last knew a leader.</summary>
+    private int _leaderlessTerms;
+
     /// <summary>
     /// Why it asked for votes the last time; what it repeats for want of an answer is the same campaign still.
     /// </summary>
     public CampaignReason LastCampaign { get; private set; }
+
+    /// <summary>
+    /// Extra time for an election after two have failed: votes may take longer than the timeout, and every new term
+    /// discards those in flight. An isolated replica enters no terms, so a network partition does not raise this.
+    /// </summary>
+    internal int ElectionBackoffTicks =>
+        _leaderlessTerms < 3 ? 0 : Options.ElectionTicks << Math.Min(_leaderlessTerms - 3, 2);
+
+    internal void EndElectionBackoff() => _leaderlessTerms = 0;
 
     internal void BecomePreCandidate(CampaignReason reason)
     {
@@ -23,6 +35,7 @@ public sealed partial class RaftCore
     {
         if (forced)
             LastCampaign = CampaignReason.HandedOver;
+        _leaderlessTerms++;
         _outbox.Change(new HardState(CurrentTerm.Next(), Self));
         var role = new Candidate(this, forced);
         Enter(role);

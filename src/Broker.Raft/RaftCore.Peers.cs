@@ -12,6 +12,12 @@ public sealed partial class RaftCore
     public Func<BrokerId, long, bool>? AdmitsAppend { get; set; }
 
     /// <summary>
+    /// How many ticks beyond the election timeout a peer may be silent, because it or this broker is overloaded. Does
+    /// not delay the election after <see cref="PeerGone"/>.
+    /// </summary>
+    public Func<BrokerId, int> GraceTicks { get; set; } = static _ => 0;
+
+    /// <summary>
     /// A peer's process is known to be gone (reset, then refused): nothing more is to be expected of it.
     /// </summary>
     public void PeerGone(BrokerId peer)

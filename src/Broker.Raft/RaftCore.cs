@@ -341,7 +341,11 @@ public sealed partial class RaftCore
     internal void BecomeFollower(Term term, BrokerId leader)
     {
         if (term > CurrentTerm)
+        {
+            _leaderlessTerms++;
             _outbox.Change(new HardState(term, BrokerId.None));
+        }
+
         Enter(new Follower(this, leader));
     }
 
@@ -351,6 +355,7 @@ public sealed partial class RaftCore
         // Its log holds all that is left of what was ever committed, or it would not have been elected.
         if (Abstains)
             Readmit();
+        EndElectionBackoff();
         Enter(new Leader(this, byAll));
         _noOp = Log.LastIndex + 1;
     }

@@ -26,6 +26,9 @@ internal static class EngineOptions
         {
             ConfigurationStorage = voters,
             ColdStart = false,
+
+            // DotNext's timers keep running during a stall. A leader that still responds vetoes the resulting pre-vote.
+            AggressiveLeaderStickiness = true,
             LowerElectionTimeout = (int)shortest.TotalMilliseconds,
             UpperElectionTimeout = (int)longest.TotalMilliseconds,
 

@@ -31,7 +31,7 @@ internal sealed class Candidate(RaftCore core, bool forced) : RoleState(core)
 
     public override void Tick()
     {
-        if (++_ticks >= _timeout)
+        if (++_ticks >= _timeout + Core.ElectionBackoffTicks)
             Core.BecomePreCandidate(Core.LastCampaign);
     }
 

@@ -45,14 +45,13 @@ internal sealed class Follower : RoleState
 
     public override BrokerId KnownLeader => _leader;
 
-    public override bool HearsLeader => _leader != BrokerId.None && _silentTicks < Core.Options.ElectionTicks;
+    public override bool HearsLeader => _leader != BrokerId.None && !HasTimedOut(Core.Options.ElectionTicks);
 
     public override void Tick()
     {
-        if (++_silentTicks < _timeout)
-            return;
-
-        Campaign();
+        _silentTicks++;
+        if (HasTimedOut(_timeout))
+            Campaign();
     }
 
     public override LogChange Receive(in RaftMessage message)
@@ -153,8 +152,12 @@ internal sealed class Follower : RoleState
             _silentTicks = Math.Max(_silentTicks, silence(_leader));
     }
 
+    private bool HasTimedOut(int timeout) => _silentTicks >= timeout
+        && _silentTicks - timeout >= (_leader == BrokerId.None ? Core.ElectionBackoffTicks : Core.GraceTicks(_leader));
+
     private void HeardFrom(BrokerId leader)
     {
+        Core.EndElectionBackoff();
         if (_leader != leader)
         {
             if (_leader != BrokerId.None)

@@ -203,7 +203,10 @@ internal sealed partial class Leader : RoleState
     private FollowerProgress? Find(BrokerId peer) => _followers.Find(peer);
 
     private bool HasHeardQuorum() =>
-        Core.Now - Core.Configuration.ReachedByMajority(_heardAt) <= Core.Options.ElectionTicks;
+        HasHeardQuorum(_heardAt) || HasHeardQuorum(id => _heardAt(id) + Core.GraceTicks(id));
+
+    private bool HasHeardQuorum(Func<BrokerId, long> heardAt) =>
+        Core.Now - Core.Configuration.ReachedByMajority(heardAt) <= Core.Options.ElectionTicks;
 
     private void TakeRejection(FollowerProgress follower, in RaftMessage reply)
     {

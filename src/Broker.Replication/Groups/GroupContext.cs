@@ -25,6 +25,8 @@ internal sealed class GroupContext
 
     public required ReplicationMetrics Metrics { get; init; }
 
+    public required Func<BrokerId, int> GraceTicks { get; init; }
+
     public required ILogger Log { get; init; }
 
     public required Action<Replica> StatusChanged { get; init; }

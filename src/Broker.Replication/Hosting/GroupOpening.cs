@@ -45,7 +45,10 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
             if (forgot && spec.IsOnlyReplica)
                 start = RecoverVoteFromLog(start, log);
             var core = new RaftCore(
-                context.Self, spec.Voters, start, new PartitionLogView(log), context.Options.Raft, loop.Random);
+                context.Self, spec.Voters, start, new PartitionLogView(log), context.Options.Raft, loop.Random)
+            {
+                GraceTicks = context.GraceTicks,
+            };
             var replica = new Replica(spec.Id, log, context.Options);
             var parts = new GroupParts(groupLog, machine, core, spec.Directory, spec.IsRelaxed);
             var owner = new GroupOwner(context, replica, loop, lane, parts);

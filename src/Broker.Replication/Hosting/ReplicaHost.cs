@@ -26,6 +26,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private readonly MessageRouter _router;
     private readonly GroupContext _context;
     private readonly GroupOpening _opening;
+    private readonly StallMonitor _stalls;
     private readonly ITimer _ticker;
     private readonly Lock _gate = new();
     private ImmutableSortedDictionary<PartitionId, Replica> _replicas =
@@ -45,8 +46,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         PeerMesh mesh = environment.Mesh;
         BrokerId self = mesh.Self.Broker;
         var memory = new PeerMemory(options.PeerMemoryBytes);
+        _stalls = new StallMonitor(environment.Time, options.Tick, options.Raft.ElectionTicks);
         var metrics = new ReplicationMetrics(
-            self, environment.NewMeter("Broker.Replication"), memory, () => Replicas);
+            self, environment.NewMeter("Broker.Replication"), memory, _stalls, () => Replicas);
         LaneServices services = _services = new(metrics, environment.Storage.Reserve, environment.Time, Fail);
         _votes = new VoteLane(environment.Storage.Journal, environment.Scheduler, Fail);
         _catchUp = new CatchUpLane(mesh, options, environment.Scheduler, services, _log);
@@ -64,7 +66,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             .Select(i => NewLoop($"groups-{i}"))];
         _lanes = [.. Enumerable.Range(0, options.DiskLoops)
             .Select(i => new WriteLane($"disk-{i}", environment.Scheduler, NewPlanner(), services))];
-        _router = new MessageRouter(self, memory, item => Tell(item));
+        _router = new MessageRouter(self, memory, _stalls, item => Tell(item));
         _context = new GroupContext
         {
             Self = self,
@@ -76,6 +78,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             Memory = memory,
             Reserve = environment.Storage.Reserve,
             Metrics = metrics,
+            GraceTicks = _stalls.GraceTicks,
             Log = _log,
             StatusChanged = replica => StatusChanged?.Invoke(replica),
         };
@@ -252,7 +255,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     {
         var parts = new OwnerLoopParts(
             new PeerOutbox(_environment.Mesh),
-            new PeerBeats(_options.Raft.ElectionTicks),
+            new PeerBeats(_options.Raft.ElectionTicks, _stalls.GraceTicks),
             new ElectionHistory(_environment.Time),
             new Random(_environment.Random.Next()));
         return new OwnerLoop(name, _environment.Scheduler, parts, Fail);
@@ -273,11 +276,16 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         foreach (OwnerLoop loop in _loops)
             loop.Tick();
 
+        int missedTicks = _loops.Max(loop => loop.MissedTicks);
+        bool hasUnreadData = _environment.Mesh.HasUnreadData(_options.Tick * (_options.Raft.HeartbeatTicks + 1));
+        if (_stalls.Tick(missedTicks, hasUnreadData) is { } stall)
+            _log.Stalled((long)stall.TotalMilliseconds, (long)_stalls.Backoff.TotalMilliseconds);
+
         // Sent in the name of all groups: only while all of them do get ticks. But not every one: where there is much
         // to do, silence would wake all that sleep, and there would be more.
-        bool areAlive = Array.TrueForAll(_loops, loop => loop.MissedTicks <= _options.Raft.ElectionTicks / 2);
+        bool areAlive = missedTicks <= _options.Raft.ElectionTicks / 2;
         if (areAlive && _ticks % _options.Raft.HeartbeatTicks == 0)
-            _environment.Mesh.SendBeats();
+            _environment.Mesh.SendBeats(_stalls.Backoff);
 
         if (++_ticks % _options.InTicks(_options.DiskLook) == 0 && _context.Reserve.IsKept)
             _lanes[0].LookSoon();

@@ -123,6 +123,11 @@ internal static partial class ReplicationLog
     public static partial void Compacted(
         this ILogger log, PartitionId partition, LogIndex index, long read, long written, TimeSpan elapsed);
 
+    [LoggerMessage(3160, LogLevel.Information,
+        "This broker stalled for {StallMs} ms; election timeouts are extended by {BackoffMs} ms. If this repeats, "
+        + "check the host's CPU and memory")]
+    public static partial void Stalled(this ILogger log, long stallMs, long backoffMs);
+
     [LoggerMessage(3128, LogLevel.Warning, "{Partition}: compaction failed and will be retried: {Reason}")]
     public static partial void CompactionFailed(this ILogger log, PartitionId partition, string reason);
 

@@ -17,7 +17,7 @@ internal sealed class ReplicationMetrics : IDisposable
 
     /// <param name="meter">Its own from now on.</param>
     public ReplicationMetrics(
-        BrokerId broker, Meter meter, PeerMemory memory, Func<IReadOnlyList<Replica>> replicas)
+        BrokerId broker, Meter meter, PeerMemory memory, StallMonitor stalls, Func<IReadOnlyList<Replica>> replicas)
     {
         _meter = meter;
         _tag = new KeyValuePair<string, object?>("broker", broker.Value);
@@ -62,6 +62,7 @@ internal sealed class ReplicationMetrics : IDisposable
         Count(
             "broker.replication.compaction.failed", "{pass}", "Incomplete compaction passes.", () => Compaction.Failed);
         Gauge("broker.replication.peer.memory", "By", "Received entries that are not on disk yet.", () => memory.Used);
+        Observe(stalls);
     }
 
     public ScrubRecord Scrub { get; } = new();
@@ -87,6 +88,14 @@ internal sealed class ReplicationMetrics : IDisposable
     private static bool IsChanging(Replica replica) =>
         replica.Status is { IsLeader: true, Configuration: { } members }
         && (members.IsJoint || !members.Learners.IsEmpty);
+
+    private void Observe(StallMonitor stalls)
+    {
+        Count("broker.replication.stalls", "{stall}", "Times that this broker stalled.", () => stalls.Stalls);
+        _meter.CreateObservableGauge(
+            "broker.replication.election.backoff", () => new Measurement<double>(stalls.Backoff.TotalSeconds, _tag),
+            "s", "Time added to election timeouts after repeated stalls.");
+    }
 
     private void Count(string name, string unit, string description, Func<long> read) =>
         _meter.CreateObservableCounter(name, () => new Measurement<long>(read(), _tag), unit, description);

@@ -64,7 +64,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
         if (_channel is not { } channel)
             return;
 
-        if (channel.Silence <= _context.Options.SilenceLimit)
+        if (!channel.Activity.HasTimedOut(_context.Options.PingInterval, _context.Options.SilenceLimit))
         {
             channel.TrySend(_context.Frames.Begin(PeerFrameKind.Ping).Seal());
             return;

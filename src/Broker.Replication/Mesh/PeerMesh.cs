@@ -168,11 +168,23 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         return false;
     }
 
+    /// <summary>Whether no frame of some peer was read for this long, although its data is waiting.</summary>
+    internal bool HasUnreadData(TimeSpan silence)
+    {
+        foreach ((_, PeerActivity activity) in _context.Inbound)
+        {
+            if (activity.Silence > silence && activity.HasUnreadData)
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>A sign of life, to all.</summary>
-    internal void SendBeats()
+    internal void SendBeats(TimeSpan backoff)
     {
         foreach (PeerLinks links in _links)
-            links.Main.Channel?.TrySend(_context.Frames.Begin(PeerFrameKind.Beat).Seal());
+            links.Main.Channel?.TrySend(BeatCodec.Write(_context.Frames.Begin(PeerFrameKind.Beat), backoff));
     }
 
     /// <summary>Something could not be said that must not be missing: a new session begins without what was.</summary>

@@ -9,6 +9,9 @@ public interface IPeerConnection : IAsyncDisposable
     /// <summary>For logs: the other end's address.</summary>
     string Remote { get; }
 
+    /// <summary>Whether bytes have arrived that this process has not read yet. Any thread.</summary>
+    bool HasUnreadData => false;
+
     /// <summary>
     /// Sends the frames in order, as few system calls as possible. The caller keeps them and releases them afterwards,
     /// whatever the outcome.

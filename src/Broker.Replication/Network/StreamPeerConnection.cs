@@ -20,6 +20,8 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
 
     public string Remote => inner.Remote;
 
+    public bool HasUnreadData => inner.HasUnreadData;
+
     /// <summary>Called if the other side closes the connection before its first frame.</summary>
     public Action? Rejected { get; init; }
 

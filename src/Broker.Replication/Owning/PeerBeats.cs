@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// Signs of life of other brokers, which stand for the heartbeats of all groups that sleep. Silence is counted in the
 /// ticks of the owner loop, like that of a leader: time that the loop itself slept is not silence. OWNER only.
 /// </summary>
-internal sealed class PeerBeats(int electionTicks)
+internal sealed class PeerBeats(int electionTicks, Func<BrokerId, int>? graceTicks = null)
 {
     private readonly List<Peer> _peers = [];
     private readonly List<BrokerId> _silent = [];
@@ -15,7 +15,7 @@ internal sealed class PeerBeats(int electionTicks)
     {
         if (Find(broker) is not { } peer)
             _peers.Add(peer = new Peer(broker));
-        (peer.Silence, peer.IsLost) = (0, false);
+        (peer.Silence, peer.IsLost, peer.HasTimedOut) = (0, false, false);
     }
 
     /// <summary>Until it is heard again, over another session, nobody falls asleep on its account.</summary>
@@ -28,7 +28,7 @@ internal sealed class PeerBeats(int electionTicks)
     public bool IsHeard(BrokerId broker) =>
         Find(broker) is { IsLost: false } peer && peer.Silence < electionTicks;
 
-    /// <summary>In ticks, at most an election timeout.</summary>
+    /// <summary>In ticks, at most an election timeout and its grace.</summary>
     public int SilenceOf(BrokerId broker) => Find(broker)?.Silence ?? electionTicks;
 
     /// <summary>Who has been silent for an election timeout, as of this tick.</summary>
@@ -37,8 +37,11 @@ internal sealed class PeerBeats(int electionTicks)
         _silent.Clear();
         foreach (Peer peer in _peers)
         {
-            if (peer.Silence < electionTicks && ++peer.Silence == electionTicks)
-                _silent.Add(peer.Broker);
+            if (peer.HasTimedOut || ++peer.Silence < electionTicks + (graceTicks?.Invoke(peer.Broker) ?? 0))
+                continue;
+
+            peer.HasTimedOut = true;
+            _silent.Add(peer.Broker);
         }
 
         return _silent;
@@ -62,5 +65,7 @@ internal sealed class PeerBeats(int electionTicks)
         public int Silence { get; set; }
 
         public bool IsLost { get; set; }
+
+        public bool HasTimedOut { get; set; }
     }
 }

@@ -9,7 +9,7 @@ namespace Broker.Replication;
 /// From the connections to the mailboxes: decodes what peers say, verifies their entries, and wakes each owner once per
 /// frame. Runs on the receiving loops.
 /// </summary>
-internal sealed class MessageRouter(BrokerId self, PeerMemory memory, Action<ReplicaEvent> tellAll)
+internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonitor stalls, Action<ReplicaEvent> tellAll)
     : IPeerMessageReceiver
 {
     private readonly ConcurrentDictionary<PartitionId, GroupOwner> _owners = new();
@@ -40,6 +40,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, Action<Rep
                 Entries(from, frame);
                 break;
             case PeerFrameKind.Beat:
+                stalls.PeerReported(from.Broker, BeatCodec.Read(frame.Header.Span));
                 tellAll(ReplicaEvent.Beat(from.Broker));
                 frame.Release();
                 break;

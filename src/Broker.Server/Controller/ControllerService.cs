@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Controller;
@@ -23,7 +24,7 @@ internal sealed class ControllerService
     private readonly ReportQueue _reports = new();
     private readonly Lock _gate = new();
     private readonly BrokerLiveness _liveness;
-    private readonly long _epoch;
+    private readonly RunningClock _clock;
     private long _term = -1;
 
     /// <param name="decisions">Shared with whoever else decides on this broker.</param>
@@ -45,10 +46,10 @@ internal sealed class ControllerService
         _time = time;
         _logger = logger;
         _liveness = new BrokerLiveness(timings.Session);
-        _epoch = time.GetTimestamp();
+        _clock = new RunningClock(time, timings.Session / 4);
     }
 
-    private TimeSpan Now => _time.GetElapsedTime(_epoch);
+    private TimeSpan Now => _clock.Read();
 
     public async Task<ControllerReply> HandleAsync(ControllerRequest request, CancellationToken cancellation)
     {

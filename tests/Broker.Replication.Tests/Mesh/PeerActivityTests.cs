@@ -5,6 +5,24 @@ namespace Broker.Replication.Tests.Mesh;
 
 public sealed class PeerActivityTests
 {
+    [Fact]
+    public void A_connection_times_out_after_unanswered_pings_and_not_after_a_local_stall()
+    {
+        var time = new FakeTimeProvider();
+        var activity = new PeerActivity(time);
+        Assert.False(PingAfter(60));
+        activity.Received();
+        for (int i = 0; i < 4; i++)
+            Assert.False(PingAfter(1.001));
+        Assert.True(PingAfter(1.001));
+
+        bool PingAfter(double seconds)
+        {
+            time.Advance(TimeSpan.FromSeconds(seconds));
+            return activity.HasTimedOut(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5));
+        }
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(100)]

@@ -15,6 +15,21 @@ public sealed class ControllerServiceTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    public void A_stalled_controller_fences_no_broker() => OneThread.Run(async () =>
+    {
+        using var stop = new CancellationTokenSource();
+        Task running = await StartAsync(stop.Token);
+        await BeatForAsync(TimeSpan.FromSeconds(1), 1, 2, 3);
+
+        Bench.Time.Advance(TimeSpan.FromMinutes(1));
+        await BeatForAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Equal([true, true, true], ControllerBench.Brokers.Select(Bench.Group.Image.IsAlive));
+        stop.Cancel();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    });
+
+    [Fact]
     public void A_silent_broker_is_fenced_and_taken_back_when_it_is_heard_again() => OneThread.Run(async () =>
     {
         using var stop = new CancellationTokenSource();
