@@ -5,6 +5,7 @@ using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Commands.Dev;
 using Broker.Cli.Commands.Groups;
 using Broker.Cli.Commands.Logs;
+using Broker.Cli.Commands.Perf;
 using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
 using Broker.Cli.Commands.Topics;
@@ -49,6 +50,7 @@ RootCommand root = new(
         new FeaturesCommand(),
         new FinalizeCommand(),
     },
+    PerfCommand.Group(),
     new Command("tls", "Create certificates") { new CreateCertificatesCommand() },
     new Command("user", "Manage users and their passwords")
     {

@@ -36,7 +36,7 @@ internal abstract class ClientCommand : Command
     /// <summary>The client connects on first use: validate all options before calling it.</summary>
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
 
-    private ClientOptions OptionsOf(ParseResult parsed)
+    protected ClientOptions ConnectionOf(ParseResult parsed)
     {
         string bootstrap = parsed.GetRequiredValue(_bootstrap);
         string? name = parsed.GetValue(_profile) ?? Environment.GetEnvironmentVariable("BROKER_PROFILE");
@@ -50,7 +50,7 @@ internal abstract class ClientCommand : Command
 
     private async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
     {
-        ClientOptions options = OptionsOf(parsed);
+        ClientOptions options = ConnectionOf(parsed);
         await using BrokerClient client = BrokerClient.Create(options);
         await RunAsync(client, parsed, token);
         return ExitCode;
