@@ -16,6 +16,7 @@ internal sealed class WriteLane : IDisposable
     private readonly TimeProvider _time;
     private readonly Action<Exception> _fatal;
     private readonly Lock _gate = new();
+    private readonly OwnerReports _reports = new();
     private readonly List<Round> _round = [];
     private List<GroupOwner> _incoming = [];
     private List<GroupOwner> _taken = [];
@@ -237,6 +238,7 @@ internal sealed class WriteLane : IDisposable
 
     private void Flush()
     {
+        _reports.Deliver(_loop);
         if (_round.Count == 0)
             return;
 
@@ -246,6 +248,7 @@ internal sealed class WriteLane : IDisposable
         foreach (Round round in _round)
             Report(round);
         _round.Clear();
+        _reports.Deliver(_loop);
     }
 
     private void Report(in Round round)
@@ -270,7 +273,7 @@ internal sealed class WriteLane : IDisposable
             outcome.Status != WriteStatus.Ok,
             outcome.Bytes,
             outcome.Status == WriteStatus.Failed ? outcome.Error?.Message : null);
-        round.Owner.Loop.Post(ReplicaEvent.Written(round.Owner, report));
+        _reports.Add(round.Owner, report);
         if (outcome.HasMore && outcome.Status == WriteStatus.Ok)
             Enqueue(round.Owner);
     }

@@ -51,8 +51,8 @@ internal sealed class PeerChannel(
     /// </summary>
     public async Task<PeerConnectionException?> RunAsync()
     {
-        Task<PeerConnectionException?> receiving = ReceiveAsync();
-        Task<PeerConnectionException?> sending = SendAsync();
+        Task<PeerConnectionException?> receiving = RunQueueContext.Start(ReceiveAsync);
+        Task<PeerConnectionException?> sending = RunQueueContext.Start(SendAsync);
         Task first = await Waiting.FirstAsync(receiving, sending);
         await CloseAsync();
         await Waiting.AllAsync([receiving, sending]);

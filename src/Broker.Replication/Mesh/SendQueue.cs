@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Broker.Replication;
 
 /// <summary>
@@ -31,6 +33,7 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
     }
 
     /// <summary>Waits for frames and moves a batch of them into the list. False: closed.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> TakeAsync(List<PeerFrame> into)
     {
         while (true)

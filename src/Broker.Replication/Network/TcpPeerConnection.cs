@@ -10,7 +10,7 @@ namespace Broker.Replication;
 /// Frames over a TCP socket. Small frames are cut out of one receive buffer into buffers of their own size; what is
 /// missing of a large one is received straight into its buffer, so its bytes are copied once, by the kernel.
 /// </summary>
-internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerConnection
+internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IPeerConnection
 {
     private const int ReceiveSize = 64 * 1024;
 
@@ -19,6 +19,11 @@ internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerCon
     private volatile bool _disposed;
     private int _from;
     private int _to;
+
+    public TcpPeerConnection(Socket socket, string remote)
+        : this(new PolledSocket(socket), remote)
+    {
+    }
 
     public string Remote { get; } = remote;
 
@@ -70,7 +75,7 @@ internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerCon
     public Stream DetachStream()
     {
         byte[] ahead = _received[_from.._to];
-        var stream = new NetworkStream(socket, ownsSocket: true);
+        Stream stream = socket.DetachStream();
         return ahead.Length == 0 ? stream : new AheadStream(ahead, stream);
     }
 
@@ -78,7 +83,6 @@ internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerCon
     {
         _disposed = true;
         socket.Dispose();
-        _gatheredSend.Dispose();
         return ValueTask.CompletedTask;
     }
 
@@ -91,7 +95,7 @@ internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerCon
             if (ReceiveSize - _from < PeerFrame.PrefixSize || _from == _to)
                 MoveToFront();
 
-            int count = await socket.ReceiveAsync(_received.AsMemory(_to), SocketFlags.None, token);
+            int count = await socket.ReceiveAsync(_received.AsMemory(_to), token);
             if (count == 0)
                 return _from == _to ? false : throw Cut();
 
@@ -113,7 +117,7 @@ internal sealed class TcpPeerConnection(Socket socket, string remote) : IPeerCon
             _from += filled;
             while (filled < length)
             {
-                int count = await socket.ReceiveAsync(body.Memory[filled..length], SocketFlags.None, token);
+                int count = await socket.ReceiveAsync(body.Memory[filled..length], token);
                 if (count == 0)
                     throw Cut();
 

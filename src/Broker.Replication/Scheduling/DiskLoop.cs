@@ -4,9 +4,9 @@ namespace Broker.Replication;
 internal sealed class DiskLoop : ILoop
 {
     private readonly Action _round;
-    private readonly object _gate = new();
+    private readonly ThreadSemaphore _wake = new();
     private bool _signalled;
-    private bool _disposed;
+    private volatile bool _disposed;
 
     public DiskLoop(string name, Action round)
     {
@@ -16,40 +16,45 @@ internal sealed class DiskLoop : ILoop
 
     public void Signal()
     {
-        lock (_gate)
-        {
-            if (_signalled)
-                return;
+        if (Interlocked.Exchange(ref _signalled, true))
+            return;
 
-            _signalled = true;
-            Monitor.Pulse(_gate);
+        // Deferred, so that one round and one flush take the writes of all groups that the turn has stepped.
+        if (RunQueue.IsInTurn)
+            RunQueue.Post(static wake => ((ThreadSemaphore)wake!).Release(), _wake, defer: true);
+        else
+            _wake.Release();
+    }
+
+    public void RunWithContinuations(Action action)
+    {
+        RunQueue queue = RunQueue.OfThread;
+        queue.BeginTurn();
+        try
+        {
+            action();
+        }
+        finally
+        {
+            queue.FinishTurn();
         }
     }
 
     public void Dispose()
     {
-        lock (_gate)
-        {
-            _disposed = true;
-            Monitor.Pulse(_gate);
-        }
+        _disposed = true;
+        _wake.Release();
     }
 
     private void Run()
     {
         while (true)
         {
-            lock (_gate)
-            {
-                while (!_signalled && !_disposed)
-                    Monitor.Wait(_gate);
+            _wake.Wait();
+            if (_disposed)
+                return;
 
-                if (_disposed)
-                    return;
-
-                _signalled = false;
-            }
-
+            Interlocked.Exchange(ref _signalled, false);
             _round();
         }
     }

@@ -1,10 +1,10 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// A loop as one reusable work item of the thread pool: a signal costs an exchange, and queueing only when the loop was
-/// at rest.
+/// A loop without a thread of its own. A round runs in the <see cref="RunQueue"/> of the thread that signalled it,
+/// after that thread's other ready work.
 /// </summary>
-internal sealed class PoolLoop(Action round) : ILoop, IThreadPoolWorkItem
+internal sealed class PoolLoop(Action round) : ILoop
 {
     private const int Resting = 0;
     private const int Queued = 1;
@@ -29,7 +29,7 @@ internal sealed class PoolLoop(Action round) : ILoop, IThreadPoolWorkItem
             if (seen == state)
             {
                 if (state == Resting)
-                    ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+                    Queue();
                 return;
             }
 
@@ -37,7 +37,11 @@ internal sealed class PoolLoop(Action round) : ILoop, IThreadPoolWorkItem
         }
     }
 
-    void IThreadPoolWorkItem.Execute()
+    public void Dispose() => _disposed = true;
+
+    private void Queue() => RunQueue.Post(static loop => ((PoolLoop)loop!).Execute(), this, defer: true);
+
+    private void Execute()
     {
         Interlocked.Exchange(ref _state, Running);
         if (!_disposed)
@@ -49,8 +53,6 @@ internal sealed class PoolLoop(Action round) : ILoop, IThreadPoolWorkItem
         // Signalled meanwhile. Queue again instead of going on, so that a busy loop leaves the pool to others in
         // between.
         Interlocked.Exchange(ref _state, Queued);
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        Queue();
     }
-
-    public void Dispose() => _disposed = true;
 }

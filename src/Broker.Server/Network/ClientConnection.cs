@@ -1,3 +1,4 @@
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Network.Frames;
 using Broker.Server.Network.Secure;
@@ -62,7 +63,27 @@ public sealed class ClientConnection : IDisposable
     internal ConnectionClock Clock => _clock;
 
     /// <summary>Serves the client until the connection has ended; throws nothing.</summary>
-    public async Task RunAsync()
+    public Task RunAsync() => RunQueueContext.Start(ServeAsync);
+
+    /// <summary>Answers what has begun, then closes.</summary>
+    public void Stop() => _session.End();
+
+    /// <summary>Breaks the connection now.</summary>
+    public void CutOff(string reason)
+    {
+        Interlocked.CompareExchange(ref _cutOff, reason, null);
+        _transport.Abort();
+        _account.Close();
+        _session.End();
+    }
+
+    public void Dispose()
+    {
+        _transport.Dispose();
+        _session.Dispose();
+    }
+
+    private async Task ServeAsync()
     {
         _clock.Start();
         Task writing = WriteAsync();
@@ -95,24 +116,6 @@ public sealed class ClientConnection : IDisposable
         await writing;
         _clock.Stop();
         _account.Close();
-    }
-
-    /// <summary>Answers what has begun, then closes.</summary>
-    public void Stop() => _session.End();
-
-    /// <summary>Breaks the connection now.</summary>
-    public void CutOff(string reason)
-    {
-        Interlocked.CompareExchange(ref _cutOff, reason, null);
-        _transport.Abort();
-        _account.Close();
-        _session.End();
-    }
-
-    public void Dispose()
-    {
-        _transport.Dispose();
-        _session.Dispose();
     }
 
     private async Task WriteAsync()

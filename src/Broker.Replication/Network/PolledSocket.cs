@@ -1,0 +1,194 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using Broker.Storage;
+
+namespace Broker.Replication;
+
+/// <summary>
+/// A connected TCP socket on the broker's I/O threads or, with portable I/O, on the runtime's. One receive and one send
+/// may run at a time. Both fail with <see cref="SocketException"/> or <see cref="ObjectDisposedException"/>.
+/// </summary>
+public sealed class PolledSocket : IDisposable
+{
+    private readonly Socket _socket;
+    private readonly Lock _closing = new();
+    private readonly AsyncSignal _readable = new();
+    private readonly AsyncSignal _writable = new();
+    private readonly SocketPoller? _poller;
+    private readonly int _descriptor;
+    private readonly long _key;
+    private volatile bool _hasEnded;
+    private volatile bool _isClosed;
+    private int _operations;
+
+    /// <summary>Takes ownership of the socket, also if it throws.</summary>
+    public PolledSocket(Socket socket)
+    {
+        _socket = socket;
+        if (HostPlatform.UsesPortableIo)
+            return;
+
+        try
+        {
+            socket.Blocking = false;
+            _descriptor = (int)socket.Handle;
+            _poller = SocketPoller.Shared;
+            _key = _poller.Add(_descriptor, this);
+        }
+        catch (SocketException)
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Receives at least one byte, or none at the end of the stream. An empty buffer waits for data.</summary>
+    public ValueTask<int> ReceiveAsync(Memory<byte> into, CancellationToken token = default) =>
+        _poller is null ? _socket.ReceiveAsync(into, SocketFlags.None, token) : ReceivePolledAsync(into, token);
+
+    /// <summary>Sends all segments, and leaves the list unchanged.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask SendAsync(List<ArraySegment<byte>> segments)
+    {
+        if (_poller is null)
+        {
+            await _socket.SendAsync(segments);
+            return;
+        }
+
+        Interlocked.Increment(ref _operations);
+        try
+        {
+            if (RunQueue.IsTurnOver)
+                await Task.Yield();
+            while (Remainder(segments, Send(segments)) is { } unsent)
+            {
+                segments = unsent;
+                await _writable.WaitAsync();
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _operations);
+        }
+    }
+
+    /// <summary>Returns the socket to the runtime's poller. No operation may be in flight.</summary>
+    public Stream DetachStream()
+    {
+        lock (_closing)
+            _poller?.Remove(_descriptor, _key);
+        _socket.Blocking = true;
+        return new NetworkStream(_socket, ownsSocket: true);
+    }
+
+    /// <summary>Closes after a shutdown of the sending side: what was sent is still delivered.</summary>
+    public void CloseGracefully() => Close(reset: false);
+
+    /// <summary>Any thread. Like a socket's own Dispose, resets the connection if an operation is in flight.</summary>
+    public void Dispose() => Close(reset: Volatile.Read(ref _operations) > 0);
+
+    internal void Notify(bool isReadable, bool isWritable, bool hasEnded)
+    {
+        if (hasEnded)
+            _hasEnded = true;
+        if (isReadable || hasEnded)
+            _readable.Set();
+        if (isWritable || hasEnded)
+            _writable.Set();
+    }
+
+    private static List<ArraySegment<byte>>? Remainder(List<ArraySegment<byte>> segments, int sent)
+    {
+        int first = 0;
+        while (first < segments.Count && sent >= segments[first].Count)
+            sent -= segments[first++].Count;
+        if (first == segments.Count)
+            return null;
+
+        List<ArraySegment<byte>> unsent = segments[first..];
+        unsent[0] = unsent[0][sent..];
+        return unsent;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<int> ReceivePolledAsync(Memory<byte> into, CancellationToken token)
+    {
+        using CancellationTokenRegistration wake =
+            token.UnsafeRegister(static readable => ((AsyncSignal)readable!).Set(), _readable);
+        Interlocked.Increment(ref _operations);
+        try
+        {
+            while (true)
+            {
+                ValueTask ready = _readable.WaitAsync();
+                if (ready.IsCompleted && RunQueue.IsTurnOver)
+                    await Task.Yield();
+                await ready;
+                if (TryReceive(into.Span, token) is { } count)
+                    return count;
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _operations);
+        }
+    }
+
+    // A short read has emptied the socket, so the next one waits for an event instead of failing with EAGAIN first.
+    // The end of the stream has no event of its own if it arrived together with data.
+    private int? TryReceive(Span<byte> into, CancellationToken token)
+    {
+        bool isDrained = false;
+        try
+        {
+            token.ThrowIfCancellationRequested();
+            ThrowIfClosed();
+            if (into.IsEmpty)
+                return 0;
+
+            int count = _socket.Receive(into, SocketFlags.None, out SocketError error);
+            isDrained = error == SocketError.WouldBlock || (count > 0 && count < into.Length && !_hasEnded);
+            return error switch
+            {
+                SocketError.Success => count,
+                SocketError.WouldBlock => null,
+                _ => throw new SocketException((int)error),
+            };
+        }
+        finally
+        {
+            if (!isDrained)
+                _readable.Set();
+        }
+    }
+
+    private int Send(List<ArraySegment<byte>> segments)
+    {
+        ThrowIfClosed();
+        int sent = segments is [var only]
+            ? _socket.Send(only.AsSpan(), SocketFlags.None, out SocketError error)
+            : _socket.Send(segments, SocketFlags.None, out error);
+        return error is SocketError.Success or SocketError.WouldBlock ? sent : throw new SocketException((int)error);
+    }
+
+    private void ThrowIfClosed()
+    {
+        if (_isClosed)
+            throw new SocketException((int)SocketError.OperationAborted);
+    }
+
+    private void Close(bool reset)
+    {
+        lock (_closing)
+        {
+            _isClosed = true;
+            _poller?.Remove(_descriptor, _key);
+            if (reset)
+                _socket.Close(timeout: 0);
+            _socket.Dispose();
+        }
+
+        Notify(isReadable: true, isWritable: true, hasEnded: true);
+    }
+}

@@ -1,0 +1,34 @@
+namespace Broker.Replication;
+
+/// <summary>
+/// Resumes an await on the thread that completed it, once that thread has finished its current work item. Code in this
+/// context has no thread affinity, and should not block.
+/// </summary>
+public sealed class RunQueueContext : SynchronizationContext
+{
+    internal static readonly RunQueueContext Instance = new();
+
+    private RunQueueContext()
+    {
+    }
+
+    /// <summary>Starts an async method in this context, unless the caller has one, as the simulator does.</summary>
+    public static T Start<T>(Func<T> start)
+        where T : Task
+    {
+        SynchronizationContext? outer = Current;
+        SetSynchronizationContext(outer ?? Instance);
+        try
+        {
+            return start();
+        }
+        finally
+        {
+            SetSynchronizationContext(outer);
+        }
+    }
+
+    public override void Post(SendOrPostCallback d, object? state) => RunQueue.Post(d, state);
+
+    public override SynchronizationContext CreateCopy() => this;
+}

@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+
+namespace Broker.Replication;
+
+/// <summary>
+/// Keeps one slow or blocked work item from delaying others, Raft's heartbeats above all. It moves the work that is
+/// queued behind the item to the thread pool, and polls the sockets while every I/O thread is stalled.
+/// </summary>
+internal static class StallWatchdog
+{
+    private const int IntervalMs = 20;
+
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(5);
+
+    private static ImmutableArray<RunQueue> _queues = [];
+    private static volatile SocketPoller? _poller;
+    private static bool _isStarted;
+
+    public static RunQueue Watch(RunQueue queue)
+    {
+        ImmutableInterlocked.Update(ref _queues, all => all.RemoveAll(other => !other.IsAlive).Add(queue));
+        if (!Interlocked.Exchange(ref _isStarted, true))
+            new Thread(Run) { IsBackground = true, Name = "io-watchdog" }.UnsafeStart();
+        return queue;
+    }
+
+    public static void Watch(SocketPoller poller) => _poller = poller;
+
+    private static void Run()
+    {
+        while (true)
+        {
+            if (_poller is { } poller && poller.IsStalled(Tolerance))
+                poller.PollForPool(IntervalMs);
+            else
+                Thread.Sleep(IntervalMs);
+
+            foreach (RunQueue queue in _queues)
+            {
+                if (queue.HasOverrun(Tolerance))
+                    queue.MoveToPool();
+            }
+        }
+    }
+}
