@@ -8,6 +8,7 @@ namespace Broker.Storage;
 // ROOT/meta.json                     whose it is; written last of all at the first start
 // ROOT/power                         whether what was written and not flushed is still there
 // ROOT/votes/                        terms, votes and flushed marks of all partition groups
+// ROOT/journal/                      recent small appends of all logs, until their segments are flushed
 // ROOT/metadata/                     the metadata group's
 // ROOT/topics/<topic id>/<index>/    one replica's log
 // ROOT/recovery/                     the state of a recovery from the loss of a majority (Broker.Server)
@@ -17,7 +18,7 @@ namespace Broker.Storage;
 // ROOT/stray/<n>-<topic id>-<index>/ replicas that the cluster does not know; kept
 
 /// <summary>One broker's data directory: its identity, its lock, and where everything lies in it.</summary>
-public sealed class DataDirectory : IDisposable
+public sealed class DataDirectory : IJournalDirectory, IDisposable
 {
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
@@ -46,6 +47,8 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>The life that began with the empty directory.</summary>
     public Incarnation First => Former.IsEmpty ? Incarnation : Former[0];
+
+    public int JournalFiles => _identity.JournalFiles;
 
     public string MetadataPath => Path.Combine(Root, "metadata");
 
@@ -103,6 +106,34 @@ public sealed class DataDirectory : IDisposable
     {
         _identity = _identity with { Cluster = cluster };
         Write(_files, Root, _identity);
+    }
+
+    public void SetJournalFiles(int count)
+    {
+        if (count == JournalFiles)
+            return;
+
+        DirectoryIdentity changed = _identity with { JournalFiles = count };
+        Write(_files, Root, changed);
+        _identity = changed;
+    }
+
+    /// <summary>Reads the shared journal without the lock; null if there is no readable meta.json.</summary>
+    internal static JournalContents? ReadJournal(IFileSystem files, string root)
+    {
+        if (!files.FileExists(MetaPath(root)))
+            return null;
+
+        try
+        {
+            var identity = DirectoryIdentity.Decode(ReadAll(files, MetaPath(root)));
+            Incarnation first = identity.Former.FirstOrDefault(identity.Incarnation);
+            return JournalContents.Read(files, root, first, identity.JournalFiles);
+        }
+        catch (Exception unreadable) when (unreadable is FormatException or DataDirectoryException)
+        {
+            return null;
+        }
     }
 
     /// <summary>

@@ -13,7 +13,14 @@ namespace Broker.Storage;
 /// </summary>
 internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Incarnation Incarnation)
 {
-    private const int Format = 1;
+    private const int FirstFormat = 1;
+
+    /// <summary>The directory has a shared journal. A release that would ignore it refuses this format.</summary>
+    private const int JournalFormat = 2;
+
+    public int JournalFiles { get; init; }
+
+    private int Format => JournalFiles > 0 ? JournalFormat : FirstFormat;
 
     /// <summary>
     /// Lives of the same directory before this one, the oldest first: each ended with the loss of its votes.
@@ -30,6 +37,8 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
             json.WriteString("cluster", Cluster.IsEmpty ? "" : Cluster.ToString());
             json.WriteNumber("broker", Broker.Value);
             json.WriteString("incarnation", Incarnation.ToString());
+            if (JournalFiles > 0)
+                json.WriteNumber("journalFiles", JournalFiles);
             json.WriteString("checksum", Checksum());
             if (!Former.IsEmpty)
             {
@@ -53,19 +62,16 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
             using JsonDocument document = JsonDocument.ParseValue(ref reader);
             JsonElement root = document.RootElement;
             int format = root.GetProperty("format").GetInt32();
-            if (format > Format)
+            if (format > JournalFormat)
             {
                 throw new DataDirectoryException(string.Create(
                     CultureInfo.InvariantCulture,
                     $"The data directory has format {format}, written by a newer version of the broker; this one "
-                    + $"supports format {Format}. Run the newer version."));
+                    + $"supports format {JournalFormat}. Run the newer version."));
             }
 
-            if (format != Format)
-            {
-                throw new FormatException(string.Create(
-                    CultureInfo.InvariantCulture, $"it has format {format}, but this broker supports format {Format}"));
-            }
+            if (format < FirstFormat)
+                throw new FormatException(string.Create(CultureInfo.InvariantCulture, $"format {format} is invalid"));
 
             string cluster = root.GetProperty("cluster").GetString() ?? "";
             ClusterId clusterId = ClusterId.Empty;
@@ -73,7 +79,10 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
             bool reads = Incarnation.TryParse(life, out Incarnation incarnation)
                 && (cluster.Length == 0 || ClusterId.TryParse(cluster, out clusterId));
             var identity = new DirectoryIdentity(
-                clusterId, new BrokerId(root.GetProperty("broker").GetInt32()), incarnation);
+                clusterId, new BrokerId(root.GetProperty("broker").GetInt32()), incarnation)
+            {
+                JournalFiles = format == JournalFormat ? root.GetProperty("journalFiles").GetInt32() : 0,
+            };
             return reads && root.GetProperty("checksum").GetString() == identity.Checksum()
                 ? identity with { Former = ReadFormer(root) }
                 : throw new FormatException("its checksum does not match");
@@ -102,7 +111,8 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
         Crc32C.Compute(Encoding.UTF8.GetBytes(values)).ToString("x8", CultureInfo.InvariantCulture);
 
     private string Checksum() => Checksum(
-        string.Create(CultureInfo.InvariantCulture, $"{Format} {Cluster} {Broker} {Incarnation}"));
+        string.Create(CultureInfo.InvariantCulture, $"{Format} {Cluster} {Broker} {Incarnation}")
+        + (JournalFiles > 0 ? string.Create(CultureInfo.InvariantCulture, $" {JournalFiles}") : ""));
 
     private string JoinFormer() => string.Join(',', Former);
 }

@@ -28,6 +28,7 @@ public sealed class DiskReserve : IDisposable
     private readonly Lock _gate = new();
     private IFile? _file;
     private long _free;
+    private long _held;
     private long _measured;
     private volatile bool _isShort;
 
@@ -64,7 +65,7 @@ public sealed class DiskReserve : IDisposable
     private long Slice => _size / Slices;
 
     /// <summary>What records may still take.</summary>
-    private long Room => _free - (_size - _file!.Length);
+    private long Room => _free - (_size - _held);
 
     /// <summary>DISK. Takes the reserve, or as much of it as there is.</summary>
     public static DiskReserve Open(IFileSystem files, string directory, long size)
@@ -149,7 +150,7 @@ public sealed class DiskReserve : IDisposable
             _file?.Dispose();
     }
 
-    private void Measure() => _free = _files!.AvailableBytes(_directory);
+    private void Measure() => (_free, _held) = (_files!.AvailableBytes(_directory), _file!.Length);
 
     // A slice more than what made it short, so that it does not change at every look.
     private void Judge()

@@ -14,6 +14,7 @@ public sealed class FlushPlanner
     private readonly HashSet<IFile> _seen = [];
     private readonly List<IFile> _files = [];
     private readonly List<string> _directories = [];
+    private JournalWriter? _journal;
 
     /// <param name="fileSystem">Where to flush.</param>
     /// <param name="root">A directory on the file system that holds everything that is ever added.</param>
@@ -38,8 +39,14 @@ public sealed class FlushPlanner
             _directories.Add(path);
     }
 
+    /// <summary>The disk loop's journal: its pending records are written as one block and flushed too.</summary>
+    internal void Add(JournalWriter journal) => _journal = journal;
+
     public void Flush()
     {
+        if (_journal?.WriteBlock() is { } block)
+            _files.Add(block);
+
         if (_files.Count + _directories.Count > MostFlushedSingly)
         {
             _fileSystem.FlushFileSystem(_root);

@@ -10,6 +10,12 @@ public interface IFileSystem
     /// <summary>Opens for reading and writing. <paramref name="mode"/>: CreateNew, Open or OpenOrCreate.</summary>
     IFile Open(string path, FileMode mode);
 
+    /// <summary>
+    /// Opens an existing, non-empty file, bypassing the page cache where possible. Positions, lengths and memory must
+    /// be aligned to 4,096 bytes. Writes still need a flush.
+    /// </summary>
+    IFile OpenUnbuffered(string path) => Open(path, FileMode.Open);
+
     bool FileExists(string path);
 
     /// <summary>The file's modification time in Unix milliseconds, or null if it is unknown.</summary>

@@ -19,16 +19,19 @@ internal static class Libc
     private const int FileSystemWords = 14; // struct statvfs on 64 bits, with what it reserves
     private const int FileSystemFlags = 9; // the place of f_flag in it
     private const ulong ReadOnly = 1;
+    private const int ReadWrite = 2;
     private const int CloseOnExec = 0x80000;
 
     /// <summary>O_DIRECTORY. The two architectures swap its value with that of O_DIRECT.</summary>
     private static readonly int DirectoryOnly =
         RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x4000 : 0x10000;
 
+    private static readonly int Direct = DirectoryOnly ^ (0x4000 | 0x10000);
+
     private static readonly DescriptorFunction FdatasyncFunction = Find<DescriptorFunction>("fdatasync");
     private static readonly DescriptorFunction FsyncFunction = Find<DescriptorFunction>("fsync");
     private static readonly DescriptorFunction SyncfsFunction = Find<DescriptorFunction>("syncfs");
-    private static readonly OpenFunction OpenDirectoryFunction = Find<OpenFunction>("open");
+    private static readonly OpenFunction OpenPath = Find<OpenFunction>("open");
     private static readonly DescriptorFunction CloseFunction = Find<DescriptorFunction>("close");
     private static readonly AdviseFunction AdviseDescriptor = Find<AdviseFunction>("posix_fadvise");
     private static readonly FileSystemFunction DescribeFileSystem = Find<FileSystemFunction>("fstatvfs");
@@ -48,18 +51,27 @@ internal static class Libc
     public static void Fdatasync(int descriptor, string path) =>
         Flush(FdatasyncFunction, descriptor, "fdatasync", path);
 
+    /// <summary>For O_DIRECT: the write itself has reported whether the data reached the device.</summary>
+    public static void FdatasyncDirect(int descriptor, string path) =>
+        Call(FdatasyncFunction, descriptor, "fdatasync", path);
+
     public static void Fsync(int descriptor, string path) => Flush(FsyncFunction, descriptor, "fsync", path);
 
     public static void Syncfs(int descriptor, string path) => Flush(SyncfsFunction, descriptor, "syncfs", path);
 
     /// <summary>Returns a descriptor, or −1 with the error number in <paramref name="errno"/>.</summary>
-    public static int OpenDirectory(string path, out int errno)
+    public static int OpenDirectory(string path, out int errno) => Open(path, DirectoryOnly, out errno);
+
+    /// <summary>Returns an O_DIRECT descriptor, or −1.</summary>
+    public static int OpenDirect(string path) => Open(path, ReadWrite | Direct, out _);
+
+    private static int Open(string path, int flags, out int errno)
     {
         byte[] name = Encoding.UTF8.GetBytes(path + "\0");
         int descriptor;
         do
         {
-            descriptor = OpenDirectoryFunction(name, DirectoryOnly | CloseOnExec);
+            descriptor = OpenPath(name, flags | CloseOnExec);
             errno = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
         }
         while (descriptor < 0 && errno == Interrupted);
@@ -71,7 +83,7 @@ internal static class Libc
     public static void DropCache(int descriptor, long offset, long length) =>
         AdviseDescriptor(descriptor, offset, length, DontNeed);
 
-    private static void Flush(DescriptorFunction function, int descriptor, string name, string path)
+    private static void Call(DescriptorFunction function, int descriptor, string name, string path)
     {
         while (function(descriptor) != 0)
         {
@@ -79,6 +91,11 @@ internal static class Libc
             if (errno != Interrupted)
                 throw new FlushFailedException($"{name} of {path} failed: {MessageOf(errno)}");
         }
+    }
+
+    private static void Flush(DescriptorFunction function, int descriptor, string name, string path)
+    {
+        Call(function, descriptor, name, path);
 
         // An error can turn a file system read-only in the midst of its use. Newer kernels fail flushes then; older
         // ones answer with success, whatever became of the data.

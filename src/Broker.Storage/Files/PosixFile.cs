@@ -4,6 +4,11 @@ namespace Broker.Storage;
 
 internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlusher? portable = null) : IFile
 {
+    private readonly FlushGate _flushes = new();
+
+    /// <summary>Whether the handle was opened with O_DIRECT.</summary>
+    public bool IsDirect { get; init; }
+
     public long Length => RandomAccess.GetLength(handle);
 
     public int Read(Span<byte> into, long position)
@@ -44,7 +49,10 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
     {
         try
         {
-            RandomAccess.Write(handle, pieces, position);
+            if (pieces.Count == 1)
+                RandomAccess.Write(handle, pieces[0].Span, position);
+            else
+                RandomAccess.Write(handle, pieces, position);
             portable?.MarkWritten(this);
         }
         catch (Exception error) when (PosixErrors.IsIo(error))
@@ -66,7 +74,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
         }
     }
 
-    public void Flush() => Flush(Libc.Fdatasync);
+    public void Flush() => Flush(IsDirect ? Libc.FdatasyncDirect : Libc.Fdatasync);
 
     public void FlushWithMetadata() => Flush(Libc.Fsync);
 
@@ -97,7 +105,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
     private void Flush(Action<int, string> onLinux)
     {
         if (portable is null)
-            WithDescriptor(onLinux);
+            _flushes.Run(static call => call.File.WithDescriptor(call.Flush), (File: this, Flush: onLinux));
         else
             portable.Flush(this);
     }

@@ -23,7 +23,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
     /// A descriptor reports only those write-back errors that happened after it was opened, so the one that syncfs is
     /// called on stays open from the first use to the end.
     /// </summary>
-    private readonly Dictionary<string, int> _roots = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (int Descriptor, FlushGate Gate)> _roots = new(StringComparer.Ordinal);
 
     /// <summary>Names the run of the kernel, whose page cache it is; empty where that can't be told.</summary>
     public static string ReadBootId()
@@ -68,6 +68,26 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         {
             throw PosixErrors.Translate(error, "open", path);
         }
+    }
+
+    public IFile OpenUnbuffered(string path)
+    {
+        if (_portable is null && Libc.OpenDirect(path) is >= 0 and var descriptor)
+        {
+            var file = new PosixFile(new SafeFileHandle(descriptor, ownsHandle: true), path) { IsDirect = true };
+            try
+            {
+                // Some file systems accept the flag and then reject the I/O, or need a larger alignment.
+                file.Read(AlignedMemory.Allocate(AlignedMemory.PageSize).Span, 0);
+                return file;
+            }
+            catch (StorageException)
+            {
+                file.Dispose();
+            }
+        }
+
+        return Open(path, FileMode.Open);
     }
 
     public bool FileExists(string path) => File.Exists(path);
@@ -133,14 +153,14 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
             return;
         }
 
-        int descriptor;
+        (int Descriptor, FlushGate Gate) root;
         lock (_gate)
         {
-            if (!_roots.TryGetValue(path, out descriptor))
-                _roots[path] = descriptor = OpenDirectory(path);
+            if (!_roots.TryGetValue(path, out root))
+                _roots[path] = root = (OpenDirectory(path), new FlushGate());
         }
 
-        Libc.Syncfs(descriptor, path);
+        root.Gate.Run(descriptor => Libc.Syncfs(descriptor, path), root.Descriptor);
     }
 
     /// <summary>
@@ -178,7 +198,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         _threads.Dispose();
         lock (_gate)
         {
-            foreach (int descriptor in _roots.Values)
+            foreach ((int descriptor, _) in _roots.Values)
                 Libc.Close(descriptor);
             _roots.Clear();
         }

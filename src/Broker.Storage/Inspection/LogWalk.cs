@@ -29,6 +29,8 @@ internal sealed class LogWalk : IDisposable
         headers.RemoveAll(one => superseded.Contains(one.Name));
         _names = [.. headers.Select(one => one.Name)];
         CleanedIndex = new LogIndex(headers.Max(one => one.Header?.Cleaned?.LastCleaned.Value) ?? 0);
+        foreach (string problem in replica.JournalProblems)
+            _problems.Add(new LogProblem(true, replica.Path, 0, 0, $"the newest entries may be lost: {problem}"));
     }
 
     public IReadOnlyList<LogProblem> Problems => _problems;
@@ -90,6 +92,8 @@ internal sealed class LogWalk : IDisposable
     private void Enter(string name)
     {
         _file = _files.Open(Path.Combine(_replica.Path, name), FileMode.Open);
+        if (_replica.Tail is { } tail && tail.SegmentName == name)
+            _file = new ReplayedSegment(_file, tail);
         Bytes += _file.Length;
         SegmentHeader? header = SegmentHeader.Read(_file, out string problem);
         if (header is null)

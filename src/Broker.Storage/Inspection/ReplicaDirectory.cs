@@ -6,10 +6,45 @@ namespace Broker.Storage.Inspection;
 /// <summary>One replica's directory, and what the vote journal beside it says of the group.</summary>
 internal sealed record ReplicaDirectory(string Path, string Partition, GroupState Known)
 {
+    private const int JournalReadAttempts = 3;
+
+    public PartitionId? Id { get; private init; }
+
+    /// <summary>What the broker will replay into the newest segment when it starts.</summary>
+    public JournaledTail? Tail { get; private init; }
+
+    /// <summary>Why the shared journal may have lost entries of this replica.</summary>
+    public IReadOnlyList<string> JournalProblems { get; private init; } = [];
+
     /// <summary>
     /// The replicas under a path: a broker's data directory, a topic's or a partition's directory in one.
     /// </summary>
     public static IReadOnlyList<ReplicaDirectory> Find(IFileSystem files, string path)
+    {
+        IReadOnlyList<ReplicaDirectory> replicas = List(files, path);
+        if (replicas.Count == 0 || ReadJournal(files, replicas[0].Path) is not { } journal)
+            return replicas;
+
+        return [.. replicas.Select(replica => replica with
+        {
+            Tail = replica.Id is { } id ? journal.Tails.GetValueOrDefault(id) : null,
+            JournalProblems = journal.Problems,
+        })];
+    }
+
+    // If the broker is running, a concurrent write can look like corruption.
+    private static JournalContents? ReadJournal(IFileSystem files, string replica)
+    {
+        string root = System.IO.Path.GetFullPath(System.IO.Path.Combine(replica, "..", "..", ".."));
+        for (int attempt = 1; ; attempt++)
+        {
+            JournalContents? journal = DataDirectory.ReadJournal(files, root);
+            if (journal is not { Problems.Count: > 0 } || attempt == JournalReadAttempts)
+                return journal;
+        }
+    }
+
+    private static IReadOnlyList<ReplicaDirectory> List(IFileSystem files, string path)
     {
         path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
         if (!files.DirectoryExists(path))
@@ -44,7 +79,7 @@ internal sealed record ReplicaDirectory(string Path, string Partition, GroupStat
         GroupState known = isNamed && journal is not null
             ? journal.Get(new PartitionId(id, number))
             : GroupState.Empty;
-        return new ReplicaDirectory(path, $"{topic}/{index}", known);
+        return new ReplicaDirectory(path, $"{topic}/{index}", known) { Id = isNamed ? new(id, number) : null };
     }
 
     /// <summary>Without the votes less is known, but the logs can be looked at all the same.</summary>

@@ -118,6 +118,33 @@ internal sealed class LogState(TailCacheBudget budget)
         NextOffset = entry.NextOffset;
     }
 
+    /// <summary>Starts a round: retains its entries in the batch, and returns the pending cut.</summary>
+    public LogIndex? TakeUnwritten(List<LogEntry> batch, int maxBytes, out bool hasMore)
+    {
+        lock (Gate)
+        {
+            LogIndex? cut = PendingCut;
+            PendingCut = null;
+            Floor = new LogIndex(long.MaxValue);
+            long bytes = 0;
+            int at = Written < LastIndex ? Tail.PlaceOf(Written + 1) : Tail.Count;
+            for (; at < Tail.Count && (bytes == 0 || bytes + Tail[at].Length <= maxBytes); at++)
+            {
+                LogEntry entry = Tail[at];
+                entry.Buffer.Retain();
+                batch.Add(entry);
+                bytes += entry.Length;
+            }
+
+            hasMore = at < Tail.Count;
+            if (batch.Count > 0)
+                InFlight = batch[^1].Index;
+            else if (cut is not null)
+                InFlight = Written;
+            return cut;
+        }
+    }
+
     /// <summary>A round of writes is flushed; what was truncated since it began does not count.</summary>
     public void FlushedUpTo(LogIndex index)
     {

@@ -37,9 +37,11 @@ internal sealed class LogWriter
 
     public RecordRoom Room { get; }
 
+    public JournalLink Journal { get; } = new();
+
     public WriteOutcome WritePending()
     {
-        LogIndex? cut = Take(out bool hasMore);
+        LogIndex? cut = _state.TakeUnwritten(_batch, Options.RoundBytes, out bool hasMore);
         long bytes = 0;
         StorageException? error = null;
         try
@@ -70,7 +72,9 @@ internal sealed class LogWriter
 
     public void CollectDirty(FlushPlanner planner)
     {
-        if (_isDirty && _lease is not null)
+        if (Journal.Writer is { } journal)
+            planner.Add(journal);
+        if (_isDirty && _lease is not null && !Journal.CoversSegment)
             planner.Add(_lease.File);
         if (_isDirectoryDirty)
             planner.AddDirectory(_files.Directory);
@@ -153,33 +157,6 @@ internal sealed class LogWriter
         LetGo();
     }
 
-    private LogIndex? Take(out bool hasMore)
-    {
-        lock (_state.Gate)
-        {
-            LogIndex? cut = _state.PendingCut;
-            _state.PendingCut = null;
-            _state.Floor = new LogIndex(long.MaxValue);
-            LogTail tail = _state.Tail;
-            long bytes = 0;
-            int at = _state.Written < _state.LastIndex ? tail.PlaceOf(_state.Written + 1) : tail.Count;
-            for (; at < tail.Count && (bytes == 0 || bytes + tail[at].Length <= Options.RoundBytes); at++)
-            {
-                LogEntry entry = tail[at];
-                entry.Buffer.Retain();
-                _batch.Add(entry);
-                bytes += entry.Length;
-            }
-
-            hasMore = at < tail.Count;
-            if (_batch.Count > 0)
-                _state.InFlight = _batch[^1].Index;
-            else if (cut is not null)
-                _state.InFlight = _state.Written;
-            return cut;
-        }
-    }
-
     private WriteOutcome Finish(LogIndex? cutLeft, long bytes, bool hasMore, StorageException? error)
     {
         lock (_state.Gate)
@@ -199,6 +176,7 @@ internal sealed class LogWriter
                 LastTerm = _state.TermOf(_state.Written) ?? Term.Zero,
                 Bytes = bytes,
                 NeedsFlush = _isDirty || _isDirectoryDirty,
+                IsJournaled = _isDirty && Journal.CoversSegment,
                 HasMore = hasMore,
                 Error = error,
             };
@@ -221,10 +199,13 @@ internal sealed class LogWriter
                 at++;
             }
 
-            _isDirty = true;
+            bool followsDurable = !_isDirty || Journal.CoversSegment;
+            MarkDirty();
             Hold(segment).File.Write(_pieces.Pieces, segment.Length);
             bytes += _pieces.Bytes;
             Publish(segment, end);
+            if (followsDurable && at == count)
+                Journal.Offer(segment, _pieces);
             _pieces.Clear();
             WriteIndex(segment, all: false, flush: false);
         }
@@ -276,6 +257,12 @@ internal sealed class LogWriter
         _points.Clear();
     }
 
+    private void MarkDirty()
+    {
+        _isDirty = true;
+        Journal.CoversSegment = false;
+    }
+
     private void FlushName()
     {
         if (_isDirectoryDirty)
@@ -302,7 +289,7 @@ internal sealed class LogWriter
 
         (Segment segment, FileLease lease) = _files.Create(header);
         _lease = lease;
-        _isDirty = true;
+        MarkDirty();
         _isDirectoryDirty = true;
         _indexWritten = 0;
         _trim.Restart(0);
@@ -314,6 +301,7 @@ internal sealed class LogWriter
     /// <summary>Makes the files end before an entry, durably: nothing of it may come back.</summary>
     private void CutFrom(LogIndex from)
     {
+        Journal.Discard();
         _marks.LowerBelow(from);
         int segments = _state.Segments.Length;
         Segment[] kept = [.. _state.Segments.Where((segment, i) => i == 0 || segment.FirstIndex < from)];

@@ -131,6 +131,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>DISK. Writes, flushes and records all that waits, before the log is disposed in order.</summary>
     public void Close()
     {
+        UseJournal(null);
         WriteOutcome outcome;
         do
             outcome = _writer.WritePending();
@@ -144,6 +145,7 @@ public sealed partial class PartitionLog : IDisposable
     /// </summary>
     public void Delete()
     {
+        UseJournal(null);
         Dispose();
         _files.DeleteDirectory(_state.Segments);
         _resources.Journal.Forget(Group);

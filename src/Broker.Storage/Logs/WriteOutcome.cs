@@ -21,6 +21,9 @@ public readonly record struct WriteOutcome
     /// <summary>Whether a flush is due: hand the log to <see cref="PartitionLog.CollectDirty"/>.</summary>
     public required bool NeedsFlush { get; init; }
 
+    /// <summary>Whether that flush goes to the shared journal, which then also records the progress.</summary>
+    public bool IsJournaled { get; init; }
+
     /// <summary>Whether entries are left that a further round should write at once.</summary>
     public required bool HasMore { get; init; }
 

@@ -27,6 +27,12 @@ internal sealed class FencedFileSystem(IFileSystem inner) : IFileSystem
             return new FencedFile(this, inner.Open(path, mode));
     }
 
+    public IFile OpenUnbuffered(string path)
+    {
+        using (Enter())
+            return new FencedFile(this, inner.OpenUnbuffered(path));
+    }
+
     public bool FileExists(string path) => inner.FileExists(path);
 
     public long? LastWriteTime(string path) => inner.LastWriteTime(path);

@@ -78,12 +78,12 @@ public sealed class DataDirectoryTests : IDisposable
         Open().Dispose();
         string meta = Path.Combine(Place, "meta.json");
         string text = File.ReadAllText(meta);
-        File.WriteAllText(meta, text.Replace("\"format\": 1", "\"format\": 2", StringComparison.Ordinal));
+        File.WriteAllText(meta, text.Replace("\"format\": 1", "\"format\": 3", StringComparison.Ordinal));
         string message = Assert.Throws<DataDirectoryException>(Open).Message;
-        Assert.Contains("format 2, written by a newer version", message, StringComparison.Ordinal);
+        Assert.Contains("format 3, written by a newer version", message, StringComparison.Ordinal);
         Assert.DoesNotContain("empty data.dir", message, StringComparison.Ordinal);
         Assert.Equal(
-            text.Replace("\"format\": 1", "\"format\": 2", StringComparison.Ordinal), File.ReadAllText(meta));
+            text.Replace("\"format\": 1", "\"format\": 3", StringComparison.Ordinal), File.ReadAllText(meta));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Simulation.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -15,7 +16,8 @@ internal sealed class LogBench : IDisposable
 
     private readonly string _root;
 
-    public LogBench(IFileSystem files, string root, LogOptions? options = null, long tailBytes = 1 << 20)
+    public LogBench(
+        IFileSystem files, string root, LogOptions? options = null, long tailBytes = 1 << 20, bool isJournaled = false)
     {
         _root = root;
         Files = files;
@@ -42,8 +44,14 @@ internal sealed class LogBench : IDisposable
             Logger = NullLogger.Instance,
         };
         Planner = new FlushPlanner(files, root);
+        if (isJournaled)
+            Shared = SharedJournal.Open(Resources, new JournalDirectory(files, root, Life, _ => LogPath), 64 << 10);
         Log = PartitionLog.Open(Resources, LogPath, Group, Life, Options);
+        Log.UseJournal(Shared?.AddWriter(() => { }));
+        Shared?.Maintain();
     }
+
+    public SharedJournal? Shared { get; }
 
     public string LogPath => Path.Combine(_root, "log");
 
@@ -103,12 +111,13 @@ internal sealed class LogBench : IDisposable
     public LogBench Reopen()
     {
         Dispose();
-        return new LogBench(Files, _root, Options, Resources.TailCache.Limit);
+        return new LogBench(Files, _root, Options, Resources.TailCache.Limit, Shared is not null);
     }
 
     public void Dispose()
     {
         Log.Dispose();
+        Shared?.Dispose();
         Journal.Dispose();
         Resources.OpenFiles.Dispose();
     }

@@ -11,14 +11,14 @@ internal sealed class LogDriver : IDisposable
     private int _timestamp;
     private ScrubPlace _place = new();
 
-    public LogDriver(SimulatedFileSystem disk, LogOptions options)
+    public LogDriver(SimulatedFileSystem disk, LogOptions options, bool isJournaled)
     {
         _disk = disk;
         _options = options;
         if (!disk.DirectoryExists("/data"))
             disk.CreateDirectory("/data");
         disk.FlushDirectory("/");
-        Bench = new LogBench(disk, "/data", options, tailBytes: 6000);
+        Bench = new LogBench(disk, "/data", options, tailBytes: 6000, isJournaled);
     }
 
     public ModelLog Model { get; } = new();
@@ -67,6 +67,8 @@ internal sealed class LogDriver : IDisposable
                 break;
         }
 
+        if (a % 5 == 0)
+            Bench.Shared?.Maintain();
         Scrub(a);
         Model.Check(Log);
     }
@@ -87,7 +89,7 @@ internal sealed class LogDriver : IDisposable
             _disk.Restart();
         else
             _disk.RestartProcess();
-        Bench = new LogBench(_disk, "/data", _options, tailBytes: 6000);
+        Bench = new LogBench(_disk, "/data", _options, tailBytes: 6000, Bench.Shared is not null);
         Model.Recovered(Log, because);
     }
 

@@ -9,11 +9,11 @@ public sealed class LogModelTests
     private static readonly LogOptions Small = LogOptions.Default with { SegmentBytes = 8_000, RoundBytes = 4_000 };
     private static readonly LogOptions Middling = LogOptions.Default with { SegmentBytes = 120_000 };
 
-    [TieredProperty(150, EndSize = 80)]
+    [TieredProperty(300, EndSize = 80)]
     public void The_log_is_what_a_list_would_be((byte Kind, ushort A, byte B)[] commands, int seed)
     {
         var disk = new SimulatedFileSystem(new Random(seed));
-        using var driver = new LogDriver(disk, seed % 2 == 0 ? Small : Middling);
+        using var driver = new LogDriver(disk, seed % 2 == 0 ? Small : Middling, IsJournaled(seed));
         foreach ((byte Kind, ushort A, byte B) command in commands)
         {
             driver.Do(command);
@@ -29,6 +29,9 @@ public sealed class LogModelTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [InlineData(-1)]
+    [InlineData(-2)]
+    [InlineData(-3)]
     public void Nothing_flushed_is_lost_wherever_the_power_fails(int seed)
     {
         (byte, ushort, byte)[] commands = Commands(seed, 60);
@@ -40,33 +43,38 @@ public sealed class LogModelTests
     [Theory]
     [InlineData(7)]
     [InlineData(8)]
+    [InlineData(-7)]
+    [InlineData(-8)]
     public void What_a_process_left_that_died_is_durable_once_it_was_recovered(int seed)
     {
         (byte, ushort, byte)[] commands = Commands(seed, 40);
         int operations = RunUntilCrash(commands, seed, crashAt: 0);
-        for (int crashAt = 1 + (seed % 3); crashAt <= operations; crashAt += 3 * Tier.Stride)
+        for (int crashAt = 1 + Math.Abs(seed % 3); crashAt <= operations; crashAt += 3 * Tier.Stride)
             RunOnAfterProcessDied(commands, seed, crashAt);
     }
 
     [Theory]
     [InlineData(5)]
     [InlineData(6)]
+    [InlineData(-5)]
     public void Nothing_flushed_is_lost_if_the_power_fails_again_in_recovery(int seed)
     {
         (byte, ushort, byte)[] commands = Commands(seed, 60);
         int operations = RunUntilCrash(commands, seed, crashAt: 0);
         for (int crashAt = 1; crashAt <= operations; crashAt += 7 * Tier.Stride)
         {
-            for (int again = 1; again <= 5; again++)
+            for (int again = 1; again <= (IsJournaled(seed) ? 24 : 5); again++)
                 RunUntilCrash(commands, seed, crashAt, again);
         }
     }
+
+    private static bool IsJournaled(int seed) => seed < 0;
 
     /// <summary>Returns how many operations it took.</summary>
     private static int RunUntilCrash((byte, ushort, byte)[] commands, int seed, int crashAt, int again = 0)
     {
         var disk = new SimulatedFileSystem(new Random(seed + (crashAt * 31) + again));
-        var driver = new LogDriver(disk, seed % 2 == 0 ? Small : Middling);
+        var driver = new LogDriver(disk, seed % 2 == 0 ? Small : Middling, IsJournaled(seed));
         disk.CrashAt = crashAt == 0 ? 0 : disk.Operations + crashAt;
         int before = disk.Operations;
         int at = 0;
@@ -79,7 +87,7 @@ public sealed class LogModelTests
         {
             string because = $"seed {seed}, power failed in operation {crashAt} (command {at})";
             if (again > 0)
-                CrashInRecovery(disk, again);
+                CrashInRecovery(disk, again, IsJournaled(seed));
             driver.CrashAndReopen(powerFails: true, because);
             driver.Verify(at * 77);
         }
@@ -91,7 +99,7 @@ public sealed class LogModelTests
     private static void RunOnAfterProcessDied((byte, ushort, byte)[] commands, int seed, int crashAt)
     {
         var disk = new SimulatedFileSystem(new Random(seed + crashAt));
-        var driver = new LogDriver(disk, Small);
+        var driver = new LogDriver(disk, Small, IsJournaled(seed));
         disk.CrashAt = disk.Operations + crashAt;
         foreach ((byte, ushort, byte) command in commands)
         {
@@ -108,13 +116,13 @@ public sealed class LogModelTests
         driver.CrashAndReopen(powerFails: true, $"seed {seed}, power failed after process died in {crashAt}");
     }
 
-    private static void CrashInRecovery(SimulatedFileSystem disk, int again)
+    private static void CrashInRecovery(SimulatedFileSystem disk, int again, bool isJournaled)
     {
         disk.Restart();
         disk.CrashAt = disk.Operations + again;
         try
         {
-            _ = new LogBench(disk, "/data", Small);
+            _ = new LogBench(disk, "/data", Small, isJournaled: isJournaled);
         }
         catch (DiskCrashedException)
         {

@@ -1,0 +1,38 @@
+namespace Broker.Storage.Inspection;
+
+/// <summary>A read-only view of a segment as it will be after the shared journal is replayed.</summary>
+internal sealed class ReplayedSegment(IFile file, JournaledTail tail) : IFile
+{
+    private readonly (long Position, ReadOnlyMemory<byte> Bytes)[] _appends = [.. tail.AppendsFor(file)];
+
+    public long Length => Math.Max(file.Length, _appends is [.., var last] ? last.Position + last.Bytes.Length : 0);
+
+    public int Read(Span<byte> into, long position)
+    {
+        int read = file.Read(into, position);
+        foreach ((long start, ReadOnlyMemory<byte> bytes) in _appends)
+        {
+            long from = Math.Max(start, position), to = Math.Min(start + bytes.Length, position + into.Length);
+            if (from >= to)
+                continue;
+            bytes.Span[(int)(from - start)..(int)(to - start)].CopyTo(into[(int)(from - position)..]);
+            read = Math.Max(read, (int)(to - position));
+        }
+
+        return read;
+    }
+
+    public void Write(ReadOnlySpan<byte> bytes, long position) => throw new NotSupportedException();
+
+    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) => throw new NotSupportedException();
+
+    public void SetLength(long length) => throw new NotSupportedException();
+
+    public void Flush() => throw new NotSupportedException();
+
+    public void FlushWithMetadata() => throw new NotSupportedException();
+
+    public void DropCacheBehind(long from, long to) => file.DropCacheBehind(from, to);
+
+    public void Dispose() => file.Dispose();
+}
