@@ -29,6 +29,7 @@ internal sealed class NodeStorage : IDisposable
             MaxTimestampOf = new BatchTimestamps(options.Resources).MaxOf,
             Former = directory.Former,
             Reserve = DiskReserve.Open(environment.Files, directory.Root, options.DiskReserveBytes),
+            StartupFlush = StartupFlush.Run(environment.Files, directory.Root, directory.Partitions()),
             Time = environment.Time,
             Logger = environment.Loggers.CreateLogger("Broker.Storage"),
         };
@@ -42,7 +43,12 @@ internal sealed class NodeStorage : IDisposable
 
     public IReadOnlyList<PartitionId> Partitions() => _directory.Partitions();
 
-    public string MakeDirectory(PartitionId id) => _directory.MakePartition(id);
+    // The replica host flushes the names of existing directories, once per topic.
+    public string MakeDirectory(PartitionId id)
+    {
+        string path = _directory.PartitionPath(id);
+        return Resources.FileSystem.DirectoryExists(path) ? path : _directory.MakePartition(id);
+    }
 
     public void Delete(PartitionId id)
     {

@@ -28,6 +28,9 @@ public sealed record LogResources
     /// <summary>Returns the largest record timestamp in a data payload. If null, frames are trusted.</summary>
     public Func<ReadOnlyMemory<byte>, long>? MaxTimestampOf { get; init; }
 
+    /// <summary>If null, the recovery of each log flushes its own files.</summary>
+    public StartupFlush? StartupFlush { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     public required ILogger Logger { get; init; }

@@ -26,6 +26,9 @@ internal sealed class LogRecovery
     private LogIndex _mark;
     private int _pointsInFile;
 
+    /// <summary>The startup flush covers this log, and recovery has found nothing to change.</summary>
+    private bool _isDurable;
+
     public LogRecovery(
         LogResources resources, LogFiles files, LogState state, PartitionId group, Incarnation incarnation)
     {
@@ -45,6 +48,8 @@ internal sealed class LogRecovery
     {
         List<Segment> segments = _chain.Read(
             _known.LogStartIndex, out string? broken, out IReadOnlyList<string> beyond);
+        _isDurable = _resources.StartupFlush?.TryClaim(_group) == true && beyond.Count == 0
+            && _chain.Superseded.Count == 0 && _known.DamagedAt == LogIndex.Zero;
         DropLeftovers();
         if (_chain.EndsEarly)
             _tail.BeforeDroppingSegments();
@@ -61,7 +66,8 @@ internal sealed class LogRecovery
         Finish(segments);
 
         // Names of segments and of the checkpoint that were there for the process before, but not for a power cut.
-        _files.FlushDirectory();
+        if (!_isDurable || segments.Count == 0)
+            _files.FlushDirectory();
         if (damage is not null)
             Remember(damage, isNews: segments.Count > 0 || damage.At != _known.DamagedAt);
         _tail.Finish(_state.LastIndex);
@@ -94,6 +100,7 @@ internal sealed class LogRecovery
                 || name.EndsWith(StagedSegments.Suffix, StringComparison.Ordinal))
             {
                 _files.DeleteByName(name);
+                _isDurable = false;
             }
         }
 
@@ -203,6 +210,13 @@ internal sealed class LogRecovery
             : null;
         if (length > cursor.Position)
             CutTail(last, lease.File, length - cursor.Position, damage);
+
+        // The journal's commit index never passes what was flushed. Only compacted segments have their header updated.
+        _isDurable &= damage is null && length == cursor.Position && last.Header.Cleaned is null
+            && last.LastIndex >= last.FirstIndex && last.LastIndex <= LogIndex.Max(_mark, _known.Commit);
+        if (_isDurable)
+            return null;
+
         bool isRestated = last.RestateEnd();
         Rewrite(last, lease.File, start.Position);
         if (isRestated)
