@@ -124,8 +124,10 @@ public sealed class BrokerNodeTests
         Assert.All(acknowledged.SelectMany(one => one), one => Assert.Equal(one.Value, all[(int)one.Key]));
     }
 
-    [Fact]
-    public async Task Lesson_27_a_failed_flush_ends_the_broker_and_is_never_tried_again()
+    [Theory]
+    [InlineData("/topics/", 200_000)]
+    [InlineData(".wal", 4)]
+    public async Task Lesson_27_a_failed_flush_ends_the_broker_and_is_never_tried_again(string file, int bytes)
     {
         await using NodeCluster cluster = await NodeCluster.StartAsync(brokers: 1);
         await cluster.CreateTopicAsync("orders", partitions: 1, replicas: 1, minInSync: 1);
@@ -134,9 +136,9 @@ public sealed class BrokerNodeTests
         NodeUnderTest node = cluster.Nodes[0];
 
         // Only this log's: those of votes and metadata have lanes of their own, which may be under way meanwhile.
-        node.Files.FailFlushes(1, of: "/topics/");
+        node.Files.FailFlushes(1, of: file);
         using KafkaClient writer = await KafkaClient.ConnectAsync(node.Address);
-        Assert.Null(await TryProduceAsync(writer, "lost"));
+        Assert.Null(await TryProduceAsync(writer, new string('x', bytes)));
         await node.EndedAsync();
 
         Assert.IsType<FlushFailedException>(node.Failure);

@@ -40,6 +40,9 @@ internal sealed class WriteLane : IDisposable
 
     private readonly record struct Round(GroupOwner Owner, int Truncations, WriteOutcome Outcome, bool IsFlushed);
 
+    /// <summary>Set before the first round. If null, every log flushes its own segment.</summary>
+    public JournalWriter? Journal { get; set; }
+
     /// <summary>
     /// DISK: a directory in which something was made; durable before anything is reported that was written since.
     /// </summary>
@@ -189,6 +192,7 @@ internal sealed class WriteLane : IDisposable
         }
 
         PartitionLog log = owner.Log.Log;
+        log.UseJournal(owner.Unflushed.IsRelaxed ? null : Journal);
         int truncations = log.Truncations;
         WriteOutcome outcome = log.WritePending();
         _metrics.CountWritten(outcome.Bytes);
@@ -209,6 +213,7 @@ internal sealed class WriteLane : IDisposable
         if (isShortOfDescriptors)
         {
             Flush();
+            Journal?.Checkpoint();
             FlushSoon();
         }
     }
@@ -262,7 +267,8 @@ internal sealed class WriteLane : IDisposable
             Unlist(round.Owner);
         }
 
-        log.RecordProgress(outcome.LastIndex);
+        if (!outcome.IsJournaled)
+            log.RecordProgress(outcome.LastIndex);
         if (round.Owner.Log.TakeMaintenance())
             log.Maintain();
 

@@ -17,6 +17,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private readonly OwnerLoop[] _loops;
     private readonly WriteLane[] _lanes;
     private readonly VoteLane _votes;
+    private readonly JournalLane? _journal;
     private readonly CatchUpLane _catchUp;
     private readonly ScrubLane? _scrub;
     private readonly Rebuilds _rebuilds;
@@ -66,6 +67,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             .Select(i => NewLoop($"groups-{i}"))];
         _lanes = [.. Enumerable.Range(0, options.DiskLoops)
             .Select(i => new WriteLane($"disk-{i}", environment.Scheduler, NewPlanner(), services))];
+        if (environment.SharedJournal is { } journal)
+            _journal = new JournalLane(journal, _lanes, environment.Scheduler, services);
         _router = new MessageRouter(self, memory, _stalls, item => Tell(item));
         _context = new GroupContext
         {
@@ -114,6 +117,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
                 _log);
         }
     }
+
+    /// <summary>Starts the shared journal. Older releases cannot open the data directory afterwards.</summary>
+    public void EnableSharedJournal() => _journal?.Enable();
 
     /// <summary>How many bytes per second work in the background may take from now on.</summary>
     public void Pace(long catchUp, long scrub, long compaction)
@@ -306,6 +312,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         // Marks and commit indexes ride on the flushes of votes; where nobody votes, one flush for all of them.
         if (_ticks % _options.InTicks(_options.MarkInterval) == 0 && _environment.Storage.Journal.HasUnflushed)
             _votes.FlushSoon();
+        if (_ticks % _options.InTicks(_options.MarkInterval) == 0)
+            _journal?.CheckpointSoon();
     }
 
     private bool CloseUnusedFiles()
@@ -321,6 +329,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         {
             _environment.Storage.Journal.Flush();
             _environment.Power?.Stop();
+            _journal?.Dispose();
             return true;
         });
     }
@@ -339,6 +348,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         await owner.Lane.RunAsync(() =>
         {
             owner.IsClosed = true;
+            owner.Log.Log.UseJournal(null);
             if (checkpoint)
                 owner.Log.Log.Close();
             owner.Log.Log.Dispose();
@@ -378,6 +388,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         foreach (WriteLane lane in _lanes)
             lane.Dispose();
         _votes.Dispose();
+        _journal?.Dispose();
         _rebuilds.End();
         _catchUp.Dispose();
         _scrub?.Dispose();

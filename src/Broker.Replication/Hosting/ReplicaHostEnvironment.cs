@@ -27,6 +27,9 @@ public sealed record ReplicaHostEnvironment
     /// </summary>
     public required LogResources Storage { get; init; }
 
+    /// <summary>Used after <see cref="ReplicaHost.EnableSharedJournal"/>. The caller disposes it.</summary>
+    public SharedJournal? SharedJournal { get; init; }
+
     /// <summary>A directory on the file system that holds all logs.</summary>
     public required string DataRoot { get; init; }
 

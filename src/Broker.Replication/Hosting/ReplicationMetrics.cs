@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Broker.Model;
+using Broker.Storage;
 
 namespace Broker.Replication;
 
@@ -63,6 +64,26 @@ internal sealed class ReplicationMetrics : IDisposable
             "broker.replication.compaction.failed", "{pass}", "Incomplete compaction passes.", () => Compaction.Failed);
         Gauge("broker.replication.peer.memory", "By", "Received entries that are not on disk yet.", () => memory.Used);
         Observe(stalls);
+    }
+
+    public void ObserveJournal(IReadOnlyList<JournalWriter> writers)
+    {
+        Count(
+            "broker.replication.journal.written", "By",
+            "Bytes written to the shared journal, with padding.",
+            () => writers.Sum(writer => writer.WrittenBytes));
+        Count(
+            "broker.replication.journal.appends", "{append}",
+            "Log appends made durable through the shared journal.",
+            () => writers.Sum(writer => writer.Appends));
+        Count(
+            "broker.replication.journal.overflows", "{append}",
+            "Small log appends flushed separately because the shared journal was full.",
+            () => writers.Sum(writer => writer.Overflows));
+        Count(
+            "broker.replication.journal.checkpoints", "{checkpoint}",
+            "Journal files emptied by flushing their segments.",
+            () => writers.Sum(writer => writer.Checkpoints));
     }
 
     public ScrubRecord Scrub { get; } = new();

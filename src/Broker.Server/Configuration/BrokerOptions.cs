@@ -69,6 +69,9 @@ public sealed record BrokerOptions
 
     public required long DiskReserveBytes { get; init; }
 
+    /// <summary>The maximum size of the shared journal; 0 disables it.</summary>
+    public long JournalBytes { get; init; } = 64L << 20;
+
     /// <summary>What was written, by key; what is left at its default is not listed.</summary>
     public required IReadOnlyDictionary<string, string> Given { get; init; }
 

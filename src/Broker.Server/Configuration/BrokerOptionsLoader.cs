@@ -85,6 +85,7 @@ public static class BrokerOptionsLoader
             Security = new SecurityOptionsReader(values, errors).Read(),
             TailCacheBytes = values.Get(Settings.TailCacheBytes),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
+            JournalBytes = values.Get(Settings.JournalBytes),
             Given = values.Given,
         };
         if (errors.Count > 0)

@@ -187,6 +187,11 @@ public static class Settings
         "Disk space reserved for votes, the metadata log and Raft control entries when the disk is full. Part of it is "
         + "preallocated in a file and released as needed; 0: none.");
 
+    public static readonly Setting<long> JournalBytes = SettingKind.Long(
+        "log.journal.bytes", 67_108_864, 0, long.MaxValue,
+        "The maximum size of the shared journal, which makes small writes to many partitions durable with one flush. "
+        + "It grows on demand, to at most a quarter of the heap limit; 0: flush each partition separately.");
+
     public static readonly Setting<TimeSpan> Tick = SettingKind.Milliseconds(
         "raft.tick.ms", 50, 1, 10_000,
         "The resolution of partition election and heartbeat timers.");
@@ -340,7 +345,7 @@ public static class Settings
         RequestBytes, RequestPartitions, QueuedRequestBytes, QueuedResponseBytes, ConnectionResponseBytes, FetchBytes,
         FetchSessions, FetchSessionPatience,
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,
-        TailCacheBytes, DiskReserveBytes,
+        TailCacheBytes, DiskReserveBytes, JournalBytes,
         Tick, Heartbeat, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
         BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,

@@ -82,6 +82,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _host.BeginCompacting(NewCompacted(control, options));
         control.Watch.TopicGone += Groups.TopicGone;
         PaceAs(control);
+        EnableJournalAtItsLevel(control);
         Leaders = NewLeaders(control, logger);
         Elections = NewElections(parts.Peers.Mesh, control);
     }
@@ -168,6 +169,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Loggers = environment.Loggers,
             NewMeter = environment.NewMeter,
             Storage = parts.Storage.Resources,
+            SharedJournal = parts.Storage.SharedJournal,
             DataRoot = parts.Storage.Root,
             Power = parts.Storage.Power,
             Fatal = fatal,
@@ -219,6 +221,18 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Markers = new MarkerWriter(control.View, markers, environment.Time),
             Logger = environment.Loggers.CreateLogger("Broker.Transactions"),
         });
+    }
+
+    private void EnableJournalAtItsLevel(NodeControl control)
+    {
+        control.Watch.Changed += Check;
+        Check();
+
+        void Check()
+        {
+            if (control.Watch.Image.Level >= FeatureLevel.SharedJournal)
+                _host.EnableSharedJournal();
+        }
     }
 
     // From now on, and after every change of the image; who comes last has looked last.

@@ -33,7 +33,20 @@ internal sealed class NodeStorage : IDisposable
             Time = environment.Time,
             Logger = environment.Loggers.CreateLogger("Broker.Storage"),
         };
+        try
+        {
+            // A replay holds the whole journal in memory.
+            long maxBytes = Math.Min(options.JournalBytes, options.Resources.HeapBytes / 4);
+            SharedJournal = SharedJournal.Open(Resources, directory, maxBytes);
+        }
+        catch
+        {
+            CloseFiles();
+            throw;
+        }
     }
+
+    public SharedJournal SharedJournal { get; }
 
     public LogResources Resources { get; }
 
@@ -83,6 +96,12 @@ internal sealed class NodeStorage : IDisposable
     }
 
     public void Dispose()
+    {
+        SharedJournal.Dispose();
+        CloseFiles();
+    }
+
+    private void CloseFiles()
     {
         Resources.Reserve.Dispose();
         _openFiles.Dispose();

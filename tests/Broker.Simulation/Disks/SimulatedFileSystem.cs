@@ -78,6 +78,7 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
 
     /// <summary>
     /// Whether bytes stand in some file of a directory and survive any crash, and so does the file's name.
+    /// A copy in the shared journal counts too.
     /// </summary>
     public bool IsDurable(string directory, ReadOnlySpan<byte> bytes)
     {
@@ -85,6 +86,12 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
         {
             if (DirectoryOf(path) == directory && file.DurableBytes.IndexOf(bytes) >= 0)
                 return true;
+        }
+
+        foreach ((string path, Inode file) in _names.Durable.Files)
+        {
+            if (DirectoryOf(path) == "/data/journal" && JournalSearch.Contains(file.DurableBytes, bytes))
+                return _names.Durable.Files.Keys.Any(name => DirectoryOf(name) == directory);
         }
 
         return false;

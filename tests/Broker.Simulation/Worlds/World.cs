@@ -67,6 +67,9 @@ public abstract class World
         return held && Findings.First is null;
     }
 
+    /// <summary>Small, so that the journal rotates and overflows often.</summary>
+    internal long JournalBytes => Options.JournalBytes ?? (Seed % 7 * (64L << 10));
+
     protected abstract string? Live();
 
     protected ReplicaHostOptions DrawHostOptions() => ReplicaHostOptions.Default with

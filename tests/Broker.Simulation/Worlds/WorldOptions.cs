@@ -54,6 +54,9 @@ public sealed record WorldOptions
 
     public bool HasClients { get; init; } = true;
 
+    /// <summary>The size of the shared journal; null: it depends on the seed, and is 0 for every seventh.</summary>
+    public long? JournalBytes { get; init; }
+
     public int Brokers { get; init; } = 3;
 
     /// <summary>

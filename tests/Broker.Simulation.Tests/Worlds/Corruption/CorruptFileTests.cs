@@ -14,7 +14,10 @@ public sealed class CorruptFileTests
     private static readonly string[] Segments = ["first.log", "middle.log", "last.log"];
 
     private static readonly string[] OtherFiles =
-        ["first.index", "last.index", "checkpoint", "votes/journal.0", "votes/journal.1", "votes/progress", "power"];
+    [
+        "first.index", "last.index", "checkpoint", "votes/journal.0", "votes/journal.1", "votes/progress", "power",
+        "journal/0.wal", "journal/1.wal",
+    ];
 
     public static TheoryData<string, string, Shutdown> EveryFile => Table([.. Segments, .. OtherFiles]);
 

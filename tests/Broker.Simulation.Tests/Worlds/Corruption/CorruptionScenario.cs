@@ -19,12 +19,13 @@ internal sealed class CorruptionScenario : IDisposable
     private readonly KafkaClient _client;
     private readonly List<(long Offset, byte[] Value)> _acknowledged = [];
 
-    public CorruptionScenario(int replicas = 3, int seed = 2)
+    public CorruptionScenario(int replicas = 3, int seed = 2, bool isJournaled = true)
     {
         World = new ClusterWorld(seed, WorldOptions.Default with
         {
             HasNemesis = false,
             HasClients = false,
+            JournalBytes = isJournaled ? 512 << 10 : 0,
             ScrubInterval = TimeSpan.FromSeconds(8),
         });
         _client = new KafkaClient("client", World.ClientNetwork, [.. Seats.Select(seat => seat.Id)], World.Findings);

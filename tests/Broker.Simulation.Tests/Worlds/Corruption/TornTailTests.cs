@@ -16,7 +16,8 @@ public sealed class TornTailTests
     [InlineData(Shutdown.PowerLoss, "emptied")]
     public void A_cut_replica_waits_for_the_intact_copy_across_restarts(Shutdown shutdown, string fault)
     {
-        using var scenario = new CorruptionScenario();
+        // The shared journal would repair some of these tails: see CorruptJournalTests.
+        using var scenario = new CorruptionScenario(isJournaled: false);
         (BrokerSeat victim, BrokerSeat lagging) = (scenario.Followers[0], scenario.Followers[1]);
         scenario.Stop(Shutdown.Kill, lagging);
         scenario.Produce(10);
@@ -76,7 +77,8 @@ public sealed class TornTailTests
     [InlineData(Shutdown.PowerLoss, "last byte flipped")]
     public void A_cut_replica_elects_the_intact_copy_while_the_third_broker_is_down(Shutdown shutdown, string fault)
     {
-        using var scenario = new CorruptionScenario();
+        // Without the shared journal, the last byte on disk belongs to the last entry.
+        using var scenario = new CorruptionScenario(isJournaled: false);
         BrokerSeat victim = scenario.Followers[0];
         scenario.Stop(Shutdown.Kill, scenario.Followers[1]);
         scenario.Produce(10);

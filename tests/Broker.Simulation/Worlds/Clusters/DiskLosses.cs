@@ -139,6 +139,10 @@ internal sealed class DiskLosses(ClusterWorld world)
                 marked.Add(($"{Topics}/{partition}/{entry.File}", entry));
         }
 
+        // Entries that only the shared journal has.
+        var lengths = marked.Select(one => one.Path).Distinct()
+            .ToDictionary(path => path, path => seat.Disk.Contents(path).Length);
+        marked.RemoveAll(one => one.Entry.Position + one.Entry.Bytes > lengths[one.Path]);
         return marked.Count == 0 ? (null, null) : marked[_queue.Random.Next(marked.Count)];
     }
 

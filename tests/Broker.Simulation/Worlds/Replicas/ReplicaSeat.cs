@@ -205,6 +205,19 @@ internal sealed class ReplicaSeat : Machine
             new PeerIdentity(_world.Cluster, Id, _incarnation, ProcessIncarnation.New(random)),
             PeerMeshOptions.Default,
             new PeerMeshEnvironment(_world.Network.For(Id, life), time, random, loggers));
+        var power = PowerMark.Begin(files, Root, BootId, journal);
+        var storage = new LogResources
+        {
+            FileSystem = files,
+            OpenFiles = _files,
+            TailCache = new TailCacheBudget(_world.TailCacheBytes),
+            Journal = journal,
+            Reserve = DiskReserve.Open(files, Root, _world.ReserveBytes),
+            Time = time,
+            Logger = loggers.CreateLogger("log"),
+        };
+        var directory = new JournalDirectory(
+            files, Root, _incarnation, id => DirectoryOf(_world.Groups.Find(group => group.Id == id)!));
         _host = new ReplicaHost(_world.HostOptions, new ReplicaHostEnvironment
         {
             Mesh = _mesh,
@@ -213,20 +226,13 @@ internal sealed class ReplicaSeat : Machine
             Random = random,
             Loggers = loggers,
             DataRoot = Root,
-            Power = PowerMark.Begin(files, Root, BootId, journal),
+            Power = power,
             Fatal = failure => Failed(life, failure),
-            Storage = new LogResources
-            {
-                FileSystem = files,
-                OpenFiles = _files,
-                TailCache = new TailCacheBudget(_world.TailCacheBytes),
-                Journal = journal,
-                Reserve = DiskReserve.Open(files, Root, _world.ReserveBytes),
-                Time = time,
-                Logger = loggers.CreateLogger("log"),
-            },
+            Storage = storage,
+            SharedJournal = SharedJournal.Open(storage, directory, _world.JournalBytes),
         });
         ReplicaHost host = _host;
+        host.EnableSharedJournal();
         host.StatusChanged += replica =>
         {
             if (replica.Status.MustReopen)
