@@ -257,6 +257,7 @@ public sealed class BrokerNode
         };
         ApiDispatcher handlers = HandlerTable.Create(
             services, _shutdown, new MeshBrokers(parts.Peers.Mesh), _environment.NewMeter("Broker.Server"));
+        services.ShareRegistrar.Serve(parts.Peers.Mesh);
         MeshBrokers.Serve(parts.Peers.Mesh, handlers, logger);
         parts.Metrics.ObserveReplicas(parts.Peers, control, replicas);
         parts.Metrics.ObserveClients(parts, services, handlers);

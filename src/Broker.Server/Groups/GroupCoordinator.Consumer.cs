@@ -20,6 +20,11 @@ internal sealed partial class GroupCoordinator
         {
             if (Check() is var error && error != ErrorCode.None)
                 return Task.FromResult(HeartbeatAnswer.Refuse(error, ask.MemberId));
+            if (_shares.Contains(group))
+            {
+                string message = $"Group '{group}' is a share group, not a consumer group; use another group id.";
+                return Task.FromResult(HeartbeatAnswer.Refuse(ErrorCode.GroupIdNotFound, ask.MemberId, message));
+            }
 
             ConsumerGroup? moved = null;
             if (_groups.Find(group) is { } classic)

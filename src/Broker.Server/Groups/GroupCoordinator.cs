@@ -6,6 +6,7 @@ using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Consumer.Log;
 using Broker.Server.Groups.Log;
+using Broker.Server.Groups.Share;
 using Broker.Server.Groups.State;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
@@ -38,6 +39,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         (_partition, _resources) = (partition, resources);
         _groups = new LiveGroups(_table, resources, (records, done) => Append(records, done, () => { }), Expire);
         _consumers = new ConsumerGroups(_table, resources, topics, Append, Expire, _groups.Adopt);
+        _shares = new ShareGroups(_gate, _table, resources, topics, Append);
         _topics = topics;
     }
 
@@ -133,6 +135,10 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         lock (_gate)
         {
             ErrorCode error = Check();
+
+            // It became a share group after the caller looked; a retry deletes it as one.
+            if (error == ErrorCode.None && _shares.Contains(group))
+                error = ErrorCode.CoordinatorLoadInProgress;
             if (error == ErrorCode.None)
                 error = _consumers.IsLive(group) ? ErrorCode.NonEmptyGroup : _groups.Delete(group);
             if (error != ErrorCode.None)
@@ -157,6 +163,8 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         lock (_gate)
         {
             ErrorCode error = Check();
+            if (error == ErrorCode.None && _shares.Contains(group))
+                error = ErrorCode.GroupIdNotFound;
             Func<string, bool> isRead = _ => false;
             if (error == ErrorCode.None && _consumers.IsLive(group))
                 isRead = topic => _table.ConsumerOf(group)?.Topics.ContainsKey(topic) == true;
@@ -237,9 +245,11 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         {
             _groups.End();
             _consumers.End();
+            _shares.End();
             _term = term;
             _groups.Begin();
             _consumers.Begin();
+            _shares.Begin();
         }
     }
 
@@ -250,6 +260,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             _term = NoTerm;
             _groups.End();
             _consumers.End();
+            _shares.End();
         }
     }
 
@@ -270,6 +281,8 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     private ErrorCode CheckCommit(
         string group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets, bool isTransactional)
     {
+        if (_shares.Contains(group))
+            return isTransactional ? ErrorCode.IllegalGeneration : ErrorCode.GroupIdNotFound;
         if (_table.ConsumerOf(group) is { Members.IsEmpty: false } consumer)
         {
             // A producer that was given only the group id sends no member.

@@ -1,4 +1,5 @@
 using Broker.Server.Groups.Consumer;
+using Broker.Server.Groups.Share;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Groups;
@@ -43,17 +44,35 @@ internal sealed partial class GroupEvents(ILogger logger)
             Rebalancing(after.Id, before.Epoch, ReasonOf(before, after, expired));
     }
 
+    /// <summary>Reports a committed change to a share group.</summary>
+    public void Changed(ShareGroup before, ShareGroup after, IReadOnlyList<string> expired)
+    {
+        foreach (string member in expired)
+            Expired(after.Id, member, "session");
+        if (after.Epoch <= before.Epoch || (before.Members.IsEmpty && after.Members.IsEmpty))
+            return;
+
+        string? reason = MembershipChange(before.Members.Keys, after.Members.Keys, expired);
+        Rebalancing(after.Id, before.Epoch, reason ?? "a subscription or topic changed");
+    }
+
     [LoggerMessage(2402, LogLevel.Information, "Group {Group} is stable in generation {Generation}: {Members} members")]
     public partial void Stabilized(string group, int generation, int members);
 
-    private static string ReasonOf(ConsumerGroup before, ConsumerGroup after, IReadOnlyList<string> expired)
+    private static string? MembershipChange(
+        IEnumerable<string> before, IEnumerable<string> after, IReadOnlyList<string> expired)
     {
         if (expired.Count > 0)
             return $"member {expired[0]} timed out";
-        if (after.Members.Keys.Except(before.Members.Keys).FirstOrDefault() is { } joined)
+        if (after.Except(before).FirstOrDefault() is { } joined)
             return $"member {joined} joined";
-        if (before.Members.Keys.Except(after.Members.Keys).FirstOrDefault() is { } left)
-            return $"member {left} left";
+        return before.Except(after).FirstOrDefault() is { } left ? $"member {left} left" : null;
+    }
+
+    private static string ReasonOf(ConsumerGroup before, ConsumerGroup after, IReadOnlyList<string> expired)
+    {
+        if (MembershipChange(before.Members.Keys, after.Members.Keys, expired) is { } reason)
+            return reason;
         ConsumerMember? changed = after.Members.Values.FirstOrDefault(
             member => !before.Members[member.Id].Subscription.SharesAs(member.Subscription));
         return changed is null ? "topic metadata changed" : $"member {changed.Id} changed its subscription";

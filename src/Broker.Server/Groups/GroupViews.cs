@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
+using Broker.Server.Groups.Share;
 using Broker.Server.Groups.State;
 
 namespace Broker.Server.Groups;
@@ -16,7 +17,7 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
     {
         if (live.Find(group) is { } found)
             return (found.Group.State, found.Group.Describe());
-        return table.Ids.Contains(group)
+        return table.Ids.Contains(group) && table.ShareOf(group) is null
             ? (GroupState.Empty, table.MetadataOf(group)?.Metadata)
             : (GroupState.Dead, null);
     }
@@ -34,6 +35,8 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
 
     private ListedGroup ListedOf(string id)
     {
+        if (table.ShareOf(id) is { } share)
+            return new ListedGroup(id, ShareGroup.Type, share.State, ShareGroup.Type);
         if (DescribeConsumer(id) is { } consumer)
             return new ListedGroup(id, Subscriptions.ProtocolType, consumer.State.ToString(), Consumer);
         return live.Find(id) is { } found

@@ -81,6 +81,7 @@ internal sealed class ApiVersionsHandler : ApiHandler
             GroupFeature.ConsumerProtocol,
             GroupFeature.ConsumerProtocol,
             image.Level >= FeatureLevel.ConsumerGroups ? GroupFeature.ConsumerProtocol : null);
+        Fill("share.version", 1, 1, image.Level >= FeatureLevel.ShareGroups ? 1 : null);
 
         void Fill(string name, short oldest, short newest, int? level)
         {

@@ -94,6 +94,11 @@ internal static class HandlerTable
         new OffsetDeleteHandler(services.OffsetService),
         new ConsumerGroupHeartbeatHandler(services.MembershipService),
         new ConsumerGroupDescribeHandler(services.GroupService, services.Cluster, services.Authorizer),
+        new ShareGroupHeartbeatHandler(services.ShareGroupService),
+        new ShareGroupDescribeHandler(services.ShareGroupService, services.Cluster, services.Authorizer),
+        new DescribeShareGroupOffsetsHandler(services.ShareOffsetService),
+        new AlterShareGroupOffsetsHandler(services.ShareOffsetService),
+        new DeleteShareGroupOffsetsHandler(services.ShareOffsetService),
     ];
 
     private static ApiHandler[] OfTransactions(NodeServices services) =>

@@ -4,12 +4,15 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Elections;
 using Broker.Server.Groups;
+using Broker.Server.Groups.Share;
 using Broker.Server.Partitions;
+using Broker.Server.Queues;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Fetching;
+using Broker.Server.Services.Share;
 using Broker.Server.Timing;
 using Broker.Server.Transactions;
 using Microsoft.Extensions.Logging;
@@ -37,6 +40,8 @@ internal sealed class NodeServices
     public required GroupCoordinators Groups { get; init; }
 
     public required TransactionCoordinators Transactions { get; init; }
+
+    public IShareStates? ShareStates { get; init; }
 
     public required Func<DiskSpace> DiskSpace { get; init; }
 
@@ -88,7 +93,16 @@ internal sealed class NodeServices
 
     public MembershipService MembershipService => field ??= new(Cluster, Groups, LiveOptions, Authorizer);
 
-    public GroupService GroupService => field ??= new(Cluster, Groups, LiveOptions, Authorizer, Audit);
+    public GroupService GroupService =>
+        field ??= new(Cluster, Groups, ShareOffsetService, LiveOptions, Authorizer, Audit);
+
+    public ShareRegistrar ShareRegistrar => field ??= new(Options.Id, Groups);
+
+    public ShareGroupService ShareGroupService => field ??= new(
+        Cluster, ShareGroupFinder, CoordinatorTopics.Offsets, ShareRegistrar, Options.Groups.Share, Authorizer, Time);
+
+    public ShareOffsetService ShareOffsetService =>
+        field ??= new(Cluster, ShareGroupFinder, ShareStates!, Authorizer, Audit);
 
     public OffsetService OffsetService =>
         field ??= new(new GroupFinder(Groups, Authorizer), Finder, Options.Offsets, Authorizer, Audit, Time);
@@ -103,6 +117,8 @@ internal sealed class NodeServices
     public UserService UserService => field ??= new(Cluster, Controller, Authorizer, Audit);
 
     public QuotaLimiter QuotaLimiter => field ??= new(Cluster, Time);
+
+    private ShareGroupFinder ShareGroupFinder => field ??= new(Cluster, Groups, Authorizer);
 
     private LoggerConfigs LoggerConfigs => field ??= new(Loggers as LoggerLevels, Options.Id);
 

@@ -7,12 +7,18 @@ using Broker.Server.Groups;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Security;
+using Broker.Server.Services.Share;
 
 namespace Broker.Server.Services;
 
 /// <summary>Lists, describes and deletes the groups that this broker coordinates. Thread-safe.</summary>
 internal sealed class GroupService(
-    IClusterView cluster, GroupCoordinators groups, LiveOptions options, Authorizer authorizer, AuditLog audit)
+    IClusterView cluster,
+    GroupCoordinators groups,
+    ShareOffsetService shares,
+    LiveOptions options,
+    Authorizer authorizer,
+    AuditLog audit)
 {
     private readonly GroupFinder _finder = new(groups, authorizer);
 
@@ -52,7 +58,12 @@ internal sealed class GroupService(
     public async Task<ErrorCode> DeleteAsync(CallContext call, string group)
     {
         if (_finder.Find(call, AclOperation.Delete, group, out ErrorCode error, allowEmptyId: true) is { } coordinator)
-            error = await coordinator.DeleteAsync(group);
+        {
+            error = coordinator.DescribeShare(group).Error == ErrorCode.None
+                ? (await shares.DeleteGroupAsync(group, call.Timeout)).Error
+                : await coordinator.DeleteAsync(group);
+        }
+
         audit.Changed(call, "DeleteGroup", Resource.Group(group), error);
         return error;
     }

@@ -65,6 +65,11 @@ public sealed class ApiAuthorizationTests : IDisposable
         [ApiKey.ConsumerGroupDescribe] = [OnGroup(Describe)],
         [ApiKey.ListConfigResources] = [OnCluster(DescribeConfigs)],
         [ApiKey.DescribeTopicPartitions] = [OnTopic(Describe)],
+        [ApiKey.ShareGroupHeartbeat] = [OnGroup(Read), OnTopic(Describe)],
+        [ApiKey.ShareGroupDescribe] = [OnGroup(Describe)],
+        [ApiKey.DescribeShareGroupOffsets] = [OnGroup(Describe)],
+        [ApiKey.AlterShareGroupOffsets] = [OnGroup(Read), OnTopic(Read)],
+        [ApiKey.DeleteShareGroupOffsets] = [OnGroup(Delete), OnTopic(Read)],
         [ApiKey.AddRaftVoter] = [OnCluster(Alter)],
         [ApiKey.RemoveRaftVoter] = [OnCluster(Alter)],
     };

@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups.Consumer.Log;
+using Broker.Server.Groups.Share;
 
 namespace Broker.Server.Groups.Log;
 
@@ -31,6 +32,7 @@ internal static class GroupRecordCodec
             Bytes(MetadataKey, new GroupMetadataKey { Group = metadata.Group }),
             metadata.Stored is { } stored ? Bytes(MetadataValue, StoredGroupCodec.ValueOf(stored)) : null),
         ConsumerGroupRecord consumer => Encode(consumer),
+        ShareRecord share => ShareRecordCodec.Encode(share),
         _ => throw new InvalidOperationException($"{record} cannot be serialized."),
     };
 
@@ -54,6 +56,8 @@ internal static class GroupRecordCodec
                 group.Read(ref reader, version);
                 return new GroupMetadataRecord(
                     group.Group, value is { } metadata ? StoredGroupCodec.Read(group.Group, metadata) : null);
+            case ShareRecordCodec.GroupType or ShareRecordCodec.MemberType or ShareRecordCodec.AssignmentType:
+                return ShareRecordCodec.Decode(version, ref reader, value);
             default:
                 return ConsumerRecordCodec.Decode(version, ref reader, value);
         }

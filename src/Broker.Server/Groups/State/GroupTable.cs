@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Consumer.Log;
 using Broker.Server.Groups.Log;
+using Broker.Server.Groups.Share;
 
 namespace Broker.Server.Groups.State;
 
@@ -25,6 +26,8 @@ internal sealed class GroupTable
 
     /// <summary>Null: it is none of the newer protocol.</summary>
     public ConsumerGroup? ConsumerOf(string group) => _groups.GetValueOrDefault(group)?.Consumer;
+
+    public ShareGroup? ShareOf(string group) => _groups.GetValueOrDefault(group)?.Share;
 
     /// <summary>In the order of topics and partitions.</summary>
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> OffsetsOf(string group) =>
@@ -61,6 +64,8 @@ internal sealed class GroupTable
                 yield return new GroupMetadataRecord(id, metadata);
             foreach (ConsumerGroupRecord consumer in group.Consumer is { } known ? Changes.Of(known) : [])
                 yield return consumer;
+            foreach (ShareRecord record in group.Share is { } share ? ShareRecord.Between(new(id), share) : [])
+                yield return record;
             foreach ((TopicPartition partition, CommittedOffset offset) in group.Offsets)
                 yield return new OffsetRecord(id, partition, offset);
         }
@@ -91,9 +96,13 @@ internal sealed class GroupTable
                 ConsumerGroup changed = consumer.ApplyTo(group.Consumer ?? new ConsumerGroup(record.Group));
                 group.Consumer = changed.IsBlank ? null : changed;
                 break;
+            case ShareRecord share:
+                ShareGroup updated = share.ApplyTo(group.Share ?? new ShareGroup(record.Group));
+                group.Share = updated.Exists ? updated : null;
+                break;
         }
 
-        if (group is { Metadata: null, Consumer: null, Offsets.Count: 0 })
+        if (group is { Metadata: null, Consumer: null, Share: null, Offsets.Count: 0 })
             _groups.Remove(record.Group);
     }
 
@@ -102,6 +111,8 @@ internal sealed class GroupTable
         public StoredGroup? Metadata { get; set; }
 
         public ConsumerGroup? Consumer { get; set; }
+
+        public ShareGroup? Share { get; set; }
 
         public SortedDictionary<TopicPartition, CommittedOffset> Offsets { get; } = new(ByTopic.Order);
     }

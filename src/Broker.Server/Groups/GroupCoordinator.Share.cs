@@ -1,0 +1,96 @@
+using Broker.Protocol;
+using Broker.Server.Groups.Share;
+
+namespace Broker.Server.Groups;
+
+/// <summary>The requests of share groups (KIP-932), which use the same ids as consumer groups.</summary>
+internal sealed partial class GroupCoordinator
+{
+    private readonly ShareGroups _shares;
+
+    // The share groups whose delivery state is being reset or deleted.
+    private readonly HashSet<string> _reserved = [];
+
+    public Task<ShareResult> HeartbeatAsync(string group, ShareHeartbeat request)
+    {
+        lock (_gate)
+        {
+            if (request.Epoch == ShareHeartbeat.JoinEpoch && _reserved.Contains(group))
+                return Task.FromResult(Reserved(group));
+
+            _shares.RenewSession(group, request.MemberId);
+            return UpdateShareAsync(
+                group, share => ShareRules.Heartbeat(share, request, _topics.Current, _resources.Groups.Share.MaxSize));
+        }
+    }
+
+    /// <summary>Records that the group consumes a topic without members, creating the group if necessary.</summary>
+    public Task<ShareResult> RegisterShareAsync(string group, string topic)
+    {
+        lock (_gate)
+        {
+            return _reserved.Contains(group)
+                ? Task.FromResult(Reserved(group))
+                : UpdateShareAsync(group, share => new(share.Using([topic])));
+        }
+    }
+
+    public ShareResult DescribeShare(string group)
+    {
+        lock (_gate)
+            return CheckShare(group) ?? (_table.ShareOf(group) is { } share ? new(share) : ShareResult.NotFound(group));
+    }
+
+    /// <summary>Changes the delivery state of an empty share group, which nobody can join meanwhile.</summary>
+    /// <param name="prepare">Its result is committed before <paramref name="work"/> starts.</param>
+    /// <param name="work">Calls the partition leaders, and returns the group to commit afterwards.</param>
+    public async Task<ShareResult> WhileEmptyAsync(
+        string group, Func<ShareGroup, ShareGroup> prepare, Func<ShareGroup, Task<ShareResult>> work)
+    {
+        lock (_gate)
+        {
+            if (!_reserved.Add(group))
+                return Reserved(group);
+        }
+
+        try
+        {
+            ShareResult empty = await UpdateShareAsync(group, share => ShareRules.RequireEmpty(prepare(share)));
+            if (empty.Error != ErrorCode.None)
+                return empty;
+
+            // A deposed coordinator would not know the members that have joined its successor.
+            if (!await _partition.Replica.ReadBarrierAsync(CancellationToken.None))
+                return ShareResult.Failed(group, ErrorCode.NotCoordinator);
+
+            ShareResult result = await work(empty.Group);
+            return await UpdateShareAsync(group, share => ShareRecord.Between(empty.Group, share).Any()
+                ? ShareResult.Failed(group, ErrorCode.NotCoordinator)
+                : result);
+        }
+        finally
+        {
+            lock (_gate)
+                _reserved.Remove(group);
+        }
+    }
+
+    private static ShareResult Reserved(string group) => ShareResult.Failed(
+        group, ErrorCode.CoordinatorLoadInProgress, "The group's offsets are being reset or deleted; retry.");
+
+    private Task<ShareResult> UpdateShareAsync(string group, Func<ShareGroup, ShareResult> change)
+    {
+        lock (_gate)
+            return CheckShare(group) is { } failure ? Task.FromResult(failure) : _shares.UpdateAsync(group, change);
+    }
+
+    private ShareResult? CheckShare(string group)
+    {
+        if (Check() is var error && error != ErrorCode.None)
+            return ShareResult.Failed(group, error);
+        return !_shares.Contains(group) && (IsLive(group) || _table.Ids.Contains(group))
+            ? ShareResult.Failed(
+                group, ErrorCode.GroupIdNotFound, $"Group '{group}' is not a share group; use another group id.")
+            : null;
+    }
+}
