@@ -25,6 +25,8 @@ public static class Crc32C
     // x has the order 2^31 − 1 modulo this polynomial, so x^(order − n) is x^(−n).
     private const long OrderOfX = int.MaxValue;
 
+    // Long enough for the hardware prefetcher to follow each lane through memory that is not cached.
+    private const int BulkLane = 32 << 10;
     private const int LongLane = 1024;
     private const int ShortLane = 128;
 
@@ -34,6 +36,8 @@ public static class Crc32C
     // The same times x^(−33), for the multiplication that gains x^33 on its way, see Multiply.
     private static readonly uint[] ScaledShift = Scaled(Shift);
 
+    private static readonly uint BulkOnce = Of(BulkLane);
+    private static readonly uint BulkTwice = Of(2 * BulkLane);
     private static readonly uint LongOnce = Of(LongLane);
     private static readonly uint LongTwice = Of(2 * LongLane);
     private static readonly uint ShortOnce = Of(ShortLane);
@@ -47,6 +51,12 @@ public static class Crc32C
     public static uint Append(uint crc, ReadOnlySpan<byte> bytes)
     {
         crc = ~crc;
+        while (bytes.Length >= 3 * BulkLane)
+        {
+            crc = ThreeLanes(crc, bytes, BulkLane, BulkOnce, BulkTwice);
+            bytes = bytes[(3 * BulkLane)..];
+        }
+
         while (bytes.Length >= 3 * LongLane)
         {
             crc = ThreeLanes(crc, bytes, LongLane, LongOnce, LongTwice);
@@ -84,22 +94,35 @@ public static class Crc32C
         // References and not spans, 64-bit and not 32: bounds checks and conversions would each cost a third.
         ref byte start = ref MemoryMarshal.GetReference(bytes[..(3 * lane)]);
         ulong first = crc, second = 0, third = 0;
-        for (int i = 0; i < lane; i += sizeof(ulong))
+        ref byte middle = ref Unsafe.Add(ref start, lane);
+        ref byte last = ref Unsafe.Add(ref middle, lane);
+
+        // Outside the loop, because a native build may test for the instruction at run time.
+        if (Sse42.X64.IsSupported)
         {
-            first = Step(first, ref start, i);
-            second = Step(second, ref start, i + lane);
-            third = Step(third, ref start, i + (2 * lane));
+            for (nint i = 0; i < lane; i += sizeof(ulong))
+            {
+                first = Sse42.X64.Crc32(first, Word(ref start, i));
+                second = Sse42.X64.Crc32(second, Word(ref middle, i));
+                third = Sse42.X64.Crc32(third, Word(ref last, i));
+            }
+        }
+        else
+        {
+            for (nint i = 0; i < lane; i += sizeof(ulong))
+            {
+                first = BitOperations.Crc32C((uint)first, Word(ref start, i));
+                second = BitOperations.Crc32C((uint)second, Word(ref middle, i));
+                third = BitOperations.Crc32C((uint)third, Word(ref last, i));
+            }
         }
 
         return Multiply((uint)first, twice) ^ Multiply((uint)second, once) ^ (uint)third;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong Step(ulong crc, ref byte start, int offset)
-    {
-        ulong word = Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref start, offset));
-        return Sse42.X64.IsSupported ? Sse42.X64.Crc32(crc, word) : BitOperations.Crc32C((uint)crc, word);
-    }
+    private static ulong Word(ref byte start, nint offset) =>
+        Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref start, offset));
 
     private static uint OneLane(uint crc, ReadOnlySpan<byte> bytes)
     {

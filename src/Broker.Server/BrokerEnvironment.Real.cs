@@ -18,6 +18,7 @@ public sealed partial record BrokerEnvironment
         var quorumRandom = new Random(random.Next());
         ResourceLimits limits = ResourceLimits.OfProcess();
         SharedBuffer.LimitPool(limits.BufferPoolBytes);
+        SharedBuffer.TrimPoolPeriodically(time);
         HeapGuard.Limit = limits.HeapBytes;
         return new BrokerEnvironment
         {

@@ -31,6 +31,8 @@ public sealed class Crc32CTests
     [InlineData(3071)]
     [InlineData(3072)]
     [InlineData(3 * 3072 + 2 * 384 + 13)]
+    [InlineData(98_303)]
+    [InlineData(98_304)]
     [InlineData(1 << 20)]
     public void Lanes_agree_with_the_definition(int length)
     {

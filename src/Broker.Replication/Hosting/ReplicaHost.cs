@@ -296,7 +296,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         if (++_ticks % _options.InTicks(_options.DiskLook) == 0 && _context.Reserve.IsKept)
             _lanes[0].LookSoon();
         if (_ticks % _options.InTicks(_options.UnusedFileLimit) == 0)
-            _ = _lanes[0].RunAsync(CloseUnusedFiles);
+            _ = _lanes[0].RunAsync(ReleaseUnused);
         foreach (WriteLane lane in _lanes)
         {
             if (_ticks % _options.InTicks(lane.FlushInterval(_options.RelaxedFlushInterval)) == 0)
@@ -316,9 +316,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             _journal?.CheckpointSoon();
     }
 
-    private bool CloseUnusedFiles()
+    private bool ReleaseUnused()
     {
-        _environment.Storage.OpenFiles.CloseUnused();
+        _environment.Storage.ReleaseUnused();
         return true;
     }
 

@@ -25,6 +25,7 @@ internal sealed class NodeStorage : IDisposable
             FileSystem = environment.Files,
             OpenFiles = _openFiles,
             TailCache = new TailCacheBudget(options.TailCacheBytes),
+            ReadAhead = new ReadAheadCache(options.Requests.QueuedResponseBytes / 4),
             Journal = _votes,
             MaxTimestampOf = new BatchTimestamps(options.Resources).MaxOf,
             Former = directory.Former,

@@ -5,7 +5,7 @@ namespace Broker.Storage;
 /// <summary>
 /// Arrays by size class, four classes to an octave, so that a new one wastes a fifth at most. Where a class has
 /// none left, one of up to twice the size does: what peers send together is of ever changing sizes. The pool keeps a
-/// bounded number of bytes; what comes back beyond that is left to the collector.
+/// bounded number of bytes; what comes back beyond that is discarded.
 /// </summary>
 internal static class BufferPool
 {
@@ -13,7 +13,9 @@ internal static class BufferPool
     private const int ClassesToAnOctave = 4;
     private const int LargestPooled = 32 << 20;
     private static readonly Shelf[] Shelves = CreateShelves();
+    private static readonly TimeSpan TrimInterval = TimeSpan.FromSeconds(5);
     private static long _kept;
+    private static ITimer? _trimTimer;
 
     public static long MaxKeptBytes { get; set; } = 256L << 20;
 
@@ -38,18 +40,33 @@ internal static class BufferPool
 
     public static void Give(byte[] bytes)
     {
-        if (bytes.Length > LargestPooled)
-            return;
-        if (Interlocked.Add(ref _kept, bytes.Length) <= MaxKeptBytes)
+        if (Interlocked.Add(ref _kept, bytes.Length) <= MaxKeptBytes && bytes.Length <= LargestPooled)
             Shelves[ClassOf(bytes.Length)].Give(bytes);
         else
-            Interlocked.Add(ref _kept, -bytes.Length);
+            Discard(bytes);
     }
 
     public static void Trim()
     {
         foreach (Shelf shelf in Shelves)
-            Interlocked.Add(ref _kept, -(long)shelf.DropUnused() * shelf.Size);
+        {
+            for (int unused = shelf.CountUnused(); unused > 0 && shelf.TryTake() is { } bytes; unused--)
+                Discard(bytes);
+        }
+    }
+
+    public static void TrimPeriodically(TimeProvider time)
+    {
+        // The timer outlives its caller, and must not keep that caller's async locals alive.
+        using AsyncFlowControl flow = ExecutionContext.SuppressFlow();
+        ITimer timer = time.CreateTimer(static _ => Trim(), null, TrimInterval, TrimInterval);
+        Interlocked.Exchange(ref _trimTimer, timer)?.Dispose();
+    }
+
+    private static void Discard(byte[] bytes)
+    {
+        Interlocked.Add(ref _kept, -bytes.Length);
+        ResidentPages.Release(bytes);
     }
 
     // Not pinned: the pinned heap is never compacted, and its fragmentation counts against the heap limit.
@@ -104,13 +121,15 @@ internal static class BufferPool
             }
         }
 
-        public int DropUnused()
+        /// <summary>How many arrays were not needed since the previous call.</summary>
+        public int CountUnused()
         {
             lock (_gate)
             {
                 int unused = _lowestCount;
-                _lowestCount = _count -= unused;
-                Array.Clear(_kept, _count, unused);
+                _lowestCount = _count;
+                if (_count == 0)
+                    _kept = [];
                 return unused;
             }
         }

@@ -52,6 +52,9 @@ public sealed class SharedBuffer
     /// <summary>Drops the pooled buffers that were not needed since the previous call.</summary>
     public static void TrimPool() => BufferPool.Trim();
 
+    /// <summary>Trims the pool every few seconds from now on. The process has one such timer.</summary>
+    public static void TrimPoolPeriodically(TimeProvider time) => BufferPool.TrimPeriodically(time);
+
     public void Retain()
     {
         if (Interlocked.Increment(ref _holders) <= 1)

@@ -1,23 +1,103 @@
+using Broker.Model;
+
 namespace Broker.Storage;
 
 /// <summary>
-/// Lets flushed bytes of the segment that is written to leave the page cache, a good piece at a time. Belongs to the
-/// log's writer.
+/// Decides which bytes of a log stay in the page cache: the newest ones, and those that a consumer has yet to read. The
+/// rest is dropped, because reusing a page costs far less than touching a fresh one on a virtual machine. Thread-safe.
 /// </summary>
-internal sealed class CacheTrim
+internal sealed class CacheTrim(LogFiles files, LogState state, LogResources resources, long keptBytes)
 {
-    private const long DroppedAtOnce = 8 << 20;
+    /// <summary>A follower without consumers caches this fraction of what a leader does, for a failover.</summary>
+    public const int StandbyDivisor = 8;
 
-    private long _droppedTo;
+    /// <summary>The kernel drops only whole folios, and none crosses a multiple of this size.</summary>
+    private const long FolioBytes = 2 << 20;
 
-    public void DropTo(long end, IFile file, LogOptions options)
+    /// <summary>Bounds the time of one call. Successive ranges overlap, which catches pages that were dirty.</summary>
+    private const long MaxRangeBytes = 96 << 20;
+
+    private (Segment? Segment, long End) _lastWritten;
+    private (Segment? Segment, long End) _lastConsumed;
+
+    public ConsumerPositions Consumers { get; } = new(resources.Time);
+
+    /// <summary>Whether another replica created the last entry. Guarded by the log's gate.</summary>
+    public bool IsFollower { get; set; }
+
+    /// <summary>Whether no reads are expected. Call under the log's gate.</summary>
+    public bool IsStandby => IsFollower && Consumers.Lowest() is null;
+
+    private bool IsEnabled => resources.TrimsPageCache && keptBytes > 0;
+
+    /// <summary>DISK. Call after flushing the active segment.</summary>
+    /// <param name="isRolling">The writer will not return to this segment, so only consumers keep it cached.</param>
+    public void DropWritten(Segment active, IFile file, bool isRolling)
     {
-        if (options.KeptInPageCache == 0 || end - _droppedTo < DroppedAtOnce)
+        if (!IsEnabled || active.Length < FolioBytes)
             return;
-        file.DropCacheBehind(_droppedTo, end);
-        _droppedTo = end;
+        long end = active.Length;
+        lock (state.Gate)
+        {
+            if (!isRolling)
+                end -= IsStandby ? keptBytes / StandbyDivisor : keptBytes;
+            if (Consumers.Lowest() is { } needed)
+                end = Math.Min(end, PositionOf(active, needed));
+            if (!TryMove(ref _lastWritten, active, ref end))
+                return;
+        }
+
+        Drop(file, end);
     }
 
-    /// <summary>Another segment, or the same one cut: nothing behind here has been dropped.</summary>
-    public void Restart(long end) => _droppedTo = Math.Min(_droppedTo, end);
+    /// <summary>Drops old bytes that the slowest consumer has passed. May block.</summary>
+    public void DropConsumed()
+    {
+        Segment? segment;
+        long end;
+        lock (state.Gate)
+        {
+            if (!IsEnabled || state.IsClosed || Consumers.Lowest() is not { } needed)
+                return;
+            segment = state.SegmentOf(needed);
+            if (segment is null)
+                return;
+            end = Math.Min(PositionOf(segment, needed), RecentStart(segment));
+            if (!TryMove(ref _lastConsumed, segment, ref end))
+                return;
+        }
+
+        try
+        {
+            using FileLease lease = files.Lease(segment.Path);
+            Drop(lease.File, end);
+        }
+        catch (StorageException)
+        {
+            // The segment was deleted meanwhile, or the next read reports the error.
+        }
+    }
+
+    private static void Drop(IFile file, long end) => file.DropCacheBehind(Math.Max(0, end - MaxRangeBytes), end);
+
+    private static bool TryMove(ref (Segment? Segment, long End) last, Segment segment, ref long end)
+    {
+        end -= end % FolioBytes;
+        if (end <= 0 || last == (segment, end))
+            return false;
+        last = (segment, end);
+        return true;
+    }
+
+    private static long PositionOf(Segment segment, Offset offset) =>
+        segment.Index is { } index && index.FloorByOffset(offset) is >= 0 and var floor ? index[floor].Position : 0;
+
+    /// <summary>The position in a segment at which the log's newest bytes begin.</summary>
+    private long RecentStart(Segment segment)
+    {
+        long kept = keptBytes;
+        for (int i = state.Segments.Length - 1; kept > 0 && state.Segments[i] != segment; i--)
+            kept -= state.Segments[i].Length;
+        return segment.Length - Math.Max(0, kept);
+    }
 }

@@ -13,6 +13,11 @@ public sealed record LogResources
 
     public required TailCacheBudget TailCache { get; init; }
 
+    public ReadAheadCache ReadAhead { get; init; } = new(64 << 20);
+
+    /// <summary>If false, the operating system alone decides which log pages stay cached.</summary>
+    public bool TrimsPageCache { get; init; } = true;
+
     /// <summary>Where flushed marks, log starts and damage are remembered beside votes.</summary>
     public required VoteJournal Journal { get; init; }
 
@@ -34,4 +39,12 @@ public sealed record LogResources
     public required TimeProvider Time { get; init; }
 
     public required ILogger Logger { get; init; }
+
+    /// <summary>DISK. Closes idle files and releases expired cache entries. Call it every few seconds.</summary>
+    public void ReleaseUnused()
+    {
+        OpenFiles.CloseUnused();
+        TailCache.Expire();
+        ReadAhead.Expire(Time);
+    }
 }

@@ -10,6 +10,9 @@ internal sealed class LogTail
 {
     private const int MinShrunkSlots = 64;
 
+    /// <summary>An entry's slot and object headers, which outweigh a tiny batch.</summary>
+    private const int EntryOverhead = 192;
+
     private Slot[] _slots = [];
     private int _head;
 
@@ -28,7 +31,7 @@ internal sealed class LogTail
 
     /// <summary>The memory that appending the entry would add: its whole buffer, unless that is already held.</summary>
     public int CostOf(in LogEntry entry) =>
-        Count > 0 && this[Count - 1].Buffer == entry.Buffer ? 0 : entry.Buffer.Capacity;
+        EntryOverhead + (Count > 0 && this[Count - 1].Buffer == entry.Buffer ? 0 : entry.Buffer.Capacity);
 
     /// <summary>
     /// Takes an entry and a hold on its buffer. Returns by how much the memory held here grew: a buffer counts once,
@@ -55,7 +58,7 @@ internal sealed class LogTail
 
         Count++;
         SlotAt(Count - 1) = new Slot { Entry = entry, Stamp = stamp, Charge = charge, End = end };
-        return grown;
+        return grown + EntryOverhead;
     }
 
     /// <summary>Lets go of the last entry. Returns by how much the memory held here shrank.</summary>
@@ -73,7 +76,7 @@ internal sealed class LogTail
         last = default;
         Count--;
         buffer.Release();
-        return shrunk;
+        return shrunk + EntryOverhead;
     }
 
     /// <summary>Lets go of the first entry. Returns by how much the memory held here shrank.</summary>
@@ -88,7 +91,7 @@ internal sealed class LogTail
         if (_slots.Length > MinShrunkSlots && Count < _slots.Length / 4)
             Resize(_slots.Length / 2);
         buffer.Release();
-        return shrunk;
+        return shrunk + EntryOverhead;
     }
 
     /// <summary>When the first entry came, in bytes appended to all logs.</summary>

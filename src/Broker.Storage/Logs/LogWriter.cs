@@ -18,17 +18,19 @@ internal sealed class LogWriter
     private readonly List<IndexRecord> _points = [];
     private FileLease? _lease;
     private int _indexWritten;
-    private readonly CacheTrim _trim = new();
+    private readonly CacheTrim _trim;
     private bool _isDirty;
     private bool _isDirectoryDirty;
     private bool _mustCut;
 
-    public LogWriter(LogFiles files, LogState state, LogMarks marks, LogOptions options, DiskReserve reserve)
+    public LogWriter(
+        LogFiles files, LogState state, LogMarks marks, LogOptions options, DiskReserve reserve, CacheTrim trim)
     {
         Room = new RecordRoom(reserve);
         _files = files;
         _state = state;
         _marks = marks;
+        _trim = trim;
         Options = options;
         _indexWritten = state.Active?.Index?.Count ?? 0;
     }
@@ -95,7 +97,7 @@ internal sealed class LogWriter
 
         _marks.RecordIfDue(flushed);
         if (active is not null && _lease is not null)
-            _trim.DropTo(active.Length - Options.KeptInPageCache, _lease.File, Options);
+            _trim.DropWritten(active, _lease.File, isRolling: false);
         LetGo();
     }
 
@@ -112,7 +114,7 @@ internal sealed class LogWriter
         lock (_state.Gate)
             _state.FlushedUpTo(active.LastIndex);
         _marks.Record(active.LastIndex);
-        _trim.DropTo(active.Length, _lease!.File, Options);
+        _trim.DropWritten(active, _lease!.File, isRolling: true);
         return Begin(active);
     }
 
@@ -292,7 +294,6 @@ internal sealed class LogWriter
         MarkDirty();
         _isDirectoryDirty = true;
         _indexWritten = 0;
-        _trim.Restart(0);
         lock (_state.Gate)
             _state.Segments = [.. _state.Segments, segment];
         return segment;
@@ -346,7 +347,6 @@ internal sealed class LogWriter
         _files.RewriteIndex(active, index, flush: true);
         _indexWritten = index.Count;
         LogFiles.CutTo(file, active);
-        _trim.Restart(end.Position);
     }
 
     /// <summary>After a write that failed midway: the bytes beyond the last whole round are taken away.</summary>

@@ -136,16 +136,14 @@ public sealed partial class PartitionLog
     public void Append(in LogEntry entry)
     {
         TailCacheBudget budget = _resources.TailCache;
-        bool isExceeded;
         lock (_state.Gate)
         {
             _state.Append(entry, budget.NextStamp(_state.Tail.CostOf(entry)));
-            isExceeded = budget.IsExceeded;
-            if (isExceeded)
-                _state.DropFromTail(budget.Horizon);
+            _trim.IsFollower = entry.Mark.Writer != _writerTag;
+            _state.DropFromTail(_trim.IsStandby ? budget.StandbyHorizon : budget.Horizon);
         }
 
-        if (isExceeded && budget.IsExceeded)
+        if (budget.IsExceeded)
             budget.Sweep();
     }
 

@@ -27,12 +27,12 @@ public sealed partial class PartitionLog
     /// below <paramref name="limit"/>, as far as they fit. At the limit or the log's end: nothing.
     /// </summary>
     public ReadOutcome ReadBatches(Offset from, Offset limit, long maxBytes, bool atLeastOne, LogSlices into) =>
-        _reader.Read(ReadRequest.Batches(from, limit, maxBytes, atLeastOne, memoryOnly: false), into);
+        _consumerReads.Read(from, limit, maxBytes, atLeastOne, memoryOnly: false, into);
 
     /// <summary>The same from memory alone: never blocks.</summary>
     public ReadOutcome TryReadBatchesFromMemory(
         Offset from, Offset limit, long maxBytes, bool atLeastOne, LogSlices into) =>
-        _reader.Read(ReadRequest.Batches(from, limit, maxBytes, atLeastOne, memoryOnly: true), into);
+        _consumerReads.Read(from, limit, maxBytes, atLeastOne, memoryOnly: true, into);
 
     /// <summary>
     /// The first batch that ends behind an offset, and below a limit, and holds a record at or after a time. That

@@ -18,6 +18,8 @@ public sealed partial class PartitionLog : IDisposable
     private readonly LogState _state;
     private readonly LogWriter _writer;
     private readonly LogReader _reader;
+    private readonly ConsumerReads _consumerReads;
+    private readonly CacheTrim _trim;
     private readonly TimeIndex _times;
     private readonly RecordTimes _recordTimes;
     private readonly LogScrub _scrub;
@@ -51,8 +53,10 @@ public sealed partial class PartitionLog : IDisposable
         long started = resources.Time.GetTimestamp();
         Recovery = new LogRecovery(resources, _files, _state, group, incarnation).Run();
         Report(resources.Time.GetElapsedTime(started));
-        _writer = new LogWriter(_files, _state, _marks, options, resources.Reserve);
+        _trim = new CacheTrim(_files, _state, resources, options.KeptInPageCache);
+        _writer = new LogWriter(_files, _state, _marks, options, resources.Reserve, _trim);
         _reader = new LogReader(_files, _state, OnDamage);
+        _consumerReads = new ConsumerReads(_reader, _state, _trim, resources);
         _recordTimes = new RecordTimes(resources, _files, _state);
         _times = new TimeIndex(_files, _state, _recordTimes, OnDamage);
         _scrub = new LogScrub(_files, _state, OnDamage);

@@ -2,8 +2,8 @@ namespace Broker.Storage;
 
 /// <summary>
 /// How much memory the tails of all logs of a broker may hold beyond what is not written yet. The newest bytes of the
-/// whole broker stay, whichever log they belong to: an entry goes when that many bytes were appended after it. Any
-/// thread.
+/// whole broker stay, whichever log they belong to: an entry goes when that many bytes were appended after it, or
+/// when it expires. Any thread.
 /// </summary>
 public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
 {
@@ -14,6 +14,8 @@ public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
     private readonly List<PartitionLog> _logs = [];
     private long _used;
     private long _appended;
+    private long _expired;
+    private long _expiring;
     private int _hand;
 
     public long Limit => bytes;
@@ -22,9 +24,27 @@ public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
     public long Used => Volatile.Read(ref _used);
 
     /// <summary>What was appended up to this stamp is due to go.</summary>
-    internal long Horizon => Volatile.Read(ref _appended) - bytes;
+    internal long Horizon => Math.Max(Volatile.Read(ref _appended) - bytes, Volatile.Read(ref _expired));
+
+    /// <summary>The horizon of a follower without consumers.</summary>
+    internal long StandbyHorizon => Volatile.Read(ref _appended) - (bytes / CacheTrim.StandbyDivisor);
 
     internal bool IsExceeded => Used > bytes;
+
+    /// <summary>Releases the written entries that were appended before the previous call.</summary>
+    public void Expire()
+    {
+        PartitionLog[] logs;
+        lock (_gate)
+        {
+            Volatile.Write(ref _expired, _expiring);
+            _expiring = Volatile.Read(ref _appended);
+            logs = Used > 0 ? [.. _logs] : [];
+        }
+
+        foreach (PartitionLog log in logs)
+            log.DropFromTail();
+    }
 
     internal long NextStamp(int length) => Interlocked.Add(ref _appended, length);
 

@@ -10,9 +10,9 @@ public sealed class LogSlices : IDisposable
 {
     private const int MaxRetainedPieces = 64;
 
-    private readonly List<ReadOnlyMemory<byte>> _pieces = [];
-    private readonly List<SharedBuffer> _held = [];
     private readonly List<LogEntry> _frames = [];
+    private List<ReadOnlyMemory<byte>> _pieces = [];
+    private List<SharedBuffer> _held = [];
     private int _lastStart;
     private int _lastEnd;
     private long _reserved;
@@ -22,6 +22,9 @@ public sealed class LogSlices : IDisposable
 
     /// <summary>Whether the read stopped because <see cref="Budget"/> was used up.</summary>
     public bool IsThrottled { get; private set; }
+
+    /// <summary>Set if the reader is catching up. The caller should run it on a thread that may block.</summary>
+    public ReadAhead? ReadAhead { get; internal set; }
 
     public IReadOnlyList<ReadOnlyMemory<byte>> Pieces => _pieces;
 
@@ -56,7 +59,7 @@ public sealed class LogSlices : IDisposable
                 _pieces.Capacity = _held.Capacity = 0;
         }
 
-        (_reserved, IsThrottled) = (0, false);
+        (_reserved, IsThrottled, ReadAhead) = (0, false, null);
         Bytes = 0;
         Entries = 0;
         LastIndex = LogIndex.Zero;
@@ -74,6 +77,19 @@ public sealed class LogSlices : IDisposable
         if (!IsThrottled)
             _reserved += entry.Buffer.Capacity;
         return !IsThrottled;
+    }
+
+    /// <summary>Takes over another read's batches, if the budget allows. This one must be empty.</summary>
+    internal bool TryTakeBatchesOf(LogSlices other)
+    {
+        if (!Budget!.TryReserve(other._reserved))
+            return false;
+        (_pieces, other._pieces) = (other._pieces, _pieces);
+        (_held, other._held) = (other._held, _held);
+        (_reserved, Bytes, Entries) = (other._reserved, other.Bytes, other.Entries);
+        (FirstOffset, NextOffset, LastIndex) = (other.FirstOffset, other.NextOffset, other.LastIndex);
+        other.Clear();
+        return true;
     }
 
     internal void AddFrame(in LogEntry entry)

@@ -72,7 +72,11 @@ internal sealed class SimulatedFile(SimulatedFileSystem disk, Inode inode, strin
         disk.After();
     }
 
-    public void DropCacheBehind(long from, long to) => ThrowIfClosed();
+    public void DropCacheBehind(long from, long to)
+    {
+        ThrowIfClosed();
+        disk.CacheDropped?.Invoke(from, to);
+    }
 
     public void Dispose() => _isClosed = true;
 

@@ -39,6 +39,9 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
     /// <summary>A decayed bit is read for the first time.</summary>
     public Action? DecayMet { get; set; }
 
+    /// <summary>Called with the start and end of each range that is dropped from the page cache.</summary>
+    public Action<long, long>? CacheDropped { get; set; }
+
     /// <summary>Reading a file whose path contains this fails.</summary>
     public string? UnreadablePath { get; set; }
 

@@ -1,5 +1,3 @@
-using Broker.Storage;
-
 namespace Broker.Cli.Commands.Serving;
 
 /// <summary>
@@ -17,6 +15,9 @@ internal sealed class MemoryTrimmer : IDisposable
     /// <summary>The pool takes two intervals to drop a burst's buffers.</summary>
     private const int IdleIntervals = 2;
 
+    /// <summary>By then the tail cache has expired too, and the pool has dropped its buffers.</summary>
+    private const int ExpiredIntervals = 7;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IdleCpuTime = Interval / 5;
 
@@ -25,6 +26,7 @@ internal sealed class MemoryTrimmer : IDisposable
     private TimeSpan _cpuTime;
     private long _settledBytes = Environment.WorkingSet;
     private int _idleIntervals;
+    private bool _awaitsExpiry;
 
     public MemoryTrimmer() => _timer = new Timer(_ => Trim(), null, Interval, Interval);
 
@@ -32,12 +34,13 @@ internal sealed class MemoryTrimmer : IDisposable
 
     private void Trim()
     {
-        SharedBuffer.TrimPool();
         (long allocated, TimeSpan cpuTime) = (GC.GetTotalAllocatedBytes(), Environment.CpuUsage.TotalTime);
         bool isIdle = allocated - _allocated < IdleAllocationBytes && cpuTime - _cpuTime < IdleCpuTime;
         (_allocated, _cpuTime, _idleIntervals) = (allocated, cpuTime, isIdle ? _idleIntervals + 1 : 0);
-        if (_idleIntervals < IdleIntervals || Environment.WorkingSet < _settledBytes + MinGrowthBytes)
+        bool hasGrown = _idleIntervals >= IdleIntervals && Environment.WorkingSet >= _settledBytes + MinGrowthBytes;
+        if (!hasGrown && !(_awaitsExpiry && _idleIntervals >= ExpiredIntervals))
             return;
+        _awaitsExpiry = _idleIntervals < ExpiredIntervals;
 
         GCGenerationInfo old = GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration];
         bool compacts = old.SizeAfterBytes - old.FragmentationAfterBytes < MaxCompactedBytes;

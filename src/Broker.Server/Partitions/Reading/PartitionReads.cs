@@ -77,6 +77,7 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
 
         ReadOutcome read = replica.ReadBatches(
             position.Offset, limit, maxBytes, atLeastOne, memoryOnly: true, into);
+        StartReadAhead(into);
         return read == ReadOutcome.NotInMemory
             ? new ValueTask<FetchOutcome>(
                 ReadFromDiskAsync(replica, position, limit, found, maxBytes, atLeastOne, into))
@@ -128,7 +129,14 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
     {
         ReadOutcome read = await diskReads.RunAsync(() => replica.ReadBatches(
             position.Offset, limit, maxBytes, atLeastOne, memoryOnly: false, into));
+        StartReadAhead(into);
         return Conclude(found, read, position, into);
+    }
+
+    private void StartReadAhead(LogSlices read)
+    {
+        if (read.ReadAhead is { } next)
+            _ = diskReads.RunAsync(next.Run);
     }
 
     private FetchOutcome Conclude(
