@@ -25,6 +25,9 @@ internal sealed class ReplicaReconciler(
     // Opening a log is file work: a few at a time keep the disk loops busy, more would only hold memory.
     private const int StartedAtOnce = 32;
 
+    // At startup no client waits for the disk loops, and a long queue keeps them busy while other threads are starved.
+    private const int StartedAtOnceAtStartup = 512;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -166,7 +169,7 @@ internal sealed class ReplicaReconciler(
             return true;
 
         long began = time.GetTimestamp();
-        var room = new Turns(StartedAtOnce);
+        var room = new Turns(Settled.IsCompleted ? StartedAtOnce : StartedAtOnceAtStartup);
         var starting = new List<Task<bool>>(assignments.Count);
         foreach (ReplicaAssignment assignment in assignments)
         {

@@ -49,7 +49,7 @@ internal sealed class LogRecovery
         List<Segment> segments = _chain.Read(
             _known.LogStartIndex, out string? broken, out IReadOnlyList<string> beyond);
         _isDurable = _resources.StartupFlush?.TryClaim(_group) == true && beyond.Count == 0
-            && _chain.Superseded.Count == 0 && _known.DamagedAt == LogIndex.Zero;
+            && _chain.Superseded.Count == 0 && _known.DamagedAt == LogIndex.Zero && !_known.HasUncertainTail;
         DropLeftovers();
         if (_chain.EndsEarly)
             _tail.BeforeDroppingSegments();
