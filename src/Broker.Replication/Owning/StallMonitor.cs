@@ -16,6 +16,7 @@ internal sealed class StallMonitor(TimeProvider time, TimeSpan tick, int electio
     private readonly int _repeatWindow = 50 * electionTicks;
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<BrokerId, int> _peerBackoffs = [];
+    private readonly long _started = time.GetTimestamp();
     private long _lastTick = time.GetTimestamp();
     private long? _ticksSinceStall;
     private int _currentStall;
@@ -68,13 +69,17 @@ internal sealed class StallMonitor(TimeProvider time, TimeSpan tick, int electio
     {
         Stalls++;
 
+        // Loading code and logs says nothing about the load that follows.
+        if (time.GetElapsedTime(_started) < tick * _halfLife)
+            return;
+
         // No backoff would have covered a longer stall. It is an outage, and the next one should fail over as quickly.
         if (stall > electionTicks + _maxBackoff)
             return;
 
-        // Shorter stalls wear down the backoff that a long one left.
+        // The timeout becomes twice the stall. Shorter stalls wear down the backoff that a long one left.
         if (_ticksSinceStall <= _repeatWindow)
-            _backoff = Math.Min(_maxBackoff, Math.Max(_backoff - 1, 2 * stall));
+            _backoff = Math.Clamp(Math.Max(_backoff - 1, (2 * stall) - electionTicks), 0, _maxBackoff);
         _ticksSinceStall = 0;
     }
 }

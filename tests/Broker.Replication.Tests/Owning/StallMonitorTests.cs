@@ -19,9 +19,10 @@ public sealed class StallMonitorTests
     [InlineData("socket")]
     public void Repeated_stalls_raise_a_backoff_that_decays(string part)
     {
-        Stall(part, 10);
+        Run(200);
+        Stall(part, 16);
         Assert.Equal(0, _monitor.GraceTicks(Peer));
-        Stall(part, 10);
+        Stall(part, 16);
         Assert.Equal((2, 20, 20 * Tick), (_monitor.Stalls, _monitor.GraceTicks(Peer), _monitor.Backoff));
         Stall(part, 40);
         Assert.Equal(48, _monitor.GraceTicks(Peer));
@@ -32,10 +33,11 @@ public sealed class StallMonitorTests
     }
 
     [Theory]
-    [InlineData(5, 1, 0)]
+    [InlineData(5, 200, 0)]
+    [InlineData(20, 1, 3)]
     [InlineData(20, 700, 3)]
-    [InlineData(100, 1, 3)]
-    public void Jitter_rare_stalls_and_outages_raise_no_backoff(int length, int interval, int counted)
+    [InlineData(100, 200, 3)]
+    public void Jitter_startup_rare_stalls_and_outages_raise_no_backoff(int length, int interval, int counted)
     {
         for (int i = 0; i < 3; i++)
         {
