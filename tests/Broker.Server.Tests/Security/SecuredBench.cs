@@ -41,7 +41,7 @@ internal static class SecuredBench
     /// <summary>A request with one element in every list that the version has.</summary>
     public static IRequest RequestOf(ApiKey api, short version, TopicId topic)
     {
-        var request = (IRequest)New($"{api}Request");
+        var request = (IRequest)New($"{ApiMetrics.NameOf(api)}Request");
         Fill(request);
         return request;
 
@@ -97,7 +97,7 @@ internal static class SecuredBench
 
         var reader = new ProtocolReader(bytes);
         ResponseHeader.Read(ref reader, ApiCatalogue.Of(request.ApiKey), version);
-        var response = (IResponse)New($"{request.ApiKey}Response");
+        var response = (IResponse)New($"{ApiMetrics.NameOf(request.ApiKey)}Response");
         response.Read(ref reader, version);
         List<ErrorCode> errors = [];
         response.ForEachError(errors.Add);

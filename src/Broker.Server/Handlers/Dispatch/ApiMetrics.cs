@@ -17,7 +17,7 @@ internal sealed class ApiMetrics
     public ApiMetrics(Meter meter, BrokerId broker, ApiKey key)
     {
         _broker = new("broker", broker.Value);
-        _api = new("api", key.ToString());
+        _api = new("api", NameOf(key));
         _requestBytes = meter.CreateCounter<long>("broker.request.size", "By", "Bytes of requests, by API.");
         _responseBytes = meter.CreateCounter<long>("broker.response.size", "By", "Bytes of responses, by API.");
         _errors = meter.CreateCounter<long>("broker.request.errors", null, "Errors in responses, by API and code.");
@@ -40,4 +40,8 @@ internal sealed class ApiMetrics
     }
 
     public void CountError(ErrorCode error) => _errors.Add(1, _broker, _api, new("error", error.ToString()));
+
+    /// <summary>Key 74 has two names, and which one <c>ToString</c> returns changes as keys are added.</summary>
+    public static string NameOf(ApiKey key) =>
+        key == ApiKey.ListConfigResources ? nameof(ApiKey.ListConfigResources) : key.ToString();
 }
