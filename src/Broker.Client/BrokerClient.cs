@@ -7,6 +7,8 @@ using Broker.Client.Features;
 using Broker.Client.Groups;
 using Broker.Client.Metadata;
 using Broker.Client.Moving;
+using Broker.Client.Queues;
+using Broker.Client.Queues.Consuming;
 using Broker.Client.Replicas;
 using Broker.Client.Typed;
 using Broker.Client.Voters;
@@ -42,6 +44,7 @@ public sealed class BrokerClient : IAsyncDisposable
         Partitions = new PartitionClient(options, _pool, _metadata, Admin);
         Transactions = new TransactionClient(new AdminRequests(options, _pool, _metadata));
         Configs = new ConfigClient(options, _pool, Admin);
+        Queues = new QueueClient(this, options, _pool);
         Groups = new GroupClient(options, _pool, Admin);
     }
 
@@ -77,6 +80,9 @@ public sealed class BrokerClient : IAsyncDisposable
 
     /// <summary>Groups of consumers: who is in them, and how far they are.</summary>
     public GroupClient Groups { get; }
+
+    /// <summary>Share groups: their progress, configs and dead letters.</summary>
+    public QueueClient Queues { get; }
 
     /// <summary>Offset lookups and leader elections.</summary>
     public PartitionClient Partitions { get; }
@@ -122,6 +128,16 @@ public sealed class BrokerClient : IAsyncDisposable
         return new TypedConsumer<TKey, TValue>(
             _options, settings, _pool, _metadata, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
     }
+
+    /// <summary>Creates a member of a share group. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    public IQueueConsumer<TKey, TValue> CreateQueueConsumer<TKey, TValue>(
+        QueueConsumerOptions options, ISerde<TKey>? keys = null, ISerde<TValue>? values = null) =>
+        new QueueConsumer<TKey, TValue>(
+            _options, options.Validated(), _metadata, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
+
+    /// <summary>Creates a member of a share group that returns keys and values as bytes.</summary>
+    public IQueueConsumer<byte[], byte[]> CreateQueueConsumer(QueueConsumerOptions options) =>
+        CreateQueueConsumer<byte[], byte[]>(options);
 
     public Producer CreateProducer(ProducerOptions? options = null) =>
         new(_options, (options ?? ProducerOptions.Default).Validated(), _pool, _metadata);

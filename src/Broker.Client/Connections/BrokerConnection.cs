@@ -117,12 +117,22 @@ internal sealed class BrokerConnection : IAsyncDisposable
     public async Task<(FetchResponse Response, ResponseBuffer Buffer)> FetchAsync(
         FetchRequest request, TimeSpan timeout, CancellationToken token)
     {
-        _poolsResponses = true;
-        short version = _versions.Choose(ApiKey.Fetch);
-        ResponseFrame frame = await ExchangeAsync(request, version, timeout, token).ConfigureAwait(false);
-        FetchResponse response = Decode<FetchResponse>(frame, ApiKey.Fetch, version);
+        var (response, buffer) = await SendPooledAsync(request, timeout, token).ConfigureAwait(false);
         Throttle(response.ThrottleTimeMs);
-        return (response, new ResponseBuffer(frame.Rented));
+        return (response, buffer);
+    }
+
+    public short VersionOf(ApiKey api) => _versions.Choose(api);
+
+    /// <summary>As <see cref="FetchAsync"/> for any request. The caller applies the throttle time.</summary>
+    public async Task<(TResponse Response, ResponseBuffer Buffer)> SendPooledAsync<TResponse>(
+        IRequestFor<TResponse> request, TimeSpan timeout, CancellationToken token)
+        where TResponse : class, IResponse, new()
+    {
+        _poolsResponses = true;
+        short version = _versions.Choose(request.ApiKey);
+        ResponseFrame frame = await ExchangeAsync(request, version, timeout, token).ConfigureAwait(false);
+        return (Decode<TResponse>(frame, request.ApiKey, version), new ResponseBuffer(frame.Rented));
     }
 
     /// <summary>Delays further requests by the throttle time of a response (KIP-219).</summary>

@@ -26,6 +26,8 @@ internal static class ClientMetrics
     private static readonly Counter<long> Retries = Meter.CreateCounter<long>("broker.client.retries", "{batch}");
     private static readonly Counter<long> Changes =
         Meter.CreateCounter<long>("broker.client.rebalance.partitions", "{partition}");
+    private static readonly Counter<long> Acknowledgements =
+        Meter.CreateCounter<long>("broker.client.queue.acknowledgements", "{message}");
     private static readonly Gauge<long> Lag = Meter.CreateGauge<long>("broker.client.consumer.lag", "{message}");
 
     public static void Sent(TopicPartition partition, int count, TimeSpan elapsed, Exception? error)
@@ -44,6 +46,23 @@ internal static class ClientMetrics
         TagList tags = Tags("poll", partition, group, null);
         ConsumedRecords.Add(count, tags);
         Lag.Record(Math.Max(0, lag), tags);
+    }
+
+    public static void Delivered(TopicPartition partition, string group)
+    {
+        if (ConsumedRecords.Enabled)
+            ConsumedRecords.Add(1, Tags("poll", partition, group, null));
+    }
+
+    public static void Acknowledged(TopicPartition partition, string group, AckType type, AckResult result)
+    {
+        if (!Acknowledgements.Enabled)
+            return;
+        string operation = type == AckType.Accept ? "accept" : type == AckType.Release ? "release" : "reject";
+        TagList tags = Tags(operation, partition, group, null);
+        if (result != AckResult.Confirmed)
+            tags.Add("error.type", result.ToString());
+        Acknowledgements.Add(1, tags);
     }
 
     public static void Committed(string group, TimeSpan elapsed, Exception? error) =>

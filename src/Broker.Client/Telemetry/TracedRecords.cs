@@ -6,22 +6,22 @@ namespace Broker.Client.Telemetry;
 /// Wraps each loop iteration in a <c>process</c> span. No member is async, and the span starts in <c>Current</c>,
 /// because a change to <see cref="Activity.Current"/> inside an async method does not reach its caller.
 /// </summary>
-internal sealed class TracedRecords<TKey, TValue>(IAsyncEnumerable<ConsumedRecord<TKey, TValue>> records, string? group)
-    : IAsyncEnumerable<ConsumedRecord<TKey, TValue>>
+internal sealed class TracedRecords<T>(IAsyncEnumerable<T> records, Func<T, Activity?> start)
+    : IAsyncEnumerable<T>
 {
-    public IAsyncEnumerator<ConsumedRecord<TKey, TValue>> GetAsyncEnumerator(CancellationToken token = default) =>
-        new Enumerator(records.GetAsyncEnumerator(token), group);
+    public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken token = default) =>
+        new Enumerator(records.GetAsyncEnumerator(token), start);
 
-    private sealed class Enumerator(IAsyncEnumerator<ConsumedRecord<TKey, TValue>> inner, string? group)
-        : IAsyncEnumerator<ConsumedRecord<TKey, TValue>>
+    private sealed class Enumerator(IAsyncEnumerator<T> inner, Func<T, Activity?> start)
+        : IAsyncEnumerator<T>
     {
         private Activity? _span;
 
-        public ConsumedRecord<TKey, TValue> Current
+        public T Current
         {
             get
             {
-                _span ??= ClientTelemetry.StartProcess(inner.Current, group);
+                _span ??= start(inner.Current);
                 return inner.Current;
             }
         }

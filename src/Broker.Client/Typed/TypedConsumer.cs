@@ -33,6 +33,7 @@ internal sealed class TypedConsumer<TKey, TValue> : ConsumerControl, IBrokerCons
     private IAsyncEnumerable<ConsumedRecord<TKey, TValue>> Traced(
         IAsyncEnumerable<ConsumedRecord<TKey, TValue>> records) =>
         Settings.AutoStoreOffsets && ClientTelemetry.Source.HasListeners()
-            ? new TracedRecords<TKey, TValue>(records, Settings.GroupId)
+            ? new TracedRecords<ConsumedRecord<TKey, TValue>>(
+                records, record => ClientTelemetry.StartProcess(record, Settings.GroupId))
             : records;
 }

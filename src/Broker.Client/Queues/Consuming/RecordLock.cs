@@ -1,0 +1,124 @@
+namespace Broker.Client.Queues.Consuming;
+
+/// <summary>
+/// One acquired record, or a range of acquired offsets without records. Guarded by the state's lock, which the
+/// interface's members take. Times are timestamps of the client's clock.
+/// </summary>
+internal sealed class RecordLock(SessionPartition partition, long first, long last) : IRecordLock
+{
+    /// <summary>Acknowledges offsets that have no record.</summary>
+    public const AckType Gap = 0;
+
+    private CancellationTokenSource? _lost;
+    private TaskCompletionSource<AckResult>? _done;
+    private TaskCompletionSource<AckResult>? _renewed;
+
+    public SessionPartition Partition => partition;
+
+    public long First => first;
+
+    public long Last => last;
+
+    /// <summary>The <see cref="QueueRecord{TKey, TValue}"/>, until the application takes it.</summary>
+    public object? Record { get; set; }
+
+    public int Bytes { get; init; }
+
+    public long ExpiresAt { get; set; }
+
+    /// <summary>When the record arrived or, once it is read, when it was read.</summary>
+    public long Since { get; set; }
+
+    public bool IsRead { get; set; }
+
+    /// <summary>Whether its final acknowledgement is in flight.</summary>
+    public bool IsSent { get; set; }
+
+    public bool IsRenewalRefused { get; private set; }
+
+    /// <summary>The final acknowledgement.</summary>
+    public AckType? Type { get; private set; }
+
+    /// <summary>Set once, when the lock ends.</summary>
+    public AckResult? Result { get; private set; }
+
+    public Task<AckResult> Done => Result is { } result ? Task.FromResult(result) : (_done ??= NewSource()).Task;
+
+    public bool IsAcknowledged => Type is not null;
+
+    public CancellationToken Lost
+    {
+        get
+        {
+            lock (partition.State.Lock)
+                return Result == AckResult.LockLost ? new(canceled: true) : (_lost ??= new()).Token;
+        }
+    }
+
+    public void Acknowledge(AckType type)
+    {
+        if (type is < AckType.Accept or > AckType.Renew)
+            OptionChecks.Defined(type);
+        lock (partition.State.Lock)
+            Enqueue(type);
+    }
+
+    public Task<AckResult> AcknowledgeAsync(AckType type)
+    {
+        lock (partition.State.Lock)
+        {
+            Acknowledge(type);
+            if (Result is null && !IsSent)
+                partition.State.SendAcknowledgements();
+            return type == AckType.Renew && _renewed is not null ? _renewed.Task : Done;
+        }
+    }
+
+    public void Enqueue(AckType type)
+    {
+        if (type == AckType.Renew)
+        {
+            if (Type is null && Result is null && _renewed is null)
+            {
+                _renewed = NewSource();
+                partition.Enqueue(this, isRenewal: true);
+            }
+        }
+        else if (Type is null)
+        {
+            Type = type;
+            if (Result is null)
+                partition.Enqueue(this, isRenewal: false);
+            else
+                partition.State.Count(this);
+        }
+        else if (Type != type)
+        {
+            throw new InvalidOperationException($"{partition.Name}: offset {first} was already acknowledged: {Type}");
+        }
+    }
+
+    public void CompleteRenewal(AckResult result)
+    {
+        IsRenewalRefused = result == AckResult.Refused;
+        _renewed?.SetResult(result);
+        _renewed = null;
+    }
+
+    public void Complete(AckResult result)
+    {
+        if (Result is not null)
+            return;
+        Result = result;
+        partition.State.Count(this);
+        _done?.SetResult(result);
+        CompleteRenewal(result);
+
+        // Asynchronously, so that the application's callbacks do not run under the lock.
+        if (result == AckResult.LockLost)
+            _ = _lost?.CancelAsync();
+    }
+
+    private static TaskCompletionSource<AckResult> NewSource() =>
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+}

@@ -1,0 +1,160 @@
+using Broker.Model;
+using Broker.Protocol;
+
+namespace Broker.Client.Queues.Consuming;
+
+/// <summary>The locks and unsent acknowledgements of one partition at one broker. Uses the state's lock.</summary>
+internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPartition name)
+{
+    private readonly Dictionary<long, RecordLock> _held = [];
+    private readonly Unsent _finals = new();
+    private readonly Unsent _renewals = new();
+
+    public QueueState State => state;
+
+    public TopicId Topic => topic;
+
+    public TopicPartition Name => name;
+
+    /// <summary>Whether it is assigned to the member and led by this broker.</summary>
+    public bool IsWanted { get; set; }
+
+    public bool IsInSession { get; set; }
+
+    /// <summary>After an error, it is left out of fetches until this time.</summary>
+    public long NotBefore { get; set; }
+
+    public IReadOnlyCollection<RecordLock> Held => _held.Values;
+
+    public bool HasUnsent(bool isRenewal) => (isRenewal ? _renewals : _finals).HasAny;
+
+    public void Add(RecordLock record)
+    {
+        // The earlier delivery has expired. Its acknowledgement would apply to this one.
+        if (_held.Remove(record.First, out RecordLock? earlier) && !earlier.IsSent)
+            earlier.Complete(AckResult.LockLost);
+        _held.Add(record.First, record);
+        if (record.Record is null)
+            record.Enqueue(RecordLock.Gap);
+        else
+            state.AddUnread(record);
+    }
+
+    public void Enqueue(RecordLock record, bool isRenewal)
+    {
+        (isRenewal ? _renewals : _finals).New.Add(record);
+        if (record.IsRead && !isRenewal)
+            state.Demand.NoteAcknowledged();
+        state.ScheduleAcknowledgements();
+    }
+
+    /// <summary>The acknowledgements for one request, in offset order.</summary>
+    public List<RecordLock> TakeUnsent(bool isRenewal)
+    {
+        Unsent unsent = isRenewal ? _renewals : _finals;
+        if (!unsent.Retries.TryDequeue(out List<RecordLock>? records))
+            (records, unsent.New) = (unsent.New, []);
+        records.RemoveAll(record => record.Result is not null || (isRenewal && record.IsAcknowledged));
+        records.Sort((a, b) => a.First.CompareTo(b.First));
+        records.ForEach(record => record.IsSent = !isRenewal);
+        return records;
+    }
+
+    /// <param name="renewedUntil">The locks' new expiry time, if the request was a renewal.</param>
+    public void Apply(List<RecordLock> sent, ErrorCode code, string? message, long? renewedUntil)
+    {
+        AckResult result = ResultOf(code, message);
+        if (result == AckResult.Refused)
+            state.Warn($"acknowledging {name}", message ?? ErrorText.MessageFor(code));
+
+        // One expired lock fails all of a partition's acknowledgements. Locks with the same expiry share their fate.
+        if (result == AckResult.LockLost && sent.Exists(record => record.ExpiresAt != sent[0].ExpiresAt))
+        {
+            if (renewedUntil is null)
+                sent.ForEach(record => record.IsSent = false);
+            foreach (var sameExpiry in sent.GroupBy(record => record.ExpiresAt))
+                (renewedUntil is null ? _finals : _renewals).Retries.Enqueue([.. sameExpiry]);
+            foreach (RecordLock replaced in sent.Where(r => !r.IsSent && _held.GetValueOrDefault(r.First) != r))
+                replaced.Complete(AckResult.LockLost);
+            state.ScheduleAcknowledgements();
+            return;
+        }
+
+        foreach (RecordLock record in sent)
+        {
+            if (renewedUntil is not { } until || (result == AckResult.LockLost && !record.IsSent))
+            {
+                End(record, result);
+                continue;
+            }
+
+            record.ExpiresAt = result == AckResult.Confirmed ? until : record.ExpiresAt;
+            record.CompleteRenewal(result);
+        }
+    }
+
+    /// <summary>Ends expired locks, and renews those that have used a third of their time.</summary>
+    public void Maintain(long now)
+    {
+        long margin = Deadlines.Ticks(state.Options, state.LockDuration * 2 / 3);
+        long renewFor = Deadlines.Ticks(state.Options, state.Settings.AutoRenewFor);
+        foreach (RecordLock record in _held.Values.Where(record => !record.IsAcknowledged))
+        {
+            bool isRenewable = record is { IsRead: true, IsRenewalRefused: false } && now - record.Since < renewFor;
+            if (now >= record.ExpiresAt)
+                End(record, AckResult.LockLost);
+            else if (isRenewable && record.ExpiresAt - now < margin)
+                record.Enqueue(AckType.Renew);
+        }
+    }
+
+    /// <summary>Ends all locks, except those whose acknowledgement is in flight and will get its own result.</summary>
+    public void LoseLocks()
+    {
+        foreach (RecordLock record in _held.Values.Where(record => !record.IsSent))
+            End(record, AckResult.LockLost);
+        _finals.Clear();
+        _renewals.Clear();
+    }
+
+    private static AckResult ResultOf(ErrorCode code, string? message) => code switch
+    {
+        ErrorCode.None => AckResult.Confirmed,
+
+        // Disabled renewal has no error code of its own.
+        ErrorCode.InvalidRecordState when message?.Contains("enable", StringComparison.Ordinal) == true =>
+            AckResult.Refused,
+        ErrorCode.InvalidRecordState => AckResult.LockLost,
+        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.InvalidRequest
+            or ErrorCode.UnsupportedVersion => AckResult.Refused,
+        _ => AckResult.Unknown,
+    };
+
+    private void End(RecordLock record, AckResult result)
+    {
+        record.Complete(result);
+
+        // A fetch just before this acknowledgement may have acquired the offset again. That lock is gone too.
+        if (_held.TryGetValue(record.First, out RecordLock? current)
+            && (current == record || (result == AckResult.Confirmed && !current.IsSent)))
+        {
+            _held.Remove(record.First);
+            current.Complete(AckResult.LockLost);
+        }
+    }
+
+    private sealed class Unsent
+    {
+        public List<RecordLock> New { get; set; } = [];
+
+        public Queue<List<RecordLock>> Retries { get; } = [];
+
+        public bool HasAny => New.Count + Retries.Count > 0;
+
+        public void Clear()
+        {
+            New.Clear();
+            Retries.Clear();
+        }
+    }
+}

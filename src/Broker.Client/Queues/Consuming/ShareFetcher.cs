@@ -1,0 +1,188 @@
+using Broker.Client.Connections;
+using Broker.Client.Metadata;
+using Broker.Client.Telemetry;
+using Broker.Model;
+using Broker.Protocol;
+
+namespace Broker.Client.Queues.Consuming;
+
+/// <summary>
+/// A queue consumer's background loop. It routes the assigned partitions to sessions, divides the demand among those,
+/// sends acknowledgements and maintains locks. Guarded by the state's lock.
+/// </summary>
+internal sealed class ShareFetcher(
+    ClientOptions options, QueueState state, MetadataCache metadata, RecordDecoder decode)
+{
+    private static readonly TimeSpan MaxTick = TimeSpan.FromMilliseconds(100);
+
+    private readonly ConnectionPool _pool = new(options);
+    private readonly Dictionary<HostAndPort, ShareSession> _sessions = [];
+    private (ClusterSnapshot? Cluster, object? Assigned, object? Topics) _routed;
+    private Task _refreshing = Task.CompletedTask;
+    private bool _hasUnrouted;
+    private long _nextTick;
+    private long _nextRefresh;
+
+    public IReadOnlyList<TopicPartition> Assignment { get; private set; } = [];
+
+    public IEnumerable<SessionPartition> Partitions => _sessions.Values.SelectMany(each => each.Partitions.Values);
+
+    private TimeSpan Tick => state.LockDuration / 10 < MaxTick ? state.LockDuration / 10 : MaxTick;
+
+    /// <summary>Ends when the consumer is closed and so are its sessions, or when the token is cancelled.</summary>
+    public async Task RunAsync(CancellationToken abort)
+    {
+        try
+        {
+            while (Step() is { } wait)
+            {
+                foreach (ShareSession session in _sessions.Values)
+                    session.StartCalls();
+                await state.Signal.WaitAsync(wait, abort).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e)
+        {
+            lock (state.Lock)
+                state.Fail(state.FatalError = e);
+        }
+
+        lock (state.Lock)
+        {
+            foreach (ShareSession session in _sessions.Values)
+                session.Reset();
+            Assignment = [];
+        }
+
+        await _pool.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Returns how long to wait for the next step, or null at the end.</summary>
+    private TimeSpan? Step()
+    {
+        lock (state.Lock)
+        {
+            foreach (ShareSession session in _sessions.Values)
+            {
+                session.ApplyResults();
+                session.CheckConnection();
+            }
+
+            long now = options.Clock.GetTimestamp();
+            Route(now);
+            RefreshIfDue(now);
+            state.ReleaseUnread(now);
+            if (now >= _nextTick)
+                Maintain(now);
+            Send(now);
+            if (state.IsClosed && _sessions.Values.Count(session => session.Close(now)) == _sessions.Count)
+                return null;
+
+            _nextTick = Math.Min(_nextTick, now + Deadlines.Ticks(options, Tick));
+            long next = state.AcknowledgeAt is { } due && due > now ? Math.Min(due, _nextTick) : _nextTick;
+            return options.Clock.GetElapsedTime(now, next) + TimeSpan.FromMilliseconds(1);
+        }
+    }
+
+    private void Route(long now)
+    {
+        ClusterSnapshot cluster = metadata.Current;
+        if (_routed == (cluster, state.Assigned, state.Topics))
+            return;
+        (_routed, _hasUnrouted) = ((cluster, state.Assigned, state.Topics), false);
+        foreach ((HostAndPort address, ShareSession session) in _sessions)
+        {
+            foreach (SessionPartition partition in session.Partitions.Values)
+            {
+                partition.IsWanted = false;
+                if (cluster.AddressOfLeader(partition.Name) is { } leader && leader != address)
+                    partition.LoseLocks();
+            }
+        }
+
+        var names = state.Topics.ToLookup(cluster.IdOf);
+        List<TopicPartition> assignment = [];
+        foreach ((TopicId topic, int index) in state.Assigned)
+        {
+            TopicPartition name = new(names[topic].FirstOrDefault(""), index);
+            if (names.Contains(topic))
+                assignment.Add(name);
+            if (cluster.AddressOfLeader(name) is not { } leader)
+            {
+                _hasUnrouted = true;
+                continue;
+            }
+
+            if (!_sessions.TryGetValue(leader, out ShareSession? session))
+                _sessions.Add(leader, session = new(leader, state, _pool, metadata, decode));
+            if (session.Partitions.TryAdd((topic, index), new(state, topic, name)))
+                session.InterruptPoll(now);
+            session.Partitions[(topic, index)].IsWanted = true;
+        }
+
+        Assignment = assignment;
+    }
+
+    private void RefreshIfDue(long now)
+    {
+        if (!(state.NeedsMetadata || _hasUnrouted) || !_refreshing.IsCompleted || now < _nextRefresh || state.IsClosed)
+            return;
+        (state.NeedsMetadata, _nextRefresh) = (false, now + Deadlines.Ticks(options, MaxTick));
+        string[] topics = state.Topics;
+        _refreshing = Task.Run(async () =>
+        {
+            try
+            {
+                ClusterSnapshot cluster = await metadata.RefreshAsync(topics, default).ConfigureAwait(false);
+                foreach (string topic in topics.Where(cluster.Errors.ContainsKey))
+                    options.CreateLogger().WaitingForTopic(topic, ErrorText.MessageFor(cluster.Errors[topic]));
+            }
+            catch (Exception e) when (e is UnreachableException or RequestException or ObjectDisposedException)
+            {
+                // The request that needed the metadata fails again, and reports the cause.
+            }
+
+            state.Signal.Set();
+        });
+    }
+
+    private void Maintain(long now)
+    {
+        _nextTick = now + Deadlines.Ticks(options, Tick);
+        foreach (ShareSession session in _sessions.Values)
+        {
+            foreach ((var key, SessionPartition partition) in session.Partitions)
+            {
+                partition.Maintain(now);
+                if (partition is { IsWanted: false, IsInSession: false, Held.Count: 0 })
+                    session.Partitions.Remove(key);
+            }
+        }
+    }
+
+    private void Send(long now)
+    {
+        long shortfall = state.Shortfall, total = state.Demand.Total;
+        int backlogs = _sessions.Values.Count(each => each.HasBacklog && (each.IsFetching || each.CanFetch(now)));
+
+        // With less demand than brokers that have records, they take turns, and do not wait if they have run out.
+        bool takesTurns = total < backlogs;
+        long turns = shortfall - _sessions.Values.Count(each => each.HasBacklog && each.IsFetching
+            && options.Clock.GetElapsedTime(each.LastFetchAt, now) < options.SilenceLimit);
+        int records = (int)Math.Clamp(Math.Min(shortfall, total / Math.Max(1, backlogs)), 1, int.MaxValue);
+        foreach (ShareSession session in _sessions.Values.OrderBy(each => each.LastFetchAt))
+        {
+            bool needsTurn = takesTurns && session.HasBacklog;
+            bool fetches = shortfall > 0 && session.CanFetch(now) && (!needsTurn || turns-- > 0);
+            if (fetches || state.IsClosed || now >= state.AcknowledgeAt)
+                session.SendAcknowledgements(now);
+            if (fetches)
+                session.Fetch(records, needsTurn ? TimeSpan.Zero : state.Settings.MaxWait, now);
+            else if (total == 0 || state.IsClosed)
+                session.InterruptPoll(now);
+        }
+
+        if (!_sessions.Values.Any(session => session.HasUnsent))
+            state.AcknowledgeAt = null;
+    }
+}

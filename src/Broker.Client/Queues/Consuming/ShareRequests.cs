@@ -1,0 +1,90 @@
+using Broker.Protocol.Messages;
+
+namespace Broker.Client.Queues.Consuming;
+
+/// <summary>Builds the requests of a share session.</summary>
+internal static class ShareRequests
+{
+    // From this demand on, the broker may round it to whole batches.
+    private const int WholeBatchesFrom = 500;
+    private const sbyte BatchOptimized = 0;
+    private const sbyte RecordLimit = 1;
+
+    public static ShareFetchRequest Fetch(QueueState state, int epoch, int records, TimeSpan wait) => new()
+    {
+        GroupId = state.GroupId,
+        MemberId = state.MemberId,
+        ShareSessionEpoch = epoch,
+        MaxWaitMs = (int)wait.TotalMilliseconds,
+        MinBytes = 1,
+        MaxBytes = state.Settings.MaxBytes,
+        MaxRecords = records,
+        BatchSize = records,
+        ShareAcquireMode = records >= WholeBatchesFrom && state.Demand.Loops > 0 && state.Settings.MaxPrefetch > 0
+            ? BatchOptimized
+            : RecordLimit,
+    };
+
+    /// <summary>Adds the partitions that are not in the session to it, and removes the others.</summary>
+    public static void Toggle(ShareFetchRequest request, IEnumerable<SessionPartition> partitions)
+    {
+        foreach (var group in partitions.GroupBy(each => (each.Topic, each.IsInSession)))
+        {
+            if (group.Key.IsInSession)
+                request.ForgottenTopicsData.Add().TopicId = group.Key.Topic;
+            else
+                request.Topics.Add().TopicId = group.Key.Topic;
+            foreach (SessionPartition partition in group)
+            {
+                if (partition.IsInSession)
+                    request.ForgottenTopicsData[^1].Partitions.Add(partition.Name.Partition);
+                else
+                    request.Topics[^1].Partitions.Add().PartitionIndex = partition.Name.Partition;
+                partition.IsInSession = !partition.IsInSession;
+            }
+        }
+    }
+
+    /// <param name="sent">A sorted, non-empty list for each partition.</param>
+    public static ShareAcknowledgeRequest Acknowledge(
+        QueueState state, int epoch, List<RecordLock>[] sent, bool isRenewal)
+    {
+        ShareAcknowledgeRequest request = new()
+        {
+            GroupId = state.GroupId,
+            MemberId = state.MemberId,
+            ShareSessionEpoch = epoch,
+            IsRenewAck = isRenewal,
+        };
+        foreach (var byTopic in sent.GroupBy(records => records[0].Partition.Topic))
+        {
+            var topic = request.Topics.Add();
+            topic.TopicId = byTopic.Key;
+            foreach (List<RecordLock> records in byTopic)
+                AddRanges(topic.Partitions.Add(), records, isRenewal);
+        }
+
+        return request;
+    }
+
+    private static void AddRanges(
+        ShareAcknowledgeRequest.AcknowledgePartition partition, List<RecordLock> records, bool isRenewal)
+    {
+        partition.PartitionIndex = records[0].Partition.Name.Partition;
+        ShareAcknowledgeRequest.AcknowledgementBatch? range = null;
+        foreach (RecordLock record in records)
+        {
+            sbyte type = (sbyte)(isRenewal ? AckType.Renew : record.Type!.Value);
+            bool isUnread = record is { Type: AckType.Release, IsRead: false };
+            if (range is null || range.LastOffset + 1 != record.First || range.AcknowledgeTypes[0] != type
+                || range.IsUnread != isUnread)
+            {
+                range = partition.AcknowledgementBatches.Add();
+                (range.FirstOffset, range.IsUnread) = (record.First, isUnread);
+                range.AcknowledgeTypes.Add(type);
+            }
+
+            range.LastOffset = record.Last;
+        }
+    }
+}

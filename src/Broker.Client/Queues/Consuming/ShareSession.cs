@@ -1,0 +1,286 @@
+using Broker.Client.Connections;
+using Broker.Client.Metadata;
+using Broker.Client.Telemetry;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+
+namespace Broker.Client.Queues.Consuming;
+
+/// <summary>
+/// The share session with one broker. Requests are pipelined on one connection in epoch order, and their results are
+/// applied in that order. The session and its locks end with the connection. Guarded by the state's lock.
+/// </summary>
+/// <remarks>
+/// Acknowledgements are not piggybacked on fetches, because a long poll would delay their confirmation.
+/// </remarks>
+internal sealed class ShareSession(
+    HostAndPort address, QueueState state, ConnectionPool pool, MetadataCache metadata, RecordDecoder decode)
+{
+    private const int MaxAcknowledgementsInFlight = 2;
+    private const int ClosingEpoch = -1;
+    private const short FirstRenewVersion = 2;
+
+    private readonly ClientOptions _options = state.Options;
+    private readonly LeaderWatch _leaders = new(state.Options, pool, metadata);
+    private readonly Queue<Call> _calls = [];
+    private Backoff _backoff = new(state.Options);
+    private BrokerConnection? _connection;
+    private int _epoch;
+    private bool _isPolling;
+
+    public Dictionary<(TopicId Topic, int Index), SessionPartition> Partitions { get; } = [];
+
+    /// <summary>No fetch is sent before this time, after a failure or when throttled.</summary>
+    public long NotBefore { get; private set; }
+
+    public long LastFetchAt { get; private set; }
+
+    /// <summary>Whether the last fetch returned records.</summary>
+    public bool HasBacklog { get; private set; }
+
+    public bool IsFetching { get; private set; }
+
+    public bool IsBusy => _calls.Count > 0;
+
+    public bool HasUnsent => Partitions.Values.Any(each => each.HasUnsent(false) || each.HasUnsent(true));
+
+    public bool CanFetch(long now) => !IsFetching && now >= NotBefore && Partitions.Values.Any(p => IsDue(p, now));
+
+    /// <summary>Starts the requests that were planned. Called by the fetcher's loop, outside the lock.</summary>
+    public void StartCalls()
+    {
+        foreach (Call call in _calls.Where(call => call.Result is null))
+        {
+            call.Result = call.Start();
+            call.Result.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(state.Signal.Set);
+        }
+    }
+
+    public void ApplyResults()
+    {
+        try
+        {
+            while (_calls.TryPeek(out Call? call) && call.Result is { IsCompleted: true } result)
+            {
+                result.GetAwaiter().GetResult().Invoke();
+                _calls.Dequeue();
+            }
+        }
+        catch (Exception e) when (e is UnreachableException or RequestException)
+        {
+            Reset();
+            (NotBefore, state.NeedsMetadata) = (Deadlines.After(_options, _backoff.Next()), true);
+            Report(e);
+        }
+    }
+
+    public void Fetch(int records, TimeSpan wait, long now)
+    {
+        (IsFetching, LastFetchAt) = (true, now);
+        if (_connection is not { } connection)
+        {
+            Plan([], TimeSpan.Zero, ConnectAsync);
+            return;
+        }
+
+        ShareFetchRequest request = ShareRequests.Fetch(state, NextEpoch(), records, wait);
+        ShareRequests.Toggle(request, Partitions.Values.Where(each => each.IsInSession != IsDue(each, now)));
+        var known = Partitions.ToDictionary();
+        Plan([], wait, async token =>
+        {
+            // The buffer is released as soon as the records are deserialized.
+            var (response, buffer) = await connection.SendPooledAsync(request, _options.RequestTimeout + wait, token)
+                .ConfigureAwait(false);
+            long received = _options.Clock.GetTimestamp();
+            AcquiredRecords[] acquired =
+            [
+                .. from topic in response.Responses
+                   from data in topic.Partitions
+                   where known.ContainsKey((topic.TopicId, data.PartitionIndex))
+                   select AcquiredRecords.Read(known[(topic.TopicId, data.PartitionIndex)], data, decode),
+            ];
+            buffer.Release();
+            return () => Apply(response, acquired, received);
+        });
+        _isPolling = wait > TimeSpan.Zero;
+    }
+
+    public void SendAcknowledgements(long now)
+    {
+        foreach (bool isRenewal in (ReadOnlySpan<bool>)[true, false])
+        {
+            if (_calls.Count - (IsFetching ? 1 : 0) >= MaxAcknowledgementsInFlight)
+                return;
+            List<RecordLock>[] sent =
+            [
+                .. Partitions.Values.Where(each => each.HasUnsent(isRenewal))
+                    .Select(each => each.TakeUnsent(isRenewal)).Where(records => records.Count > 0),
+            ];
+            if (sent.Length > 0 && isRenewal && _connection!.VersionOf(ApiKey.ShareAcknowledge) < FirstRenewVersion)
+                Array.ForEach(sent, each => each[0].Partition.Apply(each, ErrorCode.UnsupportedVersion, null, now));
+            else if (sent.Length > 0)
+                Acknowledge(sent, isRenewal, NextEpoch(), now);
+        }
+    }
+
+    /// <summary>Our broker ends a long poll when another request follows it; Apache Kafka waits it out.</summary>
+    public void InterruptPoll(long now)
+    {
+        if (_isPolling)
+            Acknowledge([], isRenewal: false, NextEpoch(), now);
+    }
+
+    /// <summary>Takes the next step toward closing the session, which releases its locks. True when done.</summary>
+    public bool Close(long now)
+    {
+        if (_epoch != 0 && !IsBusy && !HasUnsent)
+        {
+            foreach (SessionPartition partition in Partitions.Values)
+                partition.LoseLocks();
+            Acknowledge([], isRenewal: false, ClosingEpoch, now);
+            _epoch = 0;
+        }
+
+        return _connection is null || (_epoch == 0 && !IsBusy);
+    }
+
+    public void Reset()
+    {
+        _connection?.Close(new UnreachableException($"the share session with {address} has ended"));
+        (_connection, _epoch, IsFetching, _isPolling, HasBacklog) = (null, 0, false, false, false);
+        foreach (List<RecordLock> records in _calls.SelectMany(call => call.Finals))
+            records[0].Partition.Apply(records, ErrorCode.NetworkException, null, null);
+        _calls.Clear();
+        foreach (SessionPartition partition in Partitions.Values)
+        {
+            partition.IsInSession = false;
+            partition.LoseLocks();
+        }
+    }
+
+    /// <summary>Notices a lost connection while no request is in flight.</summary>
+    public void CheckConnection()
+    {
+        if (_connection is { IsBroken: true } && !IsBusy)
+            Reset();
+    }
+
+    private static bool IsDue(SessionPartition partition, long now) => partition.IsWanted && now >= partition.NotBefore;
+
+    private int NextEpoch()
+    {
+        int epoch = _epoch;
+        _epoch = epoch == int.MaxValue ? 1 : epoch + 1;
+        return epoch;
+    }
+
+    private void Plan(List<RecordLock>[] finals, TimeSpan wait, Func<CancellationToken, Task<Action>> send)
+    {
+        TopicPartition[] watched = [.. Partitions.Values.Select(partition => partition.Name)];
+        _calls.Enqueue(new(finals, () => _leaders.WaitAsync(address, watched, wait, send, CancellationToken.None)));
+        _isPolling = false;
+    }
+
+    private async Task<Action> ConnectAsync(CancellationToken token)
+    {
+        BrokerConnection connection = await pool.GetAsync(address, token).ConfigureAwait(false);
+        return () => (_connection, IsFetching) = (connection, false);
+    }
+
+    private void Acknowledge(List<RecordLock>[] sent, bool isRenewal, int epoch, long now)
+    {
+        ShareAcknowledgeRequest request = ShareRequests.Acknowledge(state, epoch, sent, isRenewal);
+        BrokerConnection connection = _connection!;
+        Plan(isRenewal ? [] : sent, TimeSpan.Zero, async token =>
+        {
+            var response = await connection.SendAsync(request, _options.RequestTimeout + state.Settings.MaxWait, token)
+                .ConfigureAwait(false);
+            return () => Apply(response, sent, isRenewal ? now : null);
+        });
+    }
+
+    private void Apply(ShareFetchResponse response, AcquiredRecords[] partitions, long received)
+    {
+        Check(response.ErrorCode, response.ErrorMessage, response.ThrottleTimeMs, response.AcquisitionLockTimeoutMs);
+        (IsFetching, _isPolling, HasBacklog) = (false, false, partitions.Any(each => each.Locks.Count > 0));
+        long expiresAt = received + Deadlines.Ticks(_options, state.LockDuration), now = _options.Clock.GetTimestamp();
+        foreach ((SessionPartition partition, var data, List<RecordLock> locks, Exception? corruption) in partitions)
+        {
+            foreach (RecordLock record in locks)
+            {
+                (record.Since, record.ExpiresAt) = (now, expiresAt);
+                partition.Add(record);
+            }
+
+            if (corruption is not null)
+                state.Fail(corruption);
+            if (data.ErrorCode == ErrorCode.None)
+                continue;
+            metadata.Hint(partition.Name, data.CurrentLeader.LeaderId, data.CurrentLeader.LeaderEpoch, null);
+            partition.NotBefore = Deadlines.After(_options, _backoff.Next());
+            CheckLeader(partition, data.ErrorCode);
+            Report(new RequestException(data.ErrorCode, $"{partition.Name} can't be read", data.ErrorMessage)
+            {
+                Partition = partition.Name,
+            });
+        }
+
+        if (Partitions.Values.All(each => each.NotBefore <= LastFetchAt))
+            _backoff = new(_options);
+        if (HasBacklog)
+            state.NotifyReaders();
+    }
+
+    private void Apply(ShareAcknowledgeResponse response, List<RecordLock>[] sent, long? renewedAt)
+    {
+        Check(response.ErrorCode, response.ErrorMessage, response.ThrottleTimeMs, response.AcquisitionLockTimeoutMs);
+        var results = response.Responses.SelectMany(topic => topic.Partitions, (topic, data) => (topic.TopicId, data))
+            .ToLookup(each => (each.TopicId, each.data.PartitionIndex), each => each.data);
+        long? renewedUntil = renewedAt + Deadlines.Ticks(_options, state.LockDuration);
+        foreach (List<RecordLock> records in sent)
+        {
+            SessionPartition partition = records[0].Partition;
+            var result = results[(partition.Topic, partition.Name.Partition)].FirstOrDefault();
+            ErrorCode code = result?.ErrorCode ?? ErrorCode.UnknownServerError;
+            partition.Apply(records, code, result?.ErrorMessage, renewedUntil);
+            CheckLeader(partition, code);
+        }
+    }
+
+    private void Check(ErrorCode code, string? message, int throttleMs, int lockMs)
+    {
+        if (code != ErrorCode.None)
+            throw new RequestException(code, $"share group '{state.GroupId}' can't read from {address}", message);
+        if (lockMs > 0)
+            state.LockDuration = TimeSpan.FromMilliseconds(lockMs);
+        if (throttleMs > 0)
+        {
+            NotBefore = Deadlines.After(_options, TimeSpan.FromMilliseconds(throttleMs));
+            ClientMetrics.Throttled(address, throttleMs);
+        }
+    }
+
+    private void CheckLeader(SessionPartition partition, ErrorCode code)
+    {
+        state.NeedsMetadata |= Retriable.AsksForMetadata(code);
+        if (code is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownTopicId)
+            partition.LoseLocks();
+    }
+
+    private void Report(Exception error)
+    {
+        bool needsNewSession = (error as RequestException)?.Code is ErrorCode.ShareSessionNotFound
+            or ErrorCode.InvalidShareSessionEpoch or ErrorCode.ShareSessionLimitReached or ErrorCode.FencedStateEpoch;
+        if (needsNewSession || Retriable.Is(error))
+            state.Warn("fetch", $"{error.Message}; retrying");
+        else
+            state.Fail(error);
+    }
+
+    /// <summary>A request. Its result is the action that applies the response.</summary>
+    private sealed record Call(List<RecordLock>[] Finals, Func<Task<Action>> Start)
+    {
+        public Task<Action>? Result { get; set; }
+    }
+}

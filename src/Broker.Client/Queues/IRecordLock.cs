@@ -1,0 +1,18 @@
+namespace Broker.Client;
+
+/// <summary>The lock on one delivery of a record. Thread-safe.</summary>
+public interface IRecordLock
+{
+    /// <summary>Cancelled when the consumer finds that the lock ended before the record was acknowledged.</summary>
+    CancellationToken Lost { get; }
+
+    /// <summary>Whether the record was accepted, released or rejected, with or without confirmation.</summary>
+    bool IsAcknowledged { get; }
+
+    /// <summary>Adds an acknowledgement to the next batch. Repeating it has no effect.</summary>
+    /// <exception cref="InvalidOperationException">The record was already acknowledged in another way.</exception>
+    void Acknowledge(AckType type);
+
+    /// <summary>As <see cref="Acknowledge"/>, but sends the batch without lingering and returns the outcome.</summary>
+    Task<AckResult> AcknowledgeAsync(AckType type);
+}

@@ -1,0 +1,192 @@
+using Broker.Client.Administration;
+using Broker.Client.Connections;
+using Broker.Client.Groups;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+
+namespace Broker.Client.Queues;
+
+/// <summary>Administers share groups. A refused call throws <see cref="RequestException"/>. Thread-safe.</summary>
+public sealed class QueueClient
+{
+    private const string DeadLetterConfig = "errors.deadletterqueue.topic.name";
+
+    private readonly BrokerClient _client;
+    private readonly ClientOptions _options;
+    private readonly CoordinatorCalls _coordinators;
+    private readonly OffsetResets _resets;
+
+    internal QueueClient(BrokerClient client, ClientOptions options, ConnectionPool pool)
+    {
+        (_client, _options) = (client, options);
+        _coordinators = new(options, pool, client.Admin);
+        _resets = new(client.Admin, _coordinators, new LogBounds(options, pool, client.Admin));
+    }
+
+    /// <summary>The share groups of all brokers that respond.</summary>
+    public async Task<GroupSurvey> ListAsync(CancellationToken token = default)
+    {
+        GroupSurvey all = await _client.Groups.ListAsync(token).ConfigureAwait(false);
+        return all with { Groups = [.. all.Groups.Where(group => group.ProtocolType == "share")] };
+    }
+
+    /// <summary>Fails with <see cref="ErrorCode.GroupIdNotFound"/> if no share group has this id.</summary>
+    public async Task<QueueDescription> DescribeAsync(string group, CancellationToken token = default)
+    {
+        QueueDescription found = await DescribeMembersAsync(group, "can't be described", token).ConfigureAwait(false);
+        return found with { Partitions = await ListOffsetsAsync(group, token).ConfigureAwait(false) };
+    }
+
+    /// <summary>The group's progress, sorted by topic and partition.</summary>
+    public async Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default)
+    {
+        DescribeShareGroupOffsetsRequest request = new();
+        request.Groups.Add(new() { GroupId = group, Topics = null });
+        var (response, _) = await CallAsync(
+            group, "can't be described", request, r => (r.Groups[0].ErrorCode, r.Groups[0].ErrorMessage), token)
+            .ConfigureAwait(false);
+        return
+        [
+            .. from topic in response.Groups[0].Topics.OrderBy(each => each.TopicName, StringComparer.Ordinal)
+               from partition in topic.Partitions.OrderBy(each => each.PartitionIndex)
+               select ProgressOf(topic.TopicName, partition),
+        ];
+    }
+
+    /// <summary>The effective share group configs, including defaults. The group need not exist.</summary>
+    public async Task<IReadOnlyList<ConfigEntry>> DescribeConfigsAsync(string group, CancellationToken token = default)
+    {
+        var all = await _client.Configs.DescribeAsync(ConfigResourceType.Group, group, token).ConfigureAwait(false);
+        return [.. all.Where(config => config.Name.Split('.')[0] is "share" or "errors")];
+    }
+
+    /// <summary>Sets these group configs and keeps all others. Null resets one. The group need not exist.</summary>
+    public Task ConfigureAsync(
+        string group, IReadOnlyDictionary<string, string?> configs, CancellationToken token = default) =>
+        _client.Configs.AlterAsync(ConfigResourceType.Group, group, configs, token);
+
+    /// <summary>Computes the offsets for <see cref="ResetAsync"/>, limited to each partition's range.</summary>
+    public async Task<IReadOnlyList<OffsetReset>> PlanResetAsync(
+        string group, string topic, StartPosition to, CancellationToken token = default)
+    {
+        GroupDescription described = await DescribeAsGroupAsync(group, token).ConfigureAwait(false);
+        return await _resets.PlanAsync(described, topic, to, token).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Sets the start offsets of a group without members, and discards its acknowledgements and delivery counts in
+    /// those partitions. Creates the group if necessary. After a failure, some partitions may have been reset.
+    /// </summary>
+    public async Task ResetAsync(string group, IReadOnlyList<OffsetReset> resets, CancellationToken token = default)
+    {
+        AlterShareGroupOffsetsRequest request = new() { GroupId = group };
+        foreach (var byTopic in resets.GroupBy(reset => reset.Partition.Topic))
+        {
+            var topic = request.Topics.Add();
+            topic.TopicName = byTopic.Key;
+            foreach (OffsetReset each in byTopic)
+                topic.Partitions.Add(new() { PartitionIndex = each.Partition.Partition, StartOffset = each.To.Value });
+        }
+
+        var (response, _) = await CallAsync(group, "can't be reset", request, r => (r.ErrorCode, r.ErrorMessage), token)
+            .ConfigureAwait(false);
+        foreach (var (topic, each) in response.Responses.SelectMany(topic => topic.Partitions, ValueTuple.Create))
+        {
+            string failed = $"share group '{group}': resetting {topic.TopicName}-{each.PartitionIndex} failed";
+            AdminClient.ThrowIfFailed(each.ErrorCode, failed, each.ErrorMessage);
+        }
+    }
+
+    /// <summary>Deletes one topic's delivery state from a group without members.</summary>
+    public Task DeleteOffsetsAsync(string group, string topic, CancellationToken token = default)
+    {
+        DeleteShareGroupOffsetsRequest request = new() { GroupId = group };
+        request.Topics.Add().TopicName = topic;
+        return CallAsync(group, $"can't delete its offsets of topic '{topic}'", request, ErrorOf, token);
+
+        static (ErrorCode, string?) ErrorOf(DeleteShareGroupOffsetsResponse response) =>
+            response is { ErrorCode: ErrorCode.None, Responses: [var only] }
+                ? (only.ErrorCode, only.ErrorMessage)
+                : (response.ErrorCode, response.ErrorMessage);
+    }
+
+    /// <summary>Deletes a share group without members, with its delivery state. Refuses a consumer group.</summary>
+    public async Task DeleteAsync(string group, CancellationToken token = default)
+    {
+        await DescribeMembersAsync(group, "was not deleted", token).ConfigureAwait(false);
+        await _client.Groups.DeleteAsync(group, token).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Sends the group's current dead letters back to their topics, without their dead-letter, delay and expiry
+    /// headers. It resumes where the last run ended, using <c>GROUP.redrive</c> as consumer group and transactional id.
+    /// </summary>
+    public async Task<RedriveResult> RedriveAsync(
+        string group, RedriveOptions? options = null, CancellationToken token = default)
+    {
+        options ??= new();
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        ArgumentOutOfRangeException.ThrowIfNegative(options.MaxRecords ?? 0, nameof(options.MaxRecords));
+        string failed = $"share group '{group}' can't be redriven";
+        string? source = options.DeadLetterTopic ?? (await DescribeConfigsAsync(group, token).ConfigureAwait(false))
+            .FirstOrDefault(config => config.Name == DeadLetterConfig)?.Value;
+        if (string.IsNullOrEmpty(source))
+            throw new RequestException(ErrorCode.InvalidConfig, failed, $"it has no {DeadLetterConfig}");
+        if (source == options.TargetTopic)
+            throw new RequestException(ErrorCode.InvalidRequest, failed, "the target is the dead-letter topic itself");
+        return await new Redrive(_client, _options, group, source, options).RunAsync(token).ConfigureAwait(false);
+    }
+
+    private static QueueProgress ProgressOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition partition)
+    {
+        bool isKnown = partition.ErrorCode == ErrorCode.None;
+        return new(
+            new(topic, partition.PartitionIndex),
+            Known(partition.StartOffset) is { } start ? new Offset(start) : null,
+            Known(partition.Lag),
+            Known(partition.InFlight),
+            Known(partition.Delayed),
+            Known(partition.OldestAgeMs) is { } age ? TimeSpan.FromMilliseconds(age) : null,
+            partition.ErrorMessage is { Length: > 0 } message ? message
+                : isKnown ? null : ErrorText.MessageFor(partition.ErrorCode));
+
+        long? Known(long value) => isKnown && value >= 0 ? value : null;
+    }
+
+    private async Task<GroupDescription> DescribeAsGroupAsync(string group, CancellationToken token)
+    {
+        QueueDescription queue = await DescribeAsync(group, token).ConfigureAwait(false);
+        var starts = queue.Partitions.Select(each => new GroupProgress(each.Partition, each.StartOffset, null, null));
+        return new(group, queue.State, "share", "", queue.Coordinator, queue.Members, [.. starts]);
+    }
+
+    private async Task<QueueDescription> DescribeMembersAsync(string group, string failed, CancellationToken token)
+    {
+        ShareGroupDescribeRequest request = new() { GroupIds = { group } };
+        var (response, coordinator) = await CallAsync(
+            group, failed, request, r => (r.Groups[0].ErrorCode, r.Groups[0].ErrorMessage), token)
+            .ConfigureAwait(false);
+        IEnumerable<MemberDescription> members =
+            from member in response.Groups[0].Members.OrderBy(each => each.MemberId, StringComparer.Ordinal)
+            let assigned = member.Assignment.TopicPartitions
+                .SelectMany(topic => topic.Partitions, (topic, index) => new TopicPartition(topic.TopicName, index))
+            select new MemberDescription(member.MemberId, null, member.ClientId, member.ClientHost, [.. assigned]);
+        return new(group, response.Groups[0].GroupState, coordinator, [.. members], []);
+    }
+
+    private async Task<(TResponse Response, BrokerId Coordinator)> CallAsync<TResponse>(
+        string group,
+        string failed,
+        IRequestFor<TResponse> request,
+        Func<TResponse, (ErrorCode Code, string? Message)> errorOf,
+        CancellationToken token)
+        where TResponse : class, IResponse, new()
+    {
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        var result = await _coordinators.AskAsync(group, request, r => errorOf(r).Code, token).ConfigureAwait(false);
+        string? detail = result.Error == ErrorCode.NonEmptyGroup ? Remedy.ForMembers
+            : result.Response is { } response ? errorOf(response).Message : result.Detail;
+        return ((result with { Detail = detail }).OrThrow($"share group '{group}' {failed}"), result.Coordinator);
+    }
+}

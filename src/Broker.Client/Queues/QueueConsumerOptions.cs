@@ -1,0 +1,40 @@
+namespace Broker.Client;
+
+/// <summary>
+/// How a queue consumer fetches and renews. Immutable. The start position, lock duration, retries, dead letters and
+/// isolation level are configs of the group.
+/// </summary>
+public sealed record QueueConsumerOptions
+{
+    /// <summary>The share group. Required.</summary>
+    public string? GroupId { get; init; }
+
+    /// <summary>
+    /// The consumer fetches ahead what its loops process in 100 ms, up to about this many records. Default 2,000.
+    /// </summary>
+    public int MaxPrefetch { get; init; } = 2000;
+
+    /// <summary>How long to keep renewing the lock of a record after returning it. Default 0: no renewal.</summary>
+    public TimeSpan AutoRenewFor { get; init; }
+
+    /// <summary>The size of a fetch response, and of unread records before prefetching stops. Default 8 MiB.</summary>
+    public int MaxBytes { get; init; } = 8 << 20;
+
+    /// <summary>How long a fetch waits for records. Default 500 ms.</summary>
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The longest time between heartbeats; the group may ask for less. Default 1 s.</summary>
+    public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    internal QueueConsumerOptions Validated()
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(GroupId);
+        ArgumentOutOfRangeException.ThrowIfNegative(MaxPrefetch);
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxBytes, 1);
+        OptionChecks.Duration(MaxWait);
+        OptionChecks.Duration(HeartbeatInterval);
+        if (AutoRenewFor != TimeSpan.Zero)
+            OptionChecks.Duration(AutoRenewFor);
+        return this;
+    }
+}

@@ -1,0 +1,19 @@
+using Broker.Model;
+
+namespace Broker.Client.Queues;
+
+/// <summary>A share group's progress in one partition. A value is null if the broker did not report it.</summary>
+/// <param name="StartOffset">All earlier records are finished. Null until the first fetch or reset.</param>
+/// <param name="Backlog">Unfinished records, including those in flight and delayed.</param>
+/// <param name="InFlight">Records that are locked by consumers.</param>
+/// <param name="Delayed">Records that wait for their delivery time or a retry backoff.</param>
+/// <param name="OldestAge">The age of the oldest unfinished record.</param>
+/// <param name="Error">A problem with the partition, such as a missing leader.</param>
+public sealed record QueueProgress(
+    TopicPartition Partition,
+    Offset? StartOffset,
+    long? Backlog,
+    long? InFlight,
+    long? Delayed,
+    TimeSpan? OldestAge,
+    string? Error);

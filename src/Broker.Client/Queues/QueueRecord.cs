@@ -1,0 +1,60 @@
+using Broker.Model;
+
+namespace Broker.Client;
+
+/// <summary>
+/// A record that is locked for this consumer until it is accepted, released or rejected, or the lock expires. It may be
+/// kept after its loop iteration, and acknowledged in any order and from any thread.
+/// </summary>
+public sealed class QueueRecord<TKey, TValue>(
+    ConsumedRecord<TKey, TValue> record, int deliveryCount, IRecordLock recordLock)
+{
+    /// <summary>The record without its lock. If there is an <see cref="Error"/>, key and value are defaults.</summary>
+    public ConsumedRecord<TKey, TValue> Record => record;
+
+    public TopicPartition Partition => record.Partition;
+
+    public Offset Offset => record.Offset;
+
+    public DateTimeOffset Timestamp => record.Timestamp;
+
+    public IReadOnlyList<KeyValuePair<string, byte[]?>> Headers => record.Headers;
+
+    /// <exception cref="RecordDeserializationException">See <see cref="Error"/>.</exception>
+    public TKey Key => Error is null ? record.Key : throw Error;
+
+    /// <exception cref="RecordDeserializationException">See <see cref="Error"/>.</exception>
+    public TValue Value => Error is null ? record.Value : throw Error;
+
+    /// <summary>The raw bytes and the cause, if deserialization failed. Reject or release such a record.</summary>
+    public RecordDeserializationException? Error { get; init; }
+
+    /// <summary>1 for the first delivery. A delivery that a failover interrupted may not be counted.</summary>
+    public int DeliveryCount => deliveryCount;
+
+    public IRecordLock Lock => recordLock;
+
+    /// <inheritdoc cref="AckType.Accept"/>
+    public void Accept() => recordLock.Acknowledge(AckType.Accept);
+
+    /// <inheritdoc cref="AckType.Release"/>
+    public void Release() => recordLock.Acknowledge(AckType.Release);
+
+    /// <inheritdoc cref="AckType.Reject"/>
+    public void Reject() => recordLock.Acknowledge(AckType.Reject);
+
+    /// <summary>Accepts the record and returns the outcome. The token cancels only the wait.</summary>
+    public Task<AckResult> AcceptAsync(CancellationToken token = default) => SendAsync(AckType.Accept, token);
+
+    /// <summary>Releases the record and returns the outcome. The token cancels only the wait.</summary>
+    public Task<AckResult> ReleaseAsync(CancellationToken token = default) => SendAsync(AckType.Release, token);
+
+    /// <summary>Rejects the record and returns the outcome. The token cancels only the wait.</summary>
+    public Task<AckResult> RejectAsync(CancellationToken token = default) => SendAsync(AckType.Reject, token);
+
+    /// <summary>Restarts the lock's timeout and returns the outcome. The token cancels only the wait.</summary>
+    public Task<AckResult> RenewAsync(CancellationToken token = default) => SendAsync(AckType.Renew, token);
+
+    private Task<AckResult> SendAsync(AckType type, CancellationToken token) =>
+        recordLock.AcknowledgeAsync(type).WaitAsync(token);
+}
