@@ -21,7 +21,7 @@ internal sealed class PeerChannel(
 
     public string Address => connection.Remote;
 
-    public PeerActivity Activity { get; } = new(context.Time);
+    public PeerActivity Activity { get; } = new(context.Time, connection);
 
     public TimeSpan Silence => Activity.Silence;
 

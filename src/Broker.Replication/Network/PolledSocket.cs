@@ -42,6 +42,22 @@ public sealed class PolledSocket : IDisposable
         }
     }
 
+    /// <summary>Whether received bytes are waiting in the kernel. Any thread.</summary>
+    public bool HasUnreadData
+    {
+        get
+        {
+            try
+            {
+                return _socket.Available > 0;
+            }
+            catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+            {
+                return false;
+            }
+        }
+    }
+
     /// <summary>Receives at least one byte, or none at the end of the stream. An empty buffer waits for data.</summary>
     public ValueTask<int> ReceiveAsync(Memory<byte> into, CancellationToken token = default) =>
         _poller is null ? _socket.ReceiveAsync(into, SocketFlags.None, token) : ReceivePolledAsync(into, token);

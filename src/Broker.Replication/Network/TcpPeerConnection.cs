@@ -27,6 +27,8 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
 
     public string Remote { get; } = remote;
 
+    public bool HasUnreadData => socket.HasUnreadData;
+
     public async ValueTask SendAsync(IReadOnlyList<PeerFrame> frames, CancellationToken token)
     {
         try

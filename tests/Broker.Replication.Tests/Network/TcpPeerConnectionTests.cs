@@ -11,6 +11,23 @@ public sealed class TcpPeerConnectionTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    [Fact]
+    public async Task Data_is_unread_from_its_arrival_until_it_is_received()
+    {
+        (IPeerConnection sender, IPeerConnection receiver) = await ConnectAsync();
+        await using (sender)
+        await using (receiver)
+        {
+            Assert.False(receiver.HasUnreadData);
+            await sender.SendAsync([new PeerFrame().Begin(PeerFrameKind.Beat).Seal()], Token);
+            await Eventually.BecomesTrue(() => receiver.HasUnreadData);
+            (await receiver.ReceiveAsync(Limit, Token))!.Value.Release();
+            Assert.False(receiver.HasUnreadData);
+        }
+
+        Assert.False(receiver.HasUnreadData);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
