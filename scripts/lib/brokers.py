@@ -112,7 +112,7 @@ class Process:
     def start(self, settings=()):
         if self.pid is not None:
             raise ClusterError(f"broker {self.number} is already running (pid {self.pid})")
-        command = [BROKER, "serve", "--config", self.config_file]
+        command = [*self.cluster.launcher, "serve", "--config", self.config_file]
         for setting in settings:
             command += ["--set", setting]
         if os.path.exists(self.cluster.boot_file):
@@ -180,6 +180,7 @@ class Cluster:
 
     def __init__(self, folder):
         self.folder = os.path.realpath(folder)
+        self.launcher = [BROKER]
         self.boot_file = os.path.join(self.folder, "boot-id")
         names = os.listdir(self.folder) if os.path.isdir(self.folder) else []
         numbers = sorted(int(name[7:-5]) for name in names if name.startswith("broker-") and name.endswith(".json"))
@@ -227,7 +228,7 @@ class Cluster:
         """Every broker is there, every partition has a leader, and all replicas are in sync; of what brokers say."""
         try:
             asked = subprocess.run(
-                [BROKER, "cluster", "status", "-b", self.bootstrap, "--format", "json"],
+                [*self.launcher, "cluster", "status", "-b", self.bootstrap, "--format", "json"],
                 capture_output=True, text=True, timeout=30, check=False)
         except subprocess.TimeoutExpired:
             return False

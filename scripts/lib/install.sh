@@ -47,6 +47,13 @@ need_prometheus() {
     command -v promtool >/dev/null || need_packages promtool
 }
 
+# Like Prometheus. The benchmarks start their own nodes.
+need_rabbitmq() {
+    [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] && return
+    [ ! -d /run/systemd/system ] || as_root systemctl mask rabbitmq-server.service >&2
+    need_packages rabbitmq-server
+}
+
 # What breaks networks, clocks and disks.
 need_chaos_tools() {
     command -v ip >/dev/null && command -v nft >/dev/null && command -v mkfs.ext4 >/dev/null \

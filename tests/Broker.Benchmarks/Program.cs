@@ -4,6 +4,7 @@ using Broker.Benchmarks.Disks;
 using Broker.Benchmarks.Groups;
 using Broker.Benchmarks.Metadata;
 using Broker.Benchmarks.Quorum;
+using Broker.Benchmarks.Rabbit;
 using Broker.Benchmarks.Replication;
 using Broker.Benchmarks.Sdk;
 
@@ -42,6 +43,10 @@ if (args is ["sdk", "throughput", string servers, string count])
     return await ThroughputComparison.RunAsync(servers, int.Parse(count));
 if (args is ["sdk", "failover", string brokers, .. string[] processIds])
     return await FailoverComparison.RunAsync(brokers, [.. processIds.Select(int.Parse)]);
+
+// Load for RabbitMQ: started by scripts/bench.
+if (args is ["rabbitmq", .. string[] rabbit])
+    return await RabbitLoad.RunAsync(rabbit);
 
 // What a disk does, likewise.
 if (args is ["flush-layout", .. string[] rest])

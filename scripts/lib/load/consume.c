@@ -27,9 +27,9 @@ static rd_kafka_t *assign_all(int *partitions) {
     rd_kafka_poll_set_consumer(client);
     *partitions = count_partitions(client);
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(*partitions);
-    for (int i = 0; i < *partitions; i++)
+    for (int i = 0; i < (options.subscribe ? 1 : *partitions); i++)
         rd_kafka_topic_partition_list_add(list, options.topic, i)->offset = RD_KAFKA_OFFSET_BEGINNING;
-    rd_kafka_resp_err_t code = rd_kafka_assign(client, list);
+    rd_kafka_resp_err_t code = options.subscribe ? rd_kafka_subscribe(client, list) : rd_kafka_assign(client, list);
     if (code) fail("assign: %s", rd_kafka_err2str(code));
     rd_kafka_topic_partition_list_destroy(list);
     readers = calloc(*partitions, sizeof *readers);
@@ -58,7 +58,8 @@ static double read_all(rd_kafka_t *client, int partitions, void (*take)(const rd
         for (long i = 0; i < count; i++) {
             rd_kafka_message_t *message = messages[i];
             if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-                at_end += !readers[message->partition].at_end;
+                if (!readers[message->partition].at_end && ++at_end == partitions && options.subscribe)
+                    fputs("ready\n", stderr);
                 readers[message->partition].at_end = true;
             } else if (message->err) {
                 fprintf(stderr, "load: partition %" PRId32 ": %s\n", message->partition,
@@ -75,7 +76,9 @@ static double read_all(rd_kafka_t *client, int partitions, void (*take)(const rd
 }
 
 static long bytes;
+static double first_record_at;
 static void count_bytes(const rd_kafka_message_t *message) {
+    if (found.read == 1) first_record_at = now();
     bytes += message->len;
     note_time(message->partition);
 }
@@ -89,6 +92,7 @@ int consume(void) {
     printf("{\"mode\":\"consume\",\"topic\":\"%s\",\"msgs\":%ld,\"secs\":%.2f,\"msgs_s\":%.0f,\"mb_s\":%.1f,"
            "\"client_cpu_us_per_record\":%.2f", options.topic, found.read, seconds, found.read / seconds,
            bytes / seconds / 1e6, found.read ? (own_cpu() - cpu) / found.read * 1e6 : 0);
+    if (found.read) printf(",\"msgs_s_after_first\":%.0f", found.read / (started + seconds - first_record_at));
     print_broker_cpu(before, found.read);
     printf("}\n");
     return found.read >= options.records ? 0 : 1;

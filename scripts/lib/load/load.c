@@ -28,6 +28,7 @@ static const char USAGE[] =
     "  -a ACKS             0, 1 or all (all)\n"
     "  -P PARTITION        this partition only; else the client's partitioner\n"
     "  --spread            round-robin over the partitions\n"
+    "  --subscribe         consume: as a member of -X group.id; prints \"ready\" to stderr once it has caught up\n"
     "  -i                  idempotent producer\n"
     "  --transaction N     produce: N records in each transaction, one after the other\n"
     "  -X KEY=VALUE        a setting of librdkafka (may be repeated)\n"
@@ -178,14 +179,17 @@ static void read_pids(char *text) {
 }
 
 static void read_arguments(int argc, char **argv) {
-    enum { CONTENT = 256, AFTER, DEADLINE, HISTOGRAM, STRICT, PARTITIONS, REPLICAS, CONFIG, TIMES, SPREAD, TRANSACTION };
+    enum {
+        CONTENT = 256, AFTER, DEADLINE, HISTOGRAM, STRICT, PARTITIONS, REPLICAS, CONFIG, TIMES, SPREAD, TRANSACTION,
+        SUBSCRIBE,
+    };
     static const struct option longs[] = {
         {"content", required_argument, NULL, CONTENT}, {"after", required_argument, NULL, AFTER},
         {"deadline", required_argument, NULL, DEADLINE}, {"histogram", no_argument, NULL, HISTOGRAM},
         {"strict", no_argument, NULL, STRICT}, {"partitions", required_argument, NULL, PARTITIONS},
         {"replicas", required_argument, NULL, REPLICAS}, {"config", required_argument, NULL, CONFIG},
         {"times", required_argument, NULL, TIMES}, {"spread", no_argument, NULL, SPREAD},
-        {"transaction", required_argument, NULL, TRANSACTION},
+        {"transaction", required_argument, NULL, TRANSACTION}, {"subscribe", no_argument, NULL, SUBSCRIBE},
         {NULL, 0, NULL, 0},
     };
     int option;
@@ -212,6 +216,7 @@ static void read_arguments(int argc, char **argv) {
         case HISTOGRAM: options.histogram = true; break;
         case STRICT: options.strict = true; break;
         case TIMES: options.times_file = optarg; break;
+        case SUBSCRIBE: options.subscribe = true; break;
         case SPREAD: options.spread = true; break;
         case TRANSACTION: options.transaction = number(optarg, "--transaction"); break;
         case PARTITIONS: options.partitions = (int)number(optarg, "--partitions"); break;

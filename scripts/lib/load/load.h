@@ -14,7 +14,7 @@ struct options {
     enum mode mode;
     long records, size, rate, seconds, command_after, deadline, transaction;
     int partition, partitions, replicas;
-    bool idempotent, strict, histogram, spread;
+    bool idempotent, strict, histogram, spread, subscribe;
     const char *settings[64];
     int setting_count;
     const char *configs[16];

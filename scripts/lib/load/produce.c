@@ -109,7 +109,7 @@ static void print_result(double seconds, double client_cpu, const double *broker
            acked / seconds,
            acked * options.size / seconds / 1e6, acked ? client_cpu / acked * 1e6 : 0);
     print_broker_cpu(broker_before, acked);
-    if (options.mode == PACED) printf(",\"rate\":%ld", options.rate);
+    if (options.mode == PACED) printf(",\"rate\":%ld,\"started\":%.6f", options.rate, started);
     latencies_print(&latencies);
     if (options.command) printf(",\"gap_ms\":%.0f", longest_gap * 1e3);
     printf(",\"pauses\":[");

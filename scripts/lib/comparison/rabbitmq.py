@@ -1,0 +1,105 @@
+"""A private three-node cluster of Debian's RabbitMQ on loopback, and the workloads that it can run."""
+
+import contextlib
+import json
+import secrets
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+from brokers import ClusterError, free_ports, wait_for
+
+from .rig import Figures, Rig, child
+
+SERVER = "/usr/lib/rabbitmq/bin/rabbitmq-server"
+BOTH = ["stream", "quorum"]
+QUEUE_TYPES = {"bulk-1": BOTH, "paced-1": BOTH, "read-1": BOTH, "slow-paced-1": ["quorum"], "queue": ["quorum"],
+               "failover": ["quorum"]}
+
+
+class Node:
+    def __init__(self, home: Path, number: int, ports: list[int]) -> None:
+        self.name, self.folder = f"bench{number}@localhost", home / str(number)
+        self.amqp, self.stream, self.distribution = ports
+        self.log = self.folder / "output.log"
+
+    def configure(self, seed: "Node") -> list[str]:
+        """Writes the node's files, and returns its environment."""
+        self.folder.mkdir()
+        settings = {"listeners.tcp.1": f"127.0.0.1:{self.amqp}", "stream.listeners.tcp.1": f"127.0.0.1:{self.stream}",
+                    "stream.advertised_host": "127.0.0.1", "stream.advertised_port": self.stream}
+        if seed is not self:
+            settings |= {"cluster_formation.peer_discovery_backend": "classic_config",
+                         "cluster_formation.classic_config.nodes.1": seed.name,
+                         "cluster_formation.classic_config.nodes.2": self.name}
+        (self.folder / "rabbitmq.conf").write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
+        (self.folder / "plugins").write_text("[rabbitmq_stream].\n")
+        paths = {"CONFIG_FILE": "rabbitmq.conf", "CONFIG_FILES": "conf.d", "ADVANCED_CONFIG_FILE": "advanced.config",
+                 "CONF_ENV_FILE": "env.conf", "ENABLED_PLUGINS_FILE": "plugins", "MNESIA_BASE": "data",
+                 "LOG_BASE": "logs", "PID_FILE": "pid"}
+        return [*(f"RABBITMQ_{key}={self.folder / path}" for key, path in paths.items()), "RABBITMQ_LOGS=-",
+                f"RABBITMQ_NODENAME={self.name}", f"RABBITMQ_DIST_PORT={self.distribution}",
+                "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-kernel inet_dist_use_interface {127,0,0,1}"]
+
+    def wait_for_log(self, text: str) -> None:
+        def is_logged() -> bool:
+            log = self.log.read_text()
+            if "BOOT FAILED" in log:
+                raise ClusterError(f"RabbitMQ did not start: {log[log.index('BOOT FAILED'):][:600]}")
+            return text in log
+
+        wait_for(f'RabbitMQ to log "{text}"', 60, is_logged)
+
+
+class RabbitCluster:
+    def __init__(self, rig: Rig, nodes: list[Node]) -> None:
+        self._rig, self._nodes = rig, nodes
+        self._bulk: dict[str, Figures] = {}
+
+    def measure(self, workload: str, queue_type: str) -> Figures:
+        rig = self._rig
+        records = rig.records(800_000 if queue_type == "stream" else 60_000)
+        if workload in ("bulk-1", "read-1"):
+            if queue_type not in self._bulk:
+                self._bulk[queue_type] = self._load(queue_type, "bulk", records)
+            bulk = self._bulk[queue_type]
+            return {"mb_s": bulk["mb_s"]} if workload == "bulk-1" else {"msgs_s": bulk["read_s"]}
+        if workload == "queue":
+            return self._load(queue_type, "end-to-end", records)
+        if workload == "failover":
+            return self._load(queue_type, "failover", 2000)
+        with rig.slow_disk() if workload == "slow-paced-1" else contextlib.nullcontext():
+            return self._load(queue_type, "paced", 1000 * rig.seconds(8))
+
+    def _load(self, queue_type: str, mode: str, records: int) -> Figures:
+        leader = self._nodes[0]
+        port = leader.stream if queue_type == "stream" else leader.amqp
+        # Without tiered compilation, the short-lived client runs optimized code from the start.
+        result: Figures = json.loads(self._rig.run(
+            "env", "DOTNET_TieredCompilation=0", self._rig.driver, "rabbitmq", queue_type, mode, records, port,
+            self._nodes[1].amqp if mode == "failover" else port, int((leader.folder / "pid").read_text())))
+        return result
+
+
+@contextlib.contextmanager
+def deploy(rig: Rig) -> Iterator[RabbitCluster]:
+    with contextlib.ExitStack() as stack:
+        home = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=rig.folder, ignore_cleanup_errors=True)))
+        (home / ".erlang.cookie").touch(0o600)
+        (home / ".erlang.cookie").write_text(secrets.token_hex())
+        mapper, *ports = free_ports(10)
+        shared = [*rig.launcher, f"HOME={home}", f"ERL_EPMD_PORT={mapper}", "ERL_EPMD_ADDRESS=127.0.0.1"]
+        stack.enter_context(child(*shared, "epmd"))
+        seed, *others = nodes = [Node(home, number, ports[number::3]) for number in range(3)]
+        for starting in ([seed], others):
+            for node in starting:
+                environment = node.configure(seed)
+                log = stack.enter_context(node.log.open("w"))
+                stack.enter_context(
+                    child(*shared, *environment, SERVER, cwd=home, stdout=log, stderr=subprocess.STDOUT))
+            for node in starting:
+                node.wait_for_log("Server startup complete")
+        for node in others:
+            seed.wait_for_log(f"rabbit on node {node.name} up")
+        yield RabbitCluster(rig, nodes)

@@ -1,0 +1,77 @@
+using RabbitMQ.Client;
+using RabbitMQ.Client.Events;
+
+namespace Broker.Benchmarks.Rabbit;
+
+/// <summary>A quorum queue, over AMQP with publisher confirms and consumer acknowledgements.</summary>
+internal sealed class QuorumQueue : IRabbitQueue
+{
+    private const int Window = 2000;
+    private const int AcknowledgedAtOnce = 100;
+
+    private readonly SortedSet<int> _unconfirmed = [];
+    private readonly int _port;
+    private readonly string _name;
+    private readonly IModel _publisher;
+    private readonly IBasicProperties _persistent;
+
+    /// <param name="leaderPort">The node that declares a queue becomes its leader.</param>
+    public QuorumQueue(int leaderPort, int port, string name, Action<int> confirmed)
+    {
+        (_port, _name) = (port, name);
+        Connect(leaderPort).QueueDeclare(
+            name, durable: true, exclusive: false, autoDelete: false,
+            new Dictionary<string, object> { ["x-queue-type"] = "quorum" });
+        _publisher = Connect(port);
+        _publisher.ConfirmSelect();
+        _publisher.BasicAcks += (_, ack) => Confirm((int)ack.DeliveryTag - 1, ack.Multiple, confirmed);
+        _persistent = _publisher.CreateBasicProperties();
+        _persistent.Persistent = true;
+    }
+
+    public ValueTask PublishAsync(int id, byte[] body)
+    {
+        lock (_unconfirmed)
+        {
+            while (_unconfirmed.Count >= Window)
+                Monitor.Wait(_unconfirmed);
+            _unconfirmed.Add(id);
+        }
+
+        _publisher.BasicPublish("", _name, _persistent, body);
+        return ValueTask.CompletedTask;
+    }
+
+    public Task ConsumeAsync(Action received)
+    {
+        IModel channel = Connect(_port);
+        channel.BasicQos(0, Window, global: false);
+        var consumer = new EventingBasicConsumer(channel);
+        consumer.Received += (_, message) =>
+        {
+            if (message.DeliveryTag % AcknowledgedAtOnce == 0)
+                channel.BasicAck(message.DeliveryTag, multiple: true);
+            received();
+        };
+        channel.BasicConsume(_name, autoAck: false, consumer);
+        return Task.CompletedTask;
+    }
+
+    private static IModel Connect(int port) =>
+        new ConnectionFactory { HostName = "127.0.0.1", Port = port, AutomaticRecoveryEnabled = false }
+            .CreateConnection().CreateModel();
+
+    private void Confirm(int last, bool andEarlier, Action<int> confirmed)
+    {
+        lock (_unconfirmed)
+        {
+            foreach (int id in _unconfirmed.GetViewBetween(andEarlier ? 0 : last, last).ToArray())
+            {
+                _unconfirmed.Remove(id);
+                confirmed(id);
+            }
+
+            Monitor.Pulse(_unconfirmed);
+        }
+    }
+}
