@@ -7,6 +7,7 @@ using Broker.Server.Controller;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Monitoring;
+using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
 using Broker.Server.Recovery;
 using Broker.Server.Services;
@@ -53,6 +54,11 @@ public sealed class BrokerNode
     }
 
     internal NodeSecurity Security { get; }
+
+    internal BrokerOptions Options => _options;
+
+    /// <summary>Set before the broker is ready.</summary>
+    internal NodeAccess? Access { get; private set; }
 
     /// <summary>Completes when clients are served and every partition that this broker leads can answer.</summary>
     public Task Ready => _ready.Task;
@@ -220,7 +226,7 @@ public sealed class BrokerNode
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
-        parts.Listeners.Serve(HandlersOf(parts, control, replicas), Security, work, _shutdown.Options.RequestTimeout);
+        ServeClients(parts, control, replicas, work);
         await rejoined;
         await replicas.UntilLedAreReadyAsync(stop);
         _isReady = true;
@@ -237,7 +243,7 @@ public sealed class BrokerNode
         }
     }
 
-    private ApiDispatcher HandlersOf(NodeParts parts, NodeControl control, NodeReplicas replicas)
+    private void ServeClients(NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work)
     {
         ILogger logger = _environment.Loggers.CreateLogger("Broker.Handlers");
         var services = new NodeServices
@@ -261,7 +267,10 @@ public sealed class BrokerNode
         MeshBrokers.Serve(parts.Peers.Mesh, handlers, logger);
         parts.Metrics.ObserveReplicas(parts.Peers, control, replicas);
         parts.Metrics.ObserveClients(parts, services, handlers);
-        return handlers;
+        parts.Listeners.Serve(handlers, Security, work, _shutdown.Options.RequestTimeout);
+        var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
+        work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
+        Access = new NodeAccess(services, parts.Peers.Mesh, tunnels);
     }
 
     private DiskSpace MeasureDisk(DiskReserve reserve) => new(

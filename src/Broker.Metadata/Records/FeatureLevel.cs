@@ -69,4 +69,7 @@ public static class FeatureLevel
 
     /// <summary>Share groups, their configs and their delivery state are stored.</summary>
     public const int ShareGroups = 8;
+
+    /// <summary>The peer lane over which the HTTP API reaches other brokers.</summary>
+    public const int ClientTunnels = 8;
 }

@@ -80,7 +80,9 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         {
             Handshake.Hello? hello = await GreetAsync(connection);
             if (hello is { Lane: PeerLane.Metadata, From: { } peer })
-                handedOver = HandOver(peer, connection);
+                handedOver = HandOver(peer, connection, directory.Streams);
+            else if (hello is { Lane: PeerLane.Tunnel, From: { } opener })
+                handedOver = HandOver(opener, connection, context.IsOfThisCluster(opener) ? directory.Tunnels : null);
             else if (hello is { } greeted)
                 await RunAsync(connection, greeted);
         }
@@ -171,9 +173,9 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         }
     }
 
-    private bool HandOver(PeerIdentity peer, IPeerConnection connection)
+    private static bool HandOver(PeerIdentity peer, IPeerConnection connection, Action<PeerIdentity, Stream>? streams)
     {
-        if (directory.Streams is not { } streams)
+        if (streams is null)
             return false;
 
         streams(peer, connection.DetachStream());

@@ -27,6 +27,12 @@ internal sealed class PeerDirectory(
         set => _streams = value;
     }
 
+    public Action<PeerIdentity, Stream>? Tunnels
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The process that this broker has dialled and is connected with.</summary>
     public PeerIdentity? SessionWith(BrokerId broker) => sessionWith(broker);
 

@@ -11,4 +11,7 @@ public enum PeerLane
 
     /// <summary>The metadata voters' own protocol, as raw bytes.</summary>
     Metadata = 2,
+
+    /// <summary>A Kafka connection on behalf of an HTTP caller, as raw bytes.</summary>
+    Tunnel = 3,
 }

@@ -125,6 +125,14 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         return (peer, connection.DetachStream());
     }
 
+    /// <summary>Accepts connections of the tunnel lane from now on. The receiver disposes the stream.</summary>
+    public void AcceptTunnels(Action<PeerIdentity, Stream> receiver) => _directory.Tunnels = receiver;
+
+    /// <summary>Opens a connection of the tunnel lane. The caller disposes the stream.</summary>
+    /// <exception cref="PeerConnectionException">The broker is unreachable or refused the connection.</exception>
+    public async Task<Stream> OpenTunnelAsync(BrokerId broker, HostAndPort address, CancellationToken token) =>
+        (await new PeerDialer(_context).DialAsync(broker, address, PeerLane.Tunnel, token)).Connection.DetachStream();
+
     public async ValueTask DisposeAsync()
     {
         PeerLinks[] links;

@@ -29,6 +29,11 @@ public sealed record BrokerOptions
     /// <summary>Null if no HTTP is served.</summary>
     public HostAndPort? HttpBind { get; init; }
 
+    /// <summary>Whether <c>broker serve</c> adds the HTTP API and web console at <see cref="HttpBind"/>.</summary>
+    public bool ServesHttpApi { get; init; }
+
+    public HttpApiOptions HttpApi { get; init; } = new();
+
     public MetricsOptions Metrics { get; init; } = new();
 
     public LogFormat LogFormat { get; init; }

@@ -64,6 +64,8 @@ public static class BrokerOptionsLoader
             PeerBind = peerBind.GetValueOrDefault(),
             PeerAdvertised = (values.Address(Settings.PeerAdvertised) ?? peerBind).GetValueOrDefault(),
             HttpBind = values.Address(Settings.HttpBind),
+            ServesHttpApi = values.Get(HttpApiSettings.Enable),
+            HttpApi = HttpApiSettings.Read(values),
             Rehearses = values.Get(Settings.Rehearsal),
             MetadataVoters = values.Get(Settings.Voters) ?? [],
             FoundingLevel = values.Get(Settings.FoundingLevel),

@@ -81,6 +81,8 @@ internal static class BrokerOptionsRules
             errors.Add($"peer.bind: another listener also binds {options.PeerBind}; use a different port.");
         if (options.HttpBind is { } http && clients.Append(options.PeerBind).Any(other => SameBind(other, http)))
             errors.Add($"http.bind: another listener also binds {http}; use a different port.");
+        if (options is { ServesHttpApi: true, HttpBind: null })
+            errors.Add("http.api.enable: the API needs an address; set http.bind, such as 127.0.0.1:8080.");
     }
 
     public static void Below(

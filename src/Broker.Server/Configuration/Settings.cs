@@ -355,7 +355,7 @@ public static class Settings
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,
         ConsumerMigration, .. ShareSettings.All,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
-        .. AuthorizationSettings.All, .. MonitoringSettings.All,
+        .. AuthorizationSettings.All, .. MonitoringSettings.All, .. HttpApiSettings.All,
         .. SecuritySettings.All,
     ];
 }

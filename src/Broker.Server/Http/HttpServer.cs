@@ -46,11 +46,17 @@ public sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Also serves <c>/health/quorum</c> for <paramref name="node"/>, unless that is null.</summary>
     /// <exception cref="ListenerException">The address is in use or not local.</exception>
-    public static async Task<HttpServer> StartAsync(
-        HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers, CancellationToken cancellation)
+    public static Task<HttpServer> StartAsync(
+        HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers,
+        CancellationToken cancellation) => StartAsync(bind, isReady, node, loggers, null, cancellation);
+
+    internal static async Task<HttpServer> StartAsync(
+        HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers, HttpExtension? extension,
+        CancellationToken cancellation)
     {
         Socket socket = Bind(bind);
-        WebApplication application = Build(socket, node, loggers);
+        WebApplication application = Build(socket, node, loggers, extension);
+        extension?.AddRoutes(application);
         if (node is not null)
             application.MapGet("/health/quorum", context => QuorumProbe.RespondAsync(node, context));
         application.MapGet("/health/live", Results.Text("live\n").ExecuteAsync);
@@ -90,7 +96,8 @@ public sealed class HttpServer : IAsyncDisposable
         }
     }
 
-    private static WebApplication Build(Socket socket, BrokerNode? node, ILoggerFactory loggers)
+    private static WebApplication Build(
+        Socket socket, BrokerNode? node, ILoggerFactory loggers, HttpExtension? extension)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
@@ -111,6 +118,7 @@ public sealed class HttpServer : IAsyncDisposable
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
             .AddBrokerMeters()
             .AddPrometheusExporter());
+        extension?.AddServices(builder.Services);
         return builder.Build();
     }
 }

@@ -45,7 +45,7 @@ public sealed class ClientConnection : IDisposable
         _logger = resources.Logger;
         _session = new ClientSession(
             resources.Dispatcher,
-            new ClientIdentity(listener, transport.RemoteAddress),
+            ClientIdentity.Of(listener, transport),
             new SessionLimits(limits.MaxInFlight, limits.MaxResponseBytes),
             resources.Logger)
         {

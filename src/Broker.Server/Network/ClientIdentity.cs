@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Model;
+using Broker.Server.Network.Tunnels;
 using Broker.Server.Security;
 
 namespace Broker.Server.Network;
@@ -13,6 +14,14 @@ public sealed record ClientIdentity(string Listener, string Address)
     public bool IsBroker { get; private init; }
 
     public Principal Principal { get; init; } = Principal.Anonymous;
+
+    /// <summary>An HTTP caller. The broker that received its request charges its byte-rate quotas.</summary>
+    internal bool IsTunneled { get; private init; }
+
+    internal static ClientIdentity Of(string listener, IClientTransport transport) =>
+        transport is TunnelTransport tunnel
+            ? new(listener, tunnel.RemoteAddress) { Principal = tunnel.Principal, IsTunneled = true }
+            : new(listener, transport.RemoteAddress);
 
     public static ClientIdentity Of(BrokerId broker) =>
         new("", string.Create(CultureInfo.InvariantCulture, $"broker {broker}")) { IsBroker = true };

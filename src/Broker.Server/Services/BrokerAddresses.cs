@@ -7,6 +7,12 @@ namespace Broker.Server.Services;
 /// <summary>Where clients reach brokers: by the listener of the same name as the one that they came in by.</summary>
 internal static class BrokerAddresses
 {
+    /// <summary>The listener of HTTP callers. Every broker has it, and no configured name can equal it.</summary>
+    public const string TunnelListener = "HTTP API";
+
+    /// <summary>Identifies the broker to open a tunnel to. It is never resolved.</summary>
+    public static HostAndPort OfTunnel(BrokerRegistration broker) => new($"broker-{broker.Id}", broker.Peer.Port);
+
     /// <summary>Null if the broker has no such listener.</summary>
     public static HostAndPort? On(BrokerRegistration broker, string listener)
     {
@@ -16,7 +22,7 @@ internal static class BrokerAddresses
                 return candidate.Address;
         }
 
-        return null;
+        return listener == TunnelListener ? OfTunnel(broker) : null;
     }
 
     /// <summary>Of the brokers that live and can be reached by that listener, in the order of their ids.</summary>

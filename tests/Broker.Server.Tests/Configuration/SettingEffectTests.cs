@@ -101,7 +101,9 @@ public sealed class SettingEffectTests
                 "c:SSL", "file:/k", "RULE:a/b/"];
 
     /// <summary>A security setting applies only where TLS or SASL is on.</summary>
-    private static string[] Prerequisites(string key) => SecuritySettings.All.All(each => each.Key != key) ? [] :
+    private static string[] Prerequisites(string key) =>
+        key == HttpApiSettings.Enable.Key ? ["--http.bind=a:3"]
+        : SecuritySettings.All.All(each => each.Key != key) ? [] :
     [
         "--listeners.ssl.bind=a:1", "--listeners.sasl_ssl.bind=a:2", "--peer.ssl.migration=true",
         "--ssl.keystore.location=k", "--ssl.truststore.location=t", "--sasl.bootstrap.user=u",

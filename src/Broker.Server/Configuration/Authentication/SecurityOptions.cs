@@ -19,6 +19,10 @@ internal sealed class SecurityOptions
     public string? BootstrapPassword { get; init; }
 
     public string? BootstrapPasswordFile { get; init; }
+
+    /// <summary>True if any Kafka listener requires it: HTTP must not be a way around that listener.</summary>
+    public bool RequiresAuthentication =>
+        Listeners.Values.Any(each => each is { Mechanisms.Count: > 0 } or { Tls.ClientAuth: ClientAuth.Required });
 }
 
 /// <param name="Mechanisms">Empty without SASL.</param>

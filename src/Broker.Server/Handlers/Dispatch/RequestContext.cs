@@ -1,3 +1,4 @@
+using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
@@ -27,7 +28,7 @@ internal readonly record struct RequestContext(
     /// <summary>Records usage, and mutes the connection if the client is now over its quota.</summary>
     public void Charge(string quota, double amount)
     {
-        if (Quotas is not null)
+        if (Quotas is not null && (!Session.Client.IsTunneled || quota == ClientQuota.RequestPercentage))
             Session.Mute.Extend(Quotas.Charge(Call, quota, amount), Quotas.Time);
     }
 }

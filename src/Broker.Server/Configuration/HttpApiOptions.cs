@@ -1,0 +1,14 @@
+namespace Broker.Server.Configuration;
+
+/// <summary>The limits of the HTTP API and the web console.</summary>
+public sealed record HttpApiOptions
+{
+    /// <summary>Comma-separated hosts that requests may name, besides the broker's own; <c>*</c> for any.</summary>
+    public string AllowedHosts { get; init; } = "";
+
+    /// <summary>The largest request body, in bytes.</summary>
+    public int MaxRequestBytes { get; init; } = 8 << 20;
+
+    /// <summary>The most requests in progress, including long polls and live tails.</summary>
+    public int MaxConcurrentRequests { get; init; } = 256;
+}

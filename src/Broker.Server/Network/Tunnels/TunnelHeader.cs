@@ -1,0 +1,49 @@
+using System.Buffers.Binary;
+using Broker.Server.Security;
+
+namespace Broker.Server.Network.Tunnels;
+
+/// <summary>The caller, which the opening broker sends first. Later versions may append fields.</summary>
+internal sealed record TunnelHeader(Principal Principal, string Address)
+{
+    private const int MaxBytes = 128 << 10;
+
+    /// <exception cref="IOException">The header is incomplete or malformed.</exception>
+    public static async Task<TunnelHeader> ReadAsync(Stream stream, CancellationToken token)
+    {
+        byte[] prefix = new byte[sizeof(int)];
+        await stream.ReadExactlyAsync(prefix, token);
+        if (BinaryPrimitives.ReadInt32LittleEndian(prefix) is not (> 0 and <= MaxBytes and int length))
+            throw new IOException("The tunnel header has an invalid length.");
+        byte[] bytes = new byte[length];
+        await stream.ReadExactlyAsync(bytes, token);
+        using var reader = new BinaryReader(new MemoryStream(bytes));
+        try
+        {
+            (string address, string name) = (reader.ReadString(), reader.ReadString());
+            List<string> roles = [];
+            for (int left = reader.ReadInt32(); left > 0; left--)
+                roles.Add(reader.ReadString());
+            return new TunnelHeader(new Principal(name) { Roles = [.. roles] }, address);
+        }
+        catch (FormatException malformed)
+        {
+            throw new IOException("The tunnel header is malformed.", malformed);
+        }
+    }
+
+    public byte[] ToBytes()
+    {
+        using var buffer = new MemoryStream();
+        using var writer = new BinaryWriter(buffer);
+        writer.Write(0);
+        writer.Write(Address);
+        writer.Write(Principal.Name);
+        writer.Write(Principal.Roles.Length);
+        foreach (string role in Principal.Roles)
+            writer.Write(role);
+        byte[] bytes = buffer.ToArray();
+        BinaryPrimitives.WriteInt32LittleEndian(bytes, bytes.Length - sizeof(int));
+        return bytes;
+    }
+}
