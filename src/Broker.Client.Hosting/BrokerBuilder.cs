@@ -61,6 +61,35 @@ public sealed class BrokerBuilder
         return this;
     }
 
+    /// <summary>Adds a hosted service that reads a topic in a share group and passes records to a handler.</summary>
+    public BrokerBuilder AddQueueHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        string topic, string group, Func<QueueHandlerOptions, QueueHandlerOptions>? configure = null)
+        where THandler : class, IQueueHandler<TKey, TValue> =>
+        AddQueueHandler<TKey, TValue, THandler>([topic], group, configure);
+
+    /// <summary>Adds one queue handler for several topics. It is scoped unless it is already registered.</summary>
+    public BrokerBuilder AddQueueHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        IEnumerable<string> topics, string group, Func<QueueHandlerOptions, QueueHandlerOptions>? configure = null)
+        where THandler : class, IQueueHandler<TKey, TValue>
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        HandlerStatus status = new(group, [.. topics]);
+        Services.TryAddScoped<THandler>();
+        Services.AddSingleton(status);
+        Services.AddSingleton<IHostedService>(provider =>
+        {
+            QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
+            return new QueueHandlerService<TKey, TValue, THandler>(
+                provider.GetRequiredService<BrokerClient>()
+                    .CreateQueueConsumer(options.Consumer, SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)),
+                provider.GetRequiredService<ClientOptions>(),
+                options,
+                provider.GetRequiredService<IServiceScopeFactory>(),
+                status);
+        });
+        return this;
+    }
+
     private static T Apply<T>(Func<T, T>? configure, T options) => configure is null ? options : configure(options);
 
     private static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>

@@ -19,7 +19,8 @@ public static class BrokerRegistration
 
     /// <summary>
     /// Binds <see cref="ClientOptions"/> from a section, and other options from its subsections <c>Producer</c>,
-    /// <c>Consumer</c> and <c>Handlers:GROUP</c>. An unknown key is an error. Callbacks run after binding.
+    /// <c>Consumer</c>, <c>Handlers:GROUP</c> and <c>Queues:GROUP</c>. An unknown key is an error.
+    /// Callbacks run after binding.
     /// </summary>
     [RequiresUnreferencedCode(OptionSource.UsesReflection)]
     [RequiresDynamicCode(OptionSource.UsesReflection)]

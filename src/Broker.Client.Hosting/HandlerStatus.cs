@@ -12,7 +12,7 @@ internal sealed class HandlerStatus(string group, string[] topics)
     public string? DeadLetterTopic { get; set; }
 
     /// <summary>Null while the handler is not running.</summary>
-    public IConsumerControl? Consumer { get; set; }
+    public Func<bool>? IsMember { get; set; }
 
     /// <summary>Descriptions of current failures, by the record or service that has them.</summary>
     public ConcurrentDictionary<object, string> Failures { get; } = [];
@@ -25,7 +25,7 @@ internal sealed class HandlerStatus(string group, string[] topics)
                 yield return $"topic '{topic}' does not exist or is not authorized";
         }
 
-        if (Consumer is not { IsMember: true })
+        if (IsMember?.Invoke() != true)
             yield return "not a member of its group";
         if (Failures.Values.FirstOrDefault() is { } failure)
             yield return failure;

@@ -9,13 +9,18 @@ internal sealed record OptionSource(
 {
     public const string UsesReflection = "Binding uses reflection. Pass ClientOptions for trimming or Native AOT.";
 
-    private static readonly string[] Subsections = ["Producer", "Consumer", "Handlers"];
+    private static readonly string[] Subsections = ["Producer", "Consumer", "Handlers", "Queues"];
+
+    public Func<string, QueueHandlerOptions> Queue { get; init; } = _ => new();
 
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
     public static OptionSource From(IConfiguration section)
     {
-        return new(BindClient, () => Bind<ProducerOptions>(section.GetSection("Producer"), new()), BindHandler);
+        return new(BindClient, () => Bind<ProducerOptions>(section.GetSection("Producer"), new()), BindHandler)
+        {
+            Queue = group => Bind<QueueHandlerOptions>(section.GetSection($"Queues:{group}"), new()),
+        };
 
         ClientOptions BindClient()
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Broker.Model;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Hosting.Processing;
@@ -19,14 +20,17 @@ internal static partial class HandlerTelemetry
     public static Counter<long> DeadLetters { get; } =
         Meter.CreateCounter<long>("broker.client.dead_letters", "{message}", "Records written to a dead-letter topic");
 
-    public static TagList Tags(string group, PendingRecord record, Exception? error)
+    public static TagList Tags(string group, PendingRecord record, Exception? error) =>
+        Tags(group, record.Raw.Partition.Topic, error);
+
+    public static TagList Tags(string group, string topic, Exception? error)
     {
         TagList tags = new()
         {
             { "messaging.system", "kafka" },
             { "messaging.operation.name", "process" },
             { "messaging.consumer.group.name", group },
-            { "messaging.destination.name", record.Raw.Partition.Topic },
+            { "messaging.destination.name", topic },
         };
         if (error is not null)
             tags.Add("error.type", error.GetType().FullName);
@@ -48,4 +52,12 @@ internal static partial class HandlerTelemetry
 
     [LoggerMessage(5, LogLevel.Warning, "Group {Group}: cancelled unfinished handlers; their records will be repeated")]
     public static partial void DrainIncomplete(this ILogger log, string group);
+
+    [LoggerMessage(6, LogLevel.Warning, "Group {Group}: delivery {Count} of {Partition} offset {Offset} failed")]
+    public static partial void DeliveryFailed(
+        this ILogger log, Exception error, string group, int count, TopicPartition partition, Offset offset);
+
+    [LoggerMessage(7, LogLevel.Error, "Group {Group}: rejecting {Partition} offset {Offset}")]
+    public static partial void Rejected(
+        this ILogger log, Exception error, string group, TopicPartition partition, Offset offset);
 }

@@ -1,0 +1,11 @@
+namespace Broker.Client.Hosting;
+
+/// <summary>Processes a share group's records at least once. Each delivery gets a new service scope.</summary>
+public interface IQueueHandler<TKey, TValue>
+{
+    /// <summary>
+    /// Returning accepts the record and an exception releases it, unless the handler has acknowledged it itself. The
+    /// token is cancelled when the lock is lost or <see cref="QueueHandlerOptions.DrainTimeout"/> expires.
+    /// </summary>
+    Task HandleAsync(QueueRecord<TKey, TValue> record, CancellationToken token);
+}

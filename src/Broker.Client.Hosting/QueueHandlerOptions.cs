@@ -1,0 +1,42 @@
+namespace Broker.Client.Hosting;
+
+/// <summary>
+/// How one instance of a queue handler runs. Immutable; validated when the host starts. The retry backoff, delivery
+/// limit and dead-letter topic are configs of the share group.
+/// </summary>
+public sealed record QueueHandlerOptions
+{
+    /// <summary>Records in progress at once, from 1 to 10,000. Default 16.</summary>
+    public int MaxConcurrency { get; init; } = 16;
+
+    /// <summary>Returns false for an exception that rejects the record. Default: every exception releases it.</summary>
+    public Func<Exception, bool>? ShouldRetry { get; init; }
+
+    /// <summary>How long a record's lock is renewed while its handler runs. Default 1 h.</summary>
+    public TimeSpan MaxProcessingTime { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>How long a shutdown waits for handlers before cancelling them. Default 15 s.</summary>
+    public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>The consumer's options. AutoRenewFor is always <see cref="MaxProcessingTime"/>.</summary>
+    public QueueConsumerOptions Consumer { get; init; } = new();
+
+    internal QueueHandlerOptions Validated(string group)
+    {
+        Require(MaxConcurrency is >= 1 and <= 10_000, "MaxConcurrency must be from 1 to 10000");
+        Require(
+            MaxProcessingTime is { TotalMilliseconds: >= 1, Days: < 24 },
+            "MaxProcessingTime must be a positive hh:mm:ss below 24 days");
+        Require(DrainTimeout is { Ticks: >= 0, Days: 0 }, "DrainTimeout must be an hh:mm:ss below a day");
+        return this with
+        {
+            Consumer = Consumer with { GroupId = Consumer.GroupId ?? group, AutoRenewFor = MaxProcessingTime },
+        };
+
+        void Require(bool condition, string message)
+        {
+            if (!condition)
+                throw new ArgumentException($"queue handler '{group}': {message}");
+        }
+    }
+}
