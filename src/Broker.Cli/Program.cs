@@ -6,6 +6,7 @@ using Broker.Cli.Commands.Dev;
 using Broker.Cli.Commands.Groups;
 using Broker.Cli.Commands.Logs;
 using Broker.Cli.Commands.Perf;
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
 using Broker.Cli.Commands.Topics;
@@ -36,6 +37,7 @@ RootCommand root = new(
         new DeleteGroupCommand(),
         new ResetGroupCommand(),
     },
+    new QueueCommand(),
     new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
     {
         new ClusterStatusCommand(),

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Queues;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
@@ -25,7 +26,15 @@ internal sealed class DescribeGroupCommand : ClientCommand
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        GroupDescription group = await client.Groups.DescribeAsync(parsed.GetRequiredValue(_group), token);
+        string id = parsed.GetRequiredValue(_group);
+        Task<GroupDescription> describing = client.Groups.DescribeAsync(id, token);
+        if (await GroupTypes.IsShareGroupAsync(client, id, describing, token))
+        {
+            await DescribeQueueCommand.PrintAsync(client, id, parsed.GetValue(_format), token);
+            return;
+        }
+
+        GroupDescription group = await describing;
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             Json.Print(new JsonObject
@@ -57,7 +66,7 @@ internal sealed class DescribeGroupCommand : ClientCommand
         }
     }
 
-    private static JsonObject ForMachines(MemberDescription member) => new()
+    public static JsonObject ForMachines(MemberDescription member) => new()
     {
         ["id"] = member.Id,
         ["instanceId"] = member.InstanceId,

@@ -26,10 +26,12 @@ internal sealed class ResetGroupCommand : ClientCommand
 
     private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only print the new offsets" };
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly bool _isQueue;
 
-    public ResetGroupCommand()
-        : base("reset", "Reset an empty group's committed offsets")
+    public ResetGroupCommand(bool isQueue = false)
+        : base("reset", $"Reset an empty {(isQueue ? "share group's start" : "group's committed")} offsets")
     {
+        _isQueue = isQueue;
         Arguments.Add(_group);
         Options.Add(_topic);
         Options.Add(_to);
@@ -41,10 +43,14 @@ internal sealed class ResetGroupCommand : ClientCommand
     {
         string group = parsed.GetRequiredValue(_group);
         StartPosition to = PositionText.Parse("--to", parsed.GetRequiredValue(_to));
-        IReadOnlyList<OffsetReset> resets = await client.Groups.PlanResetAsync(
-            group, parsed.GetRequiredValue(_topic), to, token);
+        string topic = parsed.GetRequiredValue(_topic);
+        var planning = _isQueue ? null : client.Groups.PlanResetAsync(group, topic, to, token);
+        bool isQueue = planning is null || await GroupTypes.IsShareGroupAsync(client, group, planning, token);
+        var resets = await (isQueue ? client.Queues.PlanResetAsync(group, topic, to, token) : planning!);
         bool isPlan = parsed.GetValue(_plan);
-        if (!isPlan)
+        if (!isPlan && isQueue)
+            await client.Queues.ResetAsync(group, resets, token);
+        else if (!isPlan)
             await client.Groups.ResetAsync(group, resets, token);
 
         if (parsed.GetValue(_format) == OutputFormat.Json)

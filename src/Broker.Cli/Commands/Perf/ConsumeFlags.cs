@@ -18,7 +18,12 @@ internal sealed class ConsumeFlags(bool isEndToEnd)
         Description = $"Start at {PositionText.Forms}; default: earliest",
     };
 
-    public Option[] All => [_groups, _consumers, _prefix, .. isEndToEnd ? [] : (Option[])[_from]];
+    private readonly Option<bool> _queue = new("--queue")
+    {
+        Description = "Use share groups; a record counts when the broker has confirmed its acceptance",
+    };
+
+    public Option[] All => [_queue, _groups, _consumers, _prefix, .. isEndToEnd ? [] : (Option[])[_from]];
 
     public ConsumePlan Read(ParseResult parsed)
     {
@@ -27,6 +32,6 @@ internal sealed class ConsumeFlags(bool isEndToEnd)
             throw new UsageException($"--groups times --consumers must be at most {ClientCount.Max}");
         StartPosition from =
             isEndToEnd ? StartPosition.Latest : PositionText.Parse("--from", parsed.GetValue(_from) ?? "earliest");
-        return new(groups, consumers, parsed.GetValue(_prefix) ?? "perf", from, IsQueue: false);
+        return new(groups, consumers, parsed.GetValue(_prefix) ?? "perf", from, parsed.GetValue(_queue));
     }
 }

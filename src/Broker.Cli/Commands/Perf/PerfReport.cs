@@ -43,6 +43,8 @@ internal sealed class PerfReport(string mode, PerfPlan plan, PerfRun run, Except
 
         if (run.Groups.Sum(group => group.Receipts.Duplicates) is > 0 and long duplicates)
             Console.Error.WriteLine($"broker: {duplicates} repeated deliveries were not counted");
+        if (run.Groups.Sum(group => group.Receipts.Unconfirmed) is > 0 and long unconfirmed)
+            Console.Error.WriteLine($"broker: a failover left {unconfirmed} of the counted records unconfirmed");
         if (error is null && !isInterrupted && produced?.RecordsPerSecond < 0.9 * plan.Produce?.Rate)
             Console.Error.WriteLine("broker: --rate was not sustained; the latencies include the time behind schedule");
     }

@@ -51,7 +51,9 @@ internal sealed class PerfRun(BrokerClient client, ClientOptions connection, Per
         for (int number = 1; number <= consume.Groups; number++)
         {
             Receipts receipts = new(Producers?.Payloads, plan.Count);
-            IGroupLoad group = new ConsumerGroupLoad(client, $"{prefix}-{number}", receipts);
+            IGroupLoad group = consume.IsQueue
+                ? new ShareGroupLoad(client, $"{prefix}-{number}", receipts)
+                : new ConsumerGroupLoad(client, $"{prefix}-{number}", receipts);
             await group.CreateAsync(resets, token);
             Groups.Add(group);
         }

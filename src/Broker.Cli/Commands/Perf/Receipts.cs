@@ -24,6 +24,15 @@ internal sealed class Receipts(Payloads? payloads, long? limit)
 
     public long Duplicates { get; private set; }
 
+    /// <summary>Counted records whose acceptance has an unknown outcome.</summary>
+    public long Unconfirmed { get; private set; }
+
+    public void NoteUnconfirmed()
+    {
+        lock (_lock)
+            Unconfirmed++;
+    }
+
     /// <summary>Without producers, the clock starts at the first assignment, so that joining is not measured.</summary>
     public void NoteAssigned()
     {

@@ -14,11 +14,11 @@ internal sealed class RecordPrinter(ConsumeFormat format, string separator)
     private readonly Stream _output = new BufferedStream(Console.OpenStandardOutput());
     private readonly byte[] _separator = KeySeparator.Parse(separator);
 
-    public void Print(ConsumedRecord<byte[], byte[]> record)
+    public void Print(ConsumedRecord<byte[], byte[]> record, int? deliveryCount = null)
     {
         if (format == ConsumeFormat.Json)
         {
-            _output.Write(Encoding.UTF8.GetBytes(Json.Line(ForMachines(record))));
+            _output.Write(Encoding.UTF8.GetBytes(Json.Line(ForMachines(record, deliveryCount))));
         }
         else
         {
@@ -35,12 +35,13 @@ internal sealed class RecordPrinter(ConsumeFormat format, string separator)
         _output.Flush();
     }
 
-    private static JsonObject ForMachines(ConsumedRecord<byte[], byte[]> record) =>
+    private static JsonObject ForMachines(ConsumedRecord<byte[], byte[]> record, int? deliveryCount) =>
         new()
         {
             ["topic"] = record.Partition.Topic,
             ["partition"] = record.Partition.Partition,
             ["offset"] = record.Offset.Value,
+            ["deliveryCount"] = deliveryCount,
             ["timestamp"] = record.Timestamp.ToUnixTimeMilliseconds(),
             ["key"] = Text(record.Key),
             ["keyBase64"] = Base64(record.Key),

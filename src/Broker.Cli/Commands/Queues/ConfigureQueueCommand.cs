@@ -1,0 +1,51 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+
+namespace Broker.Cli.Commands.Queues;
+
+/// <summary><c>broker queue configure GROUP</c></summary>
+internal sealed class ConfigureQueueCommand : ClientCommand
+{
+    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<string[]> _configs = new("--config", "-c") { Description = "name=value; may be repeated" };
+    private readonly Option<string[]> _deleted = new("--delete-config")
+    {
+        Description = "Reset this config to its default; may be repeated",
+    };
+
+    public ConfigureQueueCommand()
+        : base("configure", "Set or reset a share group's configs, and show them all; the group need not exist yet")
+    {
+        Aliases.Add("alter");
+        Arguments.Add(_group);
+        Array.ForEach<Option>([_configs, _deleted, _format], Options.Add);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string group = parsed.GetRequiredValue(_group);
+        Dictionary<string, string?> changes = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config");
+        foreach (string name in (parsed.GetValue(_deleted) ?? []).Distinct())
+        {
+            if (!changes.TryAdd(name, null))
+                throw new UsageException($"--delete-config {name}: also set by --config; use only one of them");
+        }
+
+        if (changes.Count > 0)
+            await client.Queues.ConfigureAsync(group, changes, token);
+        var configs = await client.Queues.DescribeConfigsAsync(group, token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+        {
+            JsonNode? values = configs.ToDictionary(config => config.Name, config => config.Value).ToJson();
+            Json.Print(new JsonObject { ["id"] = group, ["configs"] = values });
+            return;
+        }
+
+        TextTable.Print(
+            ["CONFIG", "VALUE", "SOURCE"],
+            configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" }));
+    }
+}

@@ -1,0 +1,122 @@
+using System.CommandLine;
+using Broker.Cli.Commands.Records;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol;
+
+namespace Broker.Cli.Commands.Queues;
+
+/// <summary><c>broker queue consume TOPIC --group GROUP</c>. A record is acknowledged after it is written.</summary>
+internal sealed class ConsumeQueueCommand : ClientCommand
+{
+    private const string OffsetReset = "share.auto.offset.reset";
+    private const int MaxPrefetch = 1000;
+
+    private readonly Argument<string> _topic = CommonOptions.Topic();
+    private readonly Option<string> _group = new("--group", "-g") { Description = "The share group", Required = true };
+    private readonly Option<long?> _count = new("--count", "-n") { Description = "Exit after this many records" };
+    private readonly Option<Outcome?> _ack = new("--ack") { Description = "For each printed record; default: accept" };
+    private readonly Option<ConsumeFormat> _format = new("--format") { Description = "How to print each record" };
+    private readonly Option<Start?> _from = new("--from")
+    {
+        Description = $"Where the group starts in partitions that it has never read; sets its {OffsetReset}",
+    };
+
+    private readonly Option<bool> _untilEmpty = new("--until-empty", "--until-end", "-e")
+    {
+        Description = "Exit when the group has finished all of the topic's records, including delayed ones",
+    };
+
+    private readonly Option<string?> _idle = new("--idle-timeout", "--timeout")
+    {
+        Description = "Exit when no record arrives for this long, such as 5s",
+    };
+
+    private readonly Option<string> _separator = new("--key-separator", "-k")
+    {
+        Description = "Text between key and value with --format keyvalue",
+        DefaultValueFactory = _ => @"\t",
+    };
+
+    public ConsumeQueueCommand()
+        : base("consume", "Join a share group, and print and acknowledge the records of a topic")
+    {
+        Arguments.Add(_topic);
+        Array.ForEach<Option>([_group, _from, _ack, _count, _untilEmpty, _idle, _format, _separator], Options.Add);
+    }
+
+    private enum Outcome
+    {
+        Accept = AckType.Accept,
+        Release = AckType.Release,
+        Reject = AckType.Reject,
+    }
+
+    private enum Start
+    {
+        Earliest,
+        Latest,
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        (string topic, string group) = (parsed.GetRequiredValue(_topic), parsed.GetRequiredValue(_group));
+        long count = parsed.GetAtLeast(_count, 0L) ?? long.MaxValue;
+        TimeSpan? idleTimeout = parsed.GetDuration(_idle);
+        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator));
+        var outcome = (AckType)(parsed.GetValue(_ack) ?? Outcome.Accept);
+        if (string.IsNullOrWhiteSpace(group))
+            throw new UsageException("--group needs a group id");
+
+        int partitions = (await client.Admin.DescribeTopicAsync(topic, token)).Partitions.Count;
+        if (parsed.GetValue(_from)?.ToString().ToLowerInvariant() is { } from)
+            await client.Queues.ConfigureAsync(group, new Dictionary<string, string?> { [OffsetReset] = from }, token);
+        else
+            await WarnIfNewAsync(client, group, topic, token);
+
+        if (count == 0)
+            return;
+
+        await using var consumer = client.CreateQueueConsumer(new()
+        {
+            GroupId = group,
+            MaxPrefetch = (int)Math.Min(count / 2, MaxPrefetch),
+            AutoRenewFor = TimeSpan.FromHours(1),
+        });
+        consumer.Subscribe(topic);
+        QueueRead read = new(
+            consumer, printer, outcome, count, idleTimeout, parsed.GetValue(_untilEmpty) ? IsEmptyAsync : null);
+        await StandardOutput.WhileOpenAsync(read.RunAsync, token);
+        if (await consumer.FlushAsync(token) is > 0 and long unconfirmed)
+            throw new IOException($"{unconfirmed} acknowledgements were not confirmed; those records may return");
+
+        async Task<bool> IsEmptyAsync(CancellationToken cancel)
+        {
+            var all = (await client.Queues.ListOffsetsAsync(group, cancel)).Where(p => p.Partition.Topic == topic);
+            long?[] backlogs = [.. all.Select(each => each.Backlog)];
+            return backlogs.Length >= partitions && backlogs.All(backlog => backlog == 0);
+        }
+    }
+
+    private static async Task WarnIfNewAsync(BrokerClient client, string group, string topic, CancellationToken token)
+    {
+        try
+        {
+            var configs = await client.Queues.DescribeConfigsAsync(group, token);
+            if (!configs.Any(config => config is { Name: OffsetReset, Value: "latest", IsDefault: true }))
+                return;
+            var progress = await client.Queues.ListOffsetsAsync(group, token);
+            if (progress.Any(each => each.Partition.Topic == topic))
+                return;
+        }
+        catch (RequestException e)
+        {
+            // Joining reports any error that matters.
+            if (e.Code != ErrorCode.GroupIdNotFound)
+                return;
+        }
+
+        await Console.Error.WriteLineAsync("broker: a new group receives only new records; for older ones, "
+            + $"run `broker queue reset {group} --topic {topic} --to earliest`");
+    }
+}

@@ -1,0 +1,91 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Groups;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Client.Queues;
+using Broker.Protocol;
+
+namespace Broker.Cli.Commands.Queues;
+
+/// <summary><c>broker queue describe GROUP</c></summary>
+internal sealed class DescribeQueueCommand : WatchableCommand
+{
+    private readonly Argument<string> _group = CommonOptions.Group();
+
+    public DescribeQueueCommand()
+        : base("describe", "Show a share group's members, configs and backlog by partition", "until interrupted") =>
+        Arguments.Add(_group);
+
+    public static async Task PrintAsync(BrokerClient client, string group, OutputFormat format, CancellationToken token)
+    {
+        QueueDescription queue = await client.Queues.DescribeAsync(group, token);
+        IReadOnlyList<ConfigEntry>? configs = null;
+        try
+        {
+            configs = await client.Queues.DescribeConfigsAsync(group, token);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
+        {
+            // Configs need a permission of their own.
+        }
+
+        if (format == OutputFormat.Text)
+        {
+            Print(queue, configs ?? []);
+            return;
+        }
+
+        Json.Print(new QueueFigures(queue.Partitions).AddTo(new()
+        {
+            ["id"] = queue.Id,
+            ["state"] = queue.State,
+            ["protocolType"] = "share",
+            ["coordinator"] = queue.Coordinator.Value,
+            ["configs"] = configs?.ToDictionary(config => config.Name, config => config.Value).ToJson(),
+            ["members"] = queue.Members.Select(DescribeGroupCommand.ForMachines).ToJson(),
+            ["partitions"] = queue.Partitions.Select(ToJson).ToJson(),
+        }));
+    }
+
+    protected override async Task<bool> ShowAsync(
+        BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
+    {
+        await PrintAsync(client, parsed.GetRequiredValue(_group), format, token);
+        return false;
+    }
+
+    private static void Print(QueueDescription queue, IReadOnlyList<ConfigEntry> configs)
+    {
+        Console.WriteLine($"share group {queue.Id}  state {queue.State}  coordinator {queue.Coordinator}");
+        foreach (ConfigEntry config in configs.Where(config => !config.IsDefault))
+            Console.WriteLine($"  {config.Name}={config.Value}");
+        if (queue.Members.Count > 0)
+        {
+            Console.WriteLine();
+            TextTable.Print(
+                ["MEMBER", "CLIENT", "HOST", "ASSIGNED"],
+                queue.Members.Select(m => new[] { m.Id, m.ClientId, m.Host, string.Join(' ', m.Assigned ?? []) }));
+        }
+
+        Console.WriteLine();
+        TextTable.Print(["TOPIC", "PARTITION", "START", .. QueueFigures.Columns], queue.Partitions.Select(Row));
+        foreach (QueueProgress progress in queue.Partitions.Where(each => each.Error is not null))
+            Console.WriteLine($"{progress.Partition}: {progress.Error}");
+    }
+
+    private static JsonObject ToJson(QueueProgress progress) => new QueueFigures(progress).AddTo(new()
+    {
+        ["topic"] = progress.Partition.Topic,
+        ["partition"] = progress.Partition.Partition,
+        ["startOffset"] = progress.StartOffset?.Value,
+        ["error"] = progress.Error,
+    });
+
+    private static string[] Row(QueueProgress progress) =>
+    [
+        progress.Partition.Topic, QueueFigures.Text(progress.Partition.Partition),
+        QueueFigures.Text(progress.StartOffset?.Value), .. new QueueFigures(progress).Cells(),
+    ];
+}

@@ -1,0 +1,63 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Client.Queues;
+
+namespace Broker.Cli.Commands.Queues;
+
+/// <summary><c>broker queue redrive GROUP</c></summary>
+internal sealed class RedriveCommand : ClientCommand
+{
+    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<long?> _count = new("--count", "-n") { Description = "Stop after this many records" };
+    private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only count the records" };
+    private readonly Option<string?> _from = new("--from-topic")
+    {
+        Description = "Default: the group's dead-letter topic",
+    };
+
+    private readonly Option<string?> _to = new("--to-topic")
+    {
+        Description = "Default: each record's original topic, whose other groups then receive it again too",
+    };
+
+    public RedriveCommand()
+        : base("redrive", "Send a share group's dead letters back for processing, except those already redriven")
+    {
+        Arguments.Add(_group);
+        Array.ForEach<Option>([_count, _from, _to, _plan, _format], Options.Add);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string group = parsed.GetRequiredValue(_group);
+        RedriveOptions options = new()
+        {
+            MaxRecords = parsed.GetAtLeast(_count, 0L),
+            DeadLetterTopic = parsed.GetValue(_from),
+            TargetTopic = parsed.GetValue(_to),
+            DryRun = parsed.GetValue(_plan),
+        };
+        RedriveResult result = await client.Queues.RedriveAsync(group, options, token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["group"] = group,
+                ["deadLetterTopic"] = result.DeadLetterTopic,
+                ["done"] = !options.DryRun,
+                ["redriven"] = result.Redriven,
+                ["skipped"] = result.Skipped,
+                ["complete"] = result.IsComplete,
+            });
+            return;
+        }
+
+        Console.WriteLine($"{result.Redriven} records {(options.DryRun ? "would be " : "")}redriven "
+            + $"from '{result.DeadLetterTopic}'{(result.IsComplete ? "" : "; more remain")}");
+        if (result.Skipped > 0)
+            Console.WriteLine($"{result.Skipped} records skipped: not dead letters of this group, or without content");
+    }
+}
