@@ -6,6 +6,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
+using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
 using Microsoft.Extensions.Logging;
 
@@ -31,6 +32,8 @@ internal sealed class NodeControl
         var sight = new MeshBrokerSight(
             peers.Mesh, identity.Broker, identity.Process, () => DiskOf(parts, hosted()), timings.Call);
         Watch = new MetadataWatch(log, time);
+        Elections = new MetadataElections(time);
+        Watch.Changed += () => Elections.Observe(log.Leadership);
         var decisions = new DecisionQueue(identity.Broker, log);
         _service = new ControllerService(
             decisions, log, image => LiveOptions.At(image).Topics.Defaults, sight, timings, time, logger);
@@ -61,6 +64,8 @@ internal sealed class NodeControl
     public LiveOptions LiveOptions { get; }
 
     public MetadataWatch Watch { get; }
+
+    public MetadataElections Elections { get; }
 
     public ControllerRoute Route { get; }
 

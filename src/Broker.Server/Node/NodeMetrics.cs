@@ -3,6 +3,7 @@ using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Monitoring;
+using Broker.Server.Partitions;
 using Broker.Server.Transactions;
 using Broker.Storage;
 
@@ -12,6 +13,7 @@ namespace Broker.Server.Node;
 internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment environment) : IDisposable
 {
     private readonly BrokerMeter _meter = new(environment.NewMeter("Broker.Node"), options.Id);
+    private readonly TrafficHistory _history = new(environment.Time);
 
     /// <summary>These are served even while the broker waits for a metadata quorum.</summary>
     public void ObserveNode(BrokerNode node)
@@ -52,8 +54,13 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             options.Metrics.MaxSeries, topic => services.Cluster.Image.FindTopic(topic) is not null);
         traffic.Register(_meter);
         services.FetchService.Fetched += traffic.Fetched;
-        services.ProduceService.Appended += (topic, batch) => traffic.Produced(
-            topic, batch.Length, RecordCountOf(batch.Buffer.Span.Slice(batch.Start, batch.Length)));
+        services.FetchService.Fetched += (_, bytes) => _history.Fetched(bytes);
+        services.ProduceService.Appended += (topic, batch, latency) =>
+        {
+            int records = RecordCountOf(batch.Buffer.Span.Slice(batch.Start, batch.Length));
+            traffic.Produced(topic, batch.Length, records);
+            _history.Produced(batch.Length, records, latency);
+        };
 
         _meter.Gauge(
             "broker.connections", null, "Open Kafka client connections.",
@@ -62,6 +69,26 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             "broker.connections.limit", null, "The effective max.connections.",
             () => options.Connections.MaxConnections);
         ObserveMemory(parts, services.ResponseMemory.Budget, dispatcher.Buffers.Memory.Budget);
+    }
+
+    public BrokerReports ServeReports(NodeParts parts, NodeControl control, HostedPartitions partitions)
+    {
+        var reports = new BrokerReports(parts.Peers.Mesh, Measure, control.Elections);
+        reports.Serve();
+        return reports;
+
+        BrokerUsage Measure()
+        {
+            IReadOnlyList<Partition> hosted = partitions.All();
+            return new BrokerUsage(
+                partitions.Led().Count(),
+                hosted.Count,
+                parts.Listeners.Clients?.Counts.Total ?? 0,
+                hosted.Sum(partition => partition.SizeInBytes),
+                environment.Files.TotalBytes(options.DataDirectory),
+                parts.Storage.Resources.Reserve.RoomForRecords,
+                _history.Read());
+        }
     }
 
     public void Dispose() => _meter.Dispose();

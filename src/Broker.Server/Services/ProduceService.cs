@@ -11,8 +11,8 @@ namespace Broker.Server.Services;
 /// <summary>Appends record batches to the partitions that this broker leads. Thread-safe.</summary>
 internal sealed class ProduceService(PartitionFinder finder, Authorizer authorizer, Deadlines deadlines)
 {
-    /// <summary>Raised with the topic name for each acknowledged batch. Handlers must not block.</summary>
-    public event Action<string, ProduceBatch>? Appended;
+    /// <summary>Raised with the topic and latency of each acknowledged batch. Handlers must not block.</summary>
+    public event Action<string, ProduceBatch, TimeSpan>? Appended;
 
     /// <summary>Authorizes a write and finds its partition.</summary>
     public Target Open(in CallContext call, TopicRef wanted, int index, string? transactionalId)
@@ -38,10 +38,11 @@ internal sealed class ProduceService(PartitionFinder finder, Authorizer authoriz
     public async ValueTask<ProduceOutcome> AppendAsync(
         CallContext call, Target target, ProduceBatch batch, bool waitForQuorum)
     {
+        long start = deadlines.Time.GetTimestamp();
         ProduceOutcome outcome = await target.Partition!.ProduceAsync(
             batch, waitForQuorum ? (short)-1 : (short)1, deadlines.After(call.Timeout));
         if (outcome.Fault == PartitionFault.None)
-            Appended?.Invoke(target.Topic!, batch);
+            Appended?.Invoke(target.Topic!, batch, deadlines.Time.GetElapsedTime(start));
         return outcome;
     }
 
