@@ -123,7 +123,7 @@ groups:
           description: Look for a connection leak, or raise the limit.
 
       - alert: MemoryBudgetNearLimit
-        expr: broker_memory_used_bytes{budget!="tail_cache"} / broker_memory_limit_bytes > 0.9
+        expr: broker_memory_used_bytes{budget!~"tail_cache|read_ahead"} / broker_memory_limit_bytes > 0.9
         for: 10m
         labels: {severity: warning}
         annotations:

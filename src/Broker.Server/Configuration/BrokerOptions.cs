@@ -72,6 +72,9 @@ public sealed record BrokerOptions
 
     public required long TailCacheBytes { get; init; }
 
+    /// <summary>If false, the operating system alone decides which log pages stay cached.</summary>
+    public bool TrimsPageCache { get; init; } = true;
+
     public required long DiskReserveBytes { get; init; }
 
     /// <summary>The maximum size of the shared journal; 0 disables it.</summary>

@@ -86,6 +86,7 @@ public static class BrokerOptionsLoader
             LogFormat = values.Get(MonitoringSettings.Format),
             Security = new SecurityOptionsReader(values, errors).Read(),
             TailCacheBytes = values.Get(Settings.TailCacheBytes),
+            TrimsPageCache = values.Get(Settings.PageCacheTrim),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
             JournalBytes = values.Get(Settings.JournalBytes),
             Given = values.Given,

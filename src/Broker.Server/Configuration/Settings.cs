@@ -182,6 +182,10 @@ public static class Settings
         "tail.cache.bytes", 134_217_728, 0, long.MaxValue,
         "Memory for caching the latest entries of all partitions, which serves caught-up consumers and followers.");
 
+    public static readonly Setting<bool> PageCacheTrim = SettingKind.Flag(
+        "log.page.cache.trim.enable", true,
+        "Drop log data from the page cache unless it is recent or an active consumer has yet to read it.");
+
     public static readonly Setting<long> DiskReserveBytes = SettingKind.Long(
         "disk.reserve.bytes", 33_554_432, 0, long.MaxValue,
         "Disk space reserved for votes, the metadata log and Raft control entries when the disk is full. Part of it is "
@@ -345,7 +349,7 @@ public static class Settings
         RequestBytes, RequestPartitions, QueuedRequestBytes, QueuedResponseBytes, ConnectionResponseBytes, FetchBytes,
         FetchSessions, FetchSessionPatience,
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,
-        TailCacheBytes, DiskReserveBytes, JournalBytes,
+        TailCacheBytes, PageCacheTrim, DiskReserveBytes, JournalBytes,
         Tick, Heartbeat, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
         BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,

@@ -99,12 +99,14 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     private void ObserveMemory(NodeParts parts, MemoryBudget responses, MemoryBudget messages)
     {
         TailCacheBudget cache = parts.Storage.Resources.TailCache;
+        MemoryBudget readAhead = parts.Storage.Resources.ReadAhead.Budget;
         (string Name, long Limit, Func<long> Used)[] budgets =
         [
             ("requests", options.Requests.QueuedRequestBytes, () => parts.Listeners.Clients?.RequestMemory.Used ?? 0),
             ("responses", responses.Capacity, () => responses.Used),
             ("messages", messages.Capacity, () => messages.Used),
             ("tail_cache", cache.Limit, () => cache.Used),
+            ("read_ahead", readAhead.Capacity, () => readAhead.Used),
             ("heap", options.Resources.HeapBytes, () => GC.GetTotalMemory(forceFullCollection: false)),
         ];
         _meter.Gauges(

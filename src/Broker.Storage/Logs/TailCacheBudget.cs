@@ -12,6 +12,13 @@ public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
 
     private readonly Lock _gate = new();
     private readonly List<PartitionLog> _logs = [];
+
+    /// <summary>
+    /// A small entry ages the cache by this much, which bounds the number of entries. They survive garbage collections,
+    /// so their number decides the length of a pause.
+    /// </summary>
+    private readonly long _minStampBytes = Math.Min(bytes / (16 << 10), 8 << 10);
+
     private long _used;
     private long _appended;
     private long _expired;
@@ -46,7 +53,7 @@ public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
             log.DropFromTail();
     }
 
-    internal long NextStamp(int length) => Interlocked.Add(ref _appended, length);
+    internal long NextStamp(int length) => Interlocked.Add(ref _appended, Math.Max(length, _minStampBytes));
 
     internal void Change(long held) => Interlocked.Add(ref _used, held);
 

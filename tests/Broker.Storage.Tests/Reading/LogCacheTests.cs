@@ -102,6 +102,22 @@ public sealed class LogCacheTests : IDisposable
         Consume(0, 1);
     }
 
+    [Fact]
+    public void The_tail_cache_bounds_the_number_of_tiny_entries()
+    {
+        var disk = new SimulatedFileSystem(new Random(1));
+        disk.CreateDirectory("/data");
+        using var bench = new LogBench(disk, "/data", tailBytes: 128 * MiB);
+        for (int i = 0; i < 20_000; i++)
+            bench.Append(EntryKind.Data, 1, payload: 10);
+        bench.Round();
+        bench.Append(EntryKind.Data, 1, payload: 10);
+
+        using var slices = new LogSlices();
+        Assert.Equal(ReadOutcome.NotInMemory, bench.Log.TryReadFramesFromMemory(new(3_000), new(3_000), MiB, slices));
+        Assert.Equal(ReadOutcome.Ok, bench.Log.TryReadFramesFromMemory(new(4_000), new(4_000), MiB, slices));
+    }
+
     private void Write(int count, bool isFollower = false)
     {
         for (int i = 0; i < count; i++)
