@@ -12,7 +12,10 @@ internal sealed class HandlerStatus(string group, string[] topics)
     public string? DeadLetterTopic { get; set; }
 
     /// <summary>Null while the handler is not running.</summary>
-    public Func<bool>? IsMember { get; set; }
+    public IConsumerControl? Consumer { get; set; }
+
+    /// <summary>Set instead of <see cref="Consumer"/> by a queue handler.</summary>
+    public Func<bool>? IsQueueMember { get; set; }
 
     /// <summary>Descriptions of current failures, by the record or service that has them.</summary>
     public ConcurrentDictionary<object, string> Failures { get; } = [];
@@ -25,7 +28,7 @@ internal sealed class HandlerStatus(string group, string[] topics)
                 yield return $"topic '{topic}' does not exist or is not authorized";
         }
 
-        if (IsMember?.Invoke() != true)
+        if ((Consumer?.IsMember ?? IsQueueMember?.Invoke()) != true)
             yield return "not a member of its group";
         if (Failures.Values.FirstOrDefault() is { } failure)
             yield return failure;

@@ -10,7 +10,7 @@ internal static class JsonRecord
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
     private static readonly string[] HeaderFields = ["key", "value", "valueBase64"];
     private static readonly string[] Fields =
-        [.. HeaderFields, "keyBase64", "headers", "timestamp", "partition", "topic", "offset"];
+        [.. HeaderFields, "keyBase64", "headers", "timestamp", "partition", "topic", "offset", "deliveryCount"];
 
     /// <exception cref="FormatException">The line is not such a record.</exception>
     public static ProducerRecord Parse(ReadOnlyMemory<byte> line, ProducerRecord template)

@@ -95,7 +95,7 @@ internal sealed class HandlerService(
         Task dispatching = dispatcher.RunAsync(processor, closed.Token);
         try
         {
-            status.IsMember = () => consumer.IsMember;
+            status.Consumer = consumer;
             consumer.Subscribe(status.Topics);
 
             // An error in one partition is no reason to leave the group.
@@ -105,7 +105,7 @@ internal sealed class HandlerService(
         }
         finally
         {
-            status.IsMember = null;
+            status.Consumer = null;
             await DrainAsync(consumer.Assignment, options.DrainTimeout).ConfigureAwait(false);
             await consumer.DisposeAsync().ConfigureAwait(false);
             await closed.CancelAsync().ConfigureAwait(false);

@@ -40,7 +40,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         }
 
         consumer.Subscribe(status.Topics);
-        status.IsMember = () => consumer.IsMember;
+        status.IsQueueMember = () => consumer.IsMember;
         await base.StartAsync(token).ConfigureAwait(false);
     }
 

@@ -149,7 +149,11 @@ public sealed class QueueClient
             Known(partition.Delayed),
             Known(partition.OldestAgeMs) is { } age ? TimeSpan.FromMilliseconds(age) : null,
             partition.ErrorMessage is { Length: > 0 } message ? message
-                : isKnown ? null : ErrorText.MessageFor(partition.ErrorCode));
+                : isKnown ? null : ErrorText.MessageFor(partition.ErrorCode))
+        {
+            PendingDeadLetters = partition.PendingDeadLetters,
+            DeadLetterError = partition.DeadLetterError,
+        };
 
         long? Known(long value) => isKnown && value >= 0 ? value : null;
     }

@@ -16,4 +16,11 @@ public sealed record QueueProgress(
     long? InFlight,
     long? Delayed,
     TimeSpan? OldestAge,
-    string? Error);
+    string? Error)
+{
+    /// <summary>Failed records that are not yet in the dead-letter topic.</summary>
+    public long PendingDeadLetters { get; init; }
+
+    /// <summary>Why they could not be written.</summary>
+    public string? DeadLetterError { get; init; }
+}

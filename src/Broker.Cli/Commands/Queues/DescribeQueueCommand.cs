@@ -73,6 +73,11 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         TextTable.Print(["TOPIC", "PARTITION", "START", .. QueueFigures.Columns], queue.Partitions.Select(Row));
         foreach (QueueProgress progress in queue.Partitions.Where(each => each.Error is not null))
             Console.WriteLine($"{progress.Partition}: {progress.Error}");
+        foreach (QueueProgress progress in queue.Partitions.Where(each => each.PendingDeadLetters > 0))
+        {
+            Console.WriteLine($"{progress.Partition}: {progress.PendingDeadLetters} dead letters are pending: "
+                + (progress.DeadLetterError ?? "being written"));
+        }
     }
 
     private static JsonObject ToJson(QueueProgress progress) => new QueueFigures(progress).AddTo(new()
@@ -80,6 +85,8 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         ["topic"] = progress.Partition.Topic,
         ["partition"] = progress.Partition.Partition,
         ["startOffset"] = progress.StartOffset?.Value,
+        ["pendingDeadLetters"] = progress.PendingDeadLetters,
+        ["deadLetterError"] = progress.DeadLetterError,
         ["error"] = progress.Error,
     });
 
