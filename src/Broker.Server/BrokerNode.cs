@@ -256,6 +256,8 @@ public sealed class BrokerNode
             Partitions = replicas.Partitions,
             DiskSpace = () => MeasureDisk(parts.Storage.Resources.Reserve),
             Groups = replicas.Groups,
+            ShareReplicas = replicas.Queues.Replicas,
+            ShareStates = replicas.Queues.States,
             Transactions = replicas.Transactions,
             Deadlines = parts.Listeners.Deadlines,
             Ids = new RandomIds(new Random(_environment.Random.Next())),

@@ -51,6 +51,12 @@ public static class GroupConfigPlanner
 
     private static string? Apply(ConfigChange change, ref ImmutableSortedDictionary<string, string> configs)
     {
+        if (change is { Name: ShareConfigTable.DeadLetterOwner, Operation: ConfigOperation.Set, Value: { } owner })
+        {
+            configs = configs.SetItem(change.Name, owner);
+            return null;
+        }
+
         IEnumerable<string> known = GroupConfigTable.All.Select(config => config.Name);
         if (change.Operation == ConfigOperation.Delete && !NearestName.IsMisspelling(change.Name, known))
         {

@@ -20,6 +20,9 @@ public static class ShareConfigTable
     public const string RetryBackoffMs = "share.retry.backoff.ms";
     public const string SessionTimeoutMs = "share.session.timeout.ms";
 
+    /// <summary>The user who set the dead-letter topic. The broker stores it; clients cannot see or set it.</summary>
+    public const string DeadLetterOwner = "errors.deadletterqueue.owner";
+
     private const string ByDuration = "by_duration:";
 
     public static readonly ImmutableArray<TopicConfigDefinition> All =
@@ -31,7 +34,7 @@ public static class ShareConfigTable
             "",
             "a topic name that does not start with '__', or empty",
             text => text == "" || (TopicNames.Check(text) is null && !text.StartsWith("__", StringComparison.Ordinal)),
-            "The topic for records that are rejected or reach the delivery limit. If empty, they are skipped."),
+            "The topic for records that are rejected, expire or reach the delivery limit. If empty, they are skipped."),
         Whole("share.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once."),
         Custom(
             AutoOffsetReset,

@@ -22,4 +22,7 @@ public readonly record struct BatchRules(
 
     /// <summary>The latest timestamp accepted, in Unix milliseconds. Null means no limit.</summary>
     public long? MaxTimestamp { get; init; }
+
+    /// <summary>Rejects records with invalid delay or expiry headers. Null skips the check.</summary>
+    public ScheduleRules? Schedule { get; init; }
 }

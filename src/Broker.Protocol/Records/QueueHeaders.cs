@@ -45,6 +45,12 @@ public static class QueueHeaders
     /// <summary>How many times the record has been dead-lettered, starting at 1.</summary>
     public const string DeadLetterHops = DeadLetterPrefix + "hops";
 
+    /// <summary>
+    /// Present if the dead letter lacks the original key, value and headers. The value is the cause: <c>disabled</c>,
+    /// <c>compacted</c>, <c>too-large</c> or <c>unreadable</c>.
+    /// </summary>
+    public const string DeadLetterOmitted = DeadLetterPrefix + "omitted";
+
     /// <summary>Put before the names of a dead letter's delay and expiry headers, which disables them.</summary>
     public const string DeadLetterOriginalPrefix = DeadLetterPrefix + "original-";
 }

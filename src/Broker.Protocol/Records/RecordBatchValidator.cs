@@ -142,6 +142,10 @@ public static class RecordBatchValidator
                     + $"message.timestamp.after.max.ms allow [{earliest}, {latest}].";
                 (errors ??= []).Add(new RecordError(i, outOfRange));
             }
+            else if (records.ScheduleError(timestamp, rules) is { } invalid)
+            {
+                (errors ??= []).Add(new RecordError(i, invalid));
+            }
         }
 
         if (errors is [var first, ..])

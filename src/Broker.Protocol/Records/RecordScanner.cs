@@ -4,7 +4,7 @@ namespace Broker.Protocol.Records;
 
 /// <summary>
 /// Iterates over the offsets and timestamps of a batch's records. Compressed records are streamed, and keys, values and
-/// headers are skipped, so memory does not grow with their size. Dispose it after use.
+/// most headers are skipped, so memory does not grow with their size. Dispose it after use.
 /// </summary>
 public ref struct RecordScanner
 {
@@ -13,6 +13,7 @@ public ref struct RecordScanner
     private int _position;
     private long _chunkStart;
     private bool _isLastChunk;
+    private ScheduleHeaders _schedule;
 
     /// <param name="batch">Exactly one record batch, including its header.</param>
     /// <param name="rules">Supplies the decompression limits.</param>
@@ -39,18 +40,28 @@ public ref struct RecordScanner
 
     internal readonly bool ExceededLimit => _decoder is { ExceededLimit: true };
 
-    private readonly long Consumed => _chunkStart + _position;
+    /// <summary>The uncompressed bytes of the records so far, including the current one.</summary>
+    public readonly long Consumed => _chunkStart + _position;
+
+    /// <summary>The current record's delay and expiry. Malformed headers are ignored.</summary>
+    /// <param name="timestamp">The record's timestamp in Unix milliseconds.</param>
+    public readonly DeliveryWindow WindowAt(long timestamp) =>
+        _schedule.IsPresent ? _schedule.WindowAt(timestamp) : DeliveryWindow.Always;
 
     /// <summary>Advances to the next record. Returns false if there is none or it is malformed.</summary>
     /// <exception cref="ProtocolException">The compressed stream is corrupt or exceeds a limit.</exception>
     public bool MoveNext()
     {
+        if (_schedule.IsPresent)
+            _schedule = default;
         int end = _position;
         if (!RecordParser.TryRead(_chunk, ref end, out RecordView record))
             return TryReadAcrossChunks();
 
         _position = end;
         (TimestampDelta, OffsetDelta, HasKey) = (record.TimestampDelta, record.OffsetDelta, record.HasKey);
+        foreach (RecordHeaderView header in record.Headers)
+            _schedule.Add(header.Key, header.Value);
         return true;
     }
 
@@ -71,6 +82,9 @@ public ref struct RecordScanner
         return _position < _chunk.Length;
     }
 
+    internal readonly string? ScheduleError(long timestamp, in BatchRules rules) =>
+        _schedule.IsPresent && rules.Schedule is { } schedule ? _schedule.Validate(timestamp, schedule) : null;
+
     private bool TryReadAcrossChunks()
     {
         if (!TryReadInt32(out int length))
@@ -83,14 +97,28 @@ public ref struct RecordScanner
             return false;
         }
 
+        Span<byte> name = stackalloc byte[ScheduleHeaders.FieldBytes];
+        Span<byte> value = stackalloc byte[ScheduleHeaders.FieldBytes];
         for (int i = 0; i < headers; i++)
         {
-            if (!TrySkipField(end, out bool hasName) || !hasName || !TrySkipField(end, out _))
+            if (!TryReadPrefix(end, name, out int named) || named < 0 || !TryReadPrefix(end, value, out int valued))
                 return false;
+            _schedule.Add(name[..named], value[..Math.Max(0, valued)]);
         }
 
         (TimestampDelta, OffsetDelta, HasKey) = (timestampDelta, offsetDelta, hasKey);
         return Consumed == end;
+    }
+
+    /// <summary>Copies as much of a field as fits, and skips the rest. The count is -1 for a null field.</summary>
+    private bool TryReadPrefix(long recordEnd, scoped Span<byte> prefix, out int count)
+    {
+        bool isValid = TryReadInt32(out int length) && length >= -1 && length <= recordEnd - Consumed;
+        count = Math.Min(length, prefix.Length);
+        int copied = 0;
+        while (isValid && copied < count && HasMore())
+            prefix[copied++] = _chunk[_position++];
+        return isValid && TrySkip(length - copied);
     }
 
     private bool TrySkipField(long recordEnd, out bool isPresent)

@@ -26,14 +26,17 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, int patienceTic
         ? LogIndex.Min(LowestMatch(static progress => progress.HeardAt, out _), owner.Log.Applied)
         : LogIndex.Zero;
 
-    public void Retain(long olderThan, long maxBytes)
+    public void Retain(long olderThan, long maxBytes, Offset? keepFrom = null)
     {
         if (core.Role != RaftRole.Leader || core.BeginProposal() is null)
             return;
 
         PartitionLog files = owner.Log.Log;
-        LogIndex everywhere = LogIndex.Min(HeldUpTo(out BrokerId holder), core.CommitIndex);
-        Epoch? wanted = files.RetentionCut(olderThan, maxBytes, core.CommitIndex);
+        LogIndex last = keepFrom is { } kept
+            ? LogIndex.Min(files.FloorOf(kept) - 1, core.CommitIndex)
+            : core.CommitIndex;
+        LogIndex everywhere = LogIndex.Min(HeldUpTo(out BrokerId holder), last);
+        Epoch? wanted = files.RetentionCut(olderThan, maxBytes, last);
         Epoch? possible = files.RetentionCut(olderThan, maxBytes, everywhere);
         Hold(wanted?.FirstIndex > (
             possible?.FirstIndex ?? files.LogStartIndex) ? holder : BrokerId.None, everywhere, wanted);

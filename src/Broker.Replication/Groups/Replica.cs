@@ -105,6 +105,11 @@ public sealed class Replica
     public void ApplyRetention(long olderThan, long maxBytes) =>
         Tell(owner => owner.LogStarts.Retain(olderThan, maxBytes));
 
+    /// <summary>Applies retention, but keeps the records from an offset on.</summary>
+    /// <param name="keepFrom">Called on the group's loop. Returns null to keep nothing extra.</param>
+    public void ApplyRetention(long olderThan, long maxBytes, Func<PartitionId, Offset?> keepFrom) =>
+        Tell(owner => owner.LogStarts.Retain(olderThan, maxBytes, keepFrom(Id)));
+
     /// <summary>
     /// Leader: lets the log begin at an offset, be it in the midst of a segment or a batch. Answered when that is
     /// committed and applied here. It never goes back: a lower offset than the log's start is done already.

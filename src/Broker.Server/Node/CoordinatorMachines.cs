@@ -8,21 +8,22 @@ using Broker.Server.Transactions;
 
 namespace Broker.Server.Node;
 
-/// <summary>Gives the replicas of coordinators' topics their coordinators.</summary>
-internal sealed class CoordinatorMachines(GroupCoordinators groups, TransactionCoordinators transactions)
-    : IReplicaMachines
+/// <summary>Gives the replicas of coordinators' topics their coordinators, and all others share state.</summary>
+internal sealed class CoordinatorMachines(
+    GroupCoordinators groups, TransactionCoordinators transactions, NodeQueues queues) : IReplicaMachines
 {
     public IReplicaStateMachine MachineOf(ReplicaAssignment assignment, Partition partition) =>
         assignment.Topic switch
         {
             InternalTopics.ConsumerOffsets => groups.MachineOf(assignment, partition),
             InternalTopics.TransactionState => transactions.MachineOf(assignment, partition),
-            _ => partition,
+            _ => queues.MachineOf(assignment.Topic, partition),
         };
 
     public void Ended(PartitionId id)
     {
         groups.Ended(id);
         transactions.Ended(id);
+        queues.Replicas.Remove(id);
     }
 }

@@ -8,6 +8,7 @@ using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Handlers.Fetching;
 using Broker.Server.Handlers.Groups;
+using Broker.Server.Handlers.Queues;
 using Broker.Server.Handlers.Quotas;
 using Broker.Server.Handlers.Transactions;
 using Broker.Storage;
@@ -24,6 +25,7 @@ internal static class HandlerTable
         [
             Produce(services, shutdown, others),
             Fetch(services, shutdown),
+            .. OfQueues(services, shutdown),
             .. OfTopics(services),
             .. OfGroups(services),
             .. OfTransactions(services),
@@ -65,6 +67,19 @@ internal static class HandlerTable
             MaxPartitions = services.Options.Resources.FetchSessionPartitions,
         };
         return new FetchHandler(services.FetchService, sessions, services.Finder, shutdown, limits);
+    }
+
+    private static ApiHandler[] OfQueues(NodeServices services, ControlledShutdown shutdown)
+    {
+        var sessions = new ShareSessions(
+            services.QueueService,
+            services.Options.Groups.Share.MaxSessions,
+            services.Options.Resources.FetchSessionPartitions);
+        return
+        [
+            new ShareFetchHandler(services.QueueService, sessions, services.Finder, shutdown, services.Time),
+            new ShareAcknowledgeHandler(services.QueueService, sessions, services.Finder),
+        ];
     }
 
     private static ApiHandler[] OfTopics(NodeServices services) =>

@@ -43,9 +43,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _decompression = new DiskReads(environment.Scheduler, 1, "decompress");
         _host = NewHost(parts, options, environment, fatal);
         ILogger logger = environment.Loggers.CreateLogger("Broker.Partitions");
-        Partitions = new HostedPartitions(
-            NewPartitionResources(parts, control, options),
-            control.StatusChanged);
+        Partitions = new HostedPartitions(NewPartitionResources(parts, control, options), control.StatusChanged);
         Groups = new GroupCoordinators(control.View, new GroupResources
         {
             Offsets = options.Offsets,
@@ -56,10 +54,11 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Logger = environment.Loggers.CreateLogger("Broker.Groups"),
         });
         Transactions = NewTransactions(parts, control, options, environment);
+        Queues = new NodeQueues(parts, control.View, Partitions, _decompression, options, environment.Loggers);
         Reconciler = new ReplicaReconciler(
             parts.Identity.Broker,
             control.Watch,
-            new LocalReplicas(_host, parts.Storage, new CoordinatorMachines(Groups, Transactions)),
+            new LocalReplicas(_host, parts.Storage, new CoordinatorMachines(Groups, Transactions, Queues)),
             Partitions,
             image => control.LiveOptions.At(image).Topics.Configs,
             environment.Time,
@@ -77,8 +76,10 @@ internal sealed class NodeReplicas : IAsyncDisposable
             options.Moves.ConcurrentPartitions,
             environment.Time,
             logger);
-        Retention = new RetentionKeeper(
-            _host, Partitions, _diskReads, options.Topics, Expire, environment.Time, logger);
+        Retention = new RetentionKeeper(_host, Partitions, _diskReads, options.Topics, Expire, _time, logger)
+        {
+            KeepFrom = id => Queues.Replicas.Find(id)?.RetainedFrom(),
+        };
         _host.BeginCompacting(NewCompacted(control, options));
         control.Watch.TopicGone += Groups.TopicGone;
         PaceAs(control);
@@ -92,6 +93,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
     public GroupCoordinators Groups { get; }
 
     public TransactionCoordinators Transactions { get; }
+
+    public NodeQueues Queues { get; }
 
     public ReplicaReconciler Reconciler { get; }
 
@@ -153,6 +156,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             await _host.AbandonAsync();
         else
             await _host.DisposeAsync();
+        Queues.Replicas.Clear();
         _diskReads.Dispose();
         _decompression.Dispose();
     }

@@ -12,6 +12,7 @@ using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Fetching;
+using Broker.Server.Services.Queues;
 using Broker.Server.Services.Share;
 using Broker.Server.Timing;
 using Broker.Server.Transactions;
@@ -43,6 +44,8 @@ internal sealed class NodeServices
 
     public IShareStates? ShareStates { get; init; }
 
+    public ShareReplicas ShareReplicas { get; init; } = new();
+
     public required Func<DiskSpace> DiskSpace { get; init; }
 
     public required Deadlines Deadlines { get; init; }
@@ -67,6 +70,9 @@ internal sealed class NodeServices
     public ProduceService ProduceService => field ??= new(Finder, Authorizer, Deadlines);
 
     public FetchService FetchService => field ??= new(Cluster, Finder, Options, ResponseMemory, Deadlines);
+
+    public QueueService QueueService =>
+        field ??= new(Cluster, Finder, ShareReplicas, Authorizer, Options, ResponseMemory, Deadlines);
 
     public PartitionService PartitionService => field ??= new(Cluster, Finder, Authorizer, Audit, Time);
 

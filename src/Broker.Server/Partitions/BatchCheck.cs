@@ -15,6 +15,7 @@ internal static class BatchCheck
         {
             MaxBufferBytes = limits.DecompressionBytes,
             RequiresKeys = settings.Compacts,
+            Schedule = new ScheduleRules(now, settings.Deletes ? settings.RetentionMs : -1, settings.LogAppendTime),
             MinTimestamp = settings.LogAppendTime || settings.TimestampBeforeMaxMs == long.MaxValue
                 ? null
                 : now - settings.TimestampBeforeMaxMs,

@@ -25,6 +25,9 @@ internal sealed class RetentionKeeper(
 {
     private readonly SortedDictionary<PartitionId, BrokerId> _told = [];
 
+    /// <summary>The first offset of a partition that must outlive retention, if there is one.</summary>
+    public Func<PartitionId, Offset?> KeepFrom { get; init; } = _ => null;
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(options.RetentionCheckInterval, time);
@@ -74,8 +77,9 @@ internal sealed class RetentionKeeper(
     private void Trim(Replica replica, TopicSettings settings, long now)
     {
         Warn(replica);
+        long olderThan = settings.RetentionMs < 0 ? -1 : now - settings.RetentionMs;
         if (settings.Deletes)
-            replica.ApplyRetention(settings.RetentionMs < 0 ? -1 : now - settings.RetentionMs, settings.RetentionBytes);
+            replica.ApplyRetention(olderThan, settings.RetentionBytes, KeepFrom);
     }
 
     // Once for each holder, not once for each look.

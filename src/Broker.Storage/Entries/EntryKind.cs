@@ -23,4 +23,7 @@ public enum EntryKind : byte
     /// segments that were cleaned; never appended, sent or shown.
     /// </summary>
     Hole = 6,
+
+    /// <summary>A change to a share group's delivery state. Written from feature level 8.</summary>
+    ShareState = 7,
 }

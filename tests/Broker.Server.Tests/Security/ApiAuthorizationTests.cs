@@ -70,6 +70,8 @@ public sealed class ApiAuthorizationTests : IDisposable
         [ApiKey.DescribeShareGroupOffsets] = [OnGroup(Describe)],
         [ApiKey.AlterShareGroupOffsets] = [OnGroup(Read), OnTopic(Read)],
         [ApiKey.DeleteShareGroupOffsets] = [OnGroup(Delete), OnTopic(Read)],
+        [ApiKey.ShareFetch] = [OnGroup(Read), OnTopic(Read)],
+        [ApiKey.ShareAcknowledge] = [OnGroup(Read)],
         [ApiKey.AddRaftVoter] = [OnCluster(Alter)],
         [ApiKey.RemoveRaftVoter] = [OnCluster(Alter)],
     };

@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Network.Frames;
@@ -43,6 +44,9 @@ internal static class SecuredBench
     {
         var request = (IRequest)New($"{ApiMetrics.NameOf(api)}Request");
         Fill(request);
+
+        // A request that opens a share session cannot acknowledge.
+        (request as ShareFetchRequest)?.Topics[0].Partitions[0].AcknowledgementBatches.Clear();
         return request;
 
         void Fill(object part)

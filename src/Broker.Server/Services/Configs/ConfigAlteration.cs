@@ -4,6 +4,7 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
 
 namespace Broker.Server.Services.Configs;
@@ -148,7 +149,8 @@ internal sealed class ConfigAlteration(
             return invalid;
 
         Dictionary<string, string> defaults = GroupConfigEntries.Defaults(options.Own, image);
-        var spec = new GroupConfigSpec(resource.Name, resource.ReplacesAll, resource.Changes, defaults);
+        var spec = new GroupConfigSpec(
+            resource.Name, resource.ReplacesAll, DeadLetterOwner.Record(call, resource.Changes), defaults);
         (ControllerFault fault, Refusal? refusal) = await controller.AlterGroupConfigsAsync(
             spec, validateOnly, Limit, cancellation);
         return RefusalCode.Of(fault, refusal);

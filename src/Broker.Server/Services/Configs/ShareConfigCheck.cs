@@ -14,6 +14,9 @@ internal static class ShareConfigCheck
     public static (ErrorCode, string?)? Of(
         in CallContext call, ConfigResource group, ShareGroupOptions options, ClusterImage image, Authorizer authorizer)
     {
+        if (group.Changes.Any(change => change.Name == ShareConfigTable.DeadLetterOwner))
+            return (ErrorCode.InvalidConfig, $"Only the broker can change '{ShareConfigTable.DeadLetterOwner}'.");
+
         foreach (ConfigChange change in group.Changes.Where(change => change.Operation == ConfigOperation.Set))
         {
             string value = change.Value!.Trim();

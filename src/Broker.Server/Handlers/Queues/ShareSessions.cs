@@ -1,0 +1,139 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Security;
+using Broker.Server.Services.Queues;
+
+namespace Broker.Server.Handlers.Queues;
+
+/// <summary>
+/// The share sessions on this broker. A session remembers the partitions that a member fetches, and releases the
+/// member's records when it is closed or the connection that opened it ends. Thread-safe.
+/// </summary>
+/// <param name="maxPartitions">Across all sessions.</param>
+internal sealed class ShareSessions(QueueService queues, int maxSessions, long maxPartitions)
+{
+    public const int InitialEpoch = 0;
+    public const int FinalEpoch = -1;
+
+    private const int MaxMemberIdLength = 36;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(string Group, string Member), Session> _sessions = [];
+    private long _partitions;
+
+    /// <summary>Authorizes a request, and opens or advances its session.</summary>
+    /// <param name="session">Null on an error.</param>
+    public (ErrorCode, string?) Use(in CallContext call, string? group, string? member, int epoch, out Session? session)
+    {
+        session = null;
+        if (Check(call, group, member) is { } refusal)
+            return refusal;
+
+        lock (_gate)
+        {
+            Session? known = _sessions.GetValueOrDefault((group!, member!));
+            if (epoch != InitialEpoch)
+            {
+                if (known is null || known.Principal != call.Principal)
+                    return (ErrorCode.ShareSessionNotFound, null);
+                if (epoch != FinalEpoch && epoch != known.Epoch)
+                    return (ErrorCode.InvalidShareSessionEpoch, $"The next epoch of the session is {known.Epoch}.");
+                known.Epoch = known.Epoch == int.MaxValue ? 1 : known.Epoch + 1;
+                session = known;
+                return default;
+            }
+
+            if (known is null && _sessions.Count >= maxSessions)
+                return (ErrorCode.ShareSessionLimitReached, "Raise group.share.max.share.sessions, or add brokers.");
+
+            // A member that replaces its session keeps its locks.
+            if (known is not null)
+                Remove(known);
+            session = new Session((group!, member!), call.Principal, known?.Delivered ?? []);
+            _sessions[session.Key] = session;
+        }
+
+        session.Disconnect = call.Cancellation.UnsafeRegister(opened => Close((Session)opened!), session);
+        return default;
+    }
+
+    public (ErrorCode, string?)? Check(in CallContext call, string? group, string? member) =>
+        queues.Check(call, group) ?? (member is { Length: > 0 and <= MaxMemberIdLength }
+            ? null
+            : (ErrorCode.InvalidRequest, $"The member id must have 1 to {MaxMemberIdLength} characters."));
+
+    /// <summary>Returns the partitions to fetch, or null after closing a session that grew too large.</summary>
+    public PartitionId[]? Update(Session session, IEnumerable<PartitionId> added, IEnumerable<PartitionId> forgotten)
+    {
+        lock (_gate)
+        {
+            if (!IsOpen(session))
+                return [];
+            _partitions -= session.Partitions.Count;
+            session.Partitions.UnionWith(added);
+            session.Partitions.ExceptWith(forgotten);
+            _partitions += session.Partitions.Count;
+            if (_partitions <= maxPartitions)
+                return [.. session.Partitions];
+        }
+
+        Close(session);
+        return null;
+    }
+
+    /// <summary>Notes where the member holds records. Returns false, and releases them, if it has left.</summary>
+    public bool Delivered(Session session, ShareRound round)
+    {
+        PartitionId[] partitions = [.. round.Parts.Where(part => part.Delivery.Ranges.Count > 0)
+            .Select(part => new PartitionId(part.Wanted.Id, part.Index))];
+        lock (_gate)
+        {
+            if (_sessions.TryGetValue(session.Key, out Session? current))
+            {
+                current.Delivered.UnionWith(partitions);
+                return true;
+            }
+        }
+
+        queues.Release(round.Group, round.Member, partitions);
+        return false;
+    }
+
+    public void Close(Session session)
+    {
+        lock (_gate)
+        {
+            if (!IsOpen(session))
+                return;
+            Remove(session);
+        }
+
+        queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
+    }
+
+    private bool IsOpen(Session session) => _sessions.GetValueOrDefault(session.Key) == session;
+
+    private void Remove(Session session)
+    {
+        _sessions.Remove(session.Key);
+        _partitions -= session.Partitions.Count;
+        session.Disconnect.Unregister();
+    }
+
+    public sealed class Session((string, string) key, Principal principal, HashSet<PartitionId> delivered)
+    {
+        public (string Group, string Member) Key => key;
+
+        public Principal Principal => principal;
+
+        public SortedSet<PartitionId> Partitions { get; } = [];
+
+        /// <summary>The partitions in which the member may hold locks, including forgotten ones.</summary>
+        public HashSet<PartitionId> Delivered => delivered;
+
+        /// <summary>The epoch of the next request.</summary>
+        public int Epoch { get; set; } = 1;
+
+        public CancellationTokenRegistration Disconnect { get; set; }
+    }
+}

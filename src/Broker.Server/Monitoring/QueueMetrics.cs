@@ -1,0 +1,59 @@
+using System.Diagnostics.Metrics;
+using Broker.Server.Queues;
+using Broker.Server.Queues.State;
+
+namespace Broker.Server.Monitoring;
+
+/// <summary>Share group metrics by group and topic, over the partitions that this broker leads.</summary>
+internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic, BrokerMeter meter, int maxSeries)
+{
+    private Task _refresh = Task.CompletedTask;
+
+    public void Register()
+    {
+        Sum("broker.queue.backlog", "Unfinished records.", state => state.Backlog);
+        Sum("broker.queue.in.flight", "Records locked by consumers.", state => state.InFlight);
+        Sum("broker.queue.delayed", "Records known to wait for a delay or a retry backoff.", state => state.Delayed);
+        Sum("broker.queue.dead.letters.pending", "Dead letters not written yet.", state => state.PendingDeadLetters);
+        meter.Gauges("broker.queue.oldest.age", "s", "Age of the first unfinished record.", OldestAges);
+        Count("broker.queue.accepted", "Records accepted.", DeliveryEvent.Accepted);
+        Count("broker.queue.redeliveries", "Deliveries after a record's first.", DeliveryEvent.Redelivered);
+        Count("broker.queue.rejected", "Records rejected.", DeliveryEvent.Rejected);
+        Count("broker.queue.exhausted", "Records that reached the delivery limit.", DeliveryEvent.Exhausted);
+        Count("broker.queue.expired", "Records that expired.", DeliveryEvent.Expired);
+        Count("broker.queue.dead.letters", "Records written to a dead-letter topic.", DeliveryEvent.DeadLettered);
+        Count("broker.queue.removed", "Unfinished records deleted from the log.", DeliveryEvent.Removed);
+    }
+
+    private void Sum(string name, string description, Func<ShareStateResult, long> figure) => meter.Gauges(
+        name, null, description,
+        () => BrokerMeter.Largest(Read(figure), maxSeries, (BrokerMeter.Other, BrokerMeter.Other))
+            .Select(each => Measure(each.Key, each.Value)));
+
+    private void Count(string name, string description, DeliveryEvent kind) => meter.Counters(
+        name, null, description, () => traffic.All().Select(each => Measure(each.Key, each.Value[kind])));
+
+    // A collection never waits for the disk: a timestamp that is not in memory appears in the next one.
+    private IEnumerable<Measurement<long>> OldestAges()
+    {
+        if (_refresh.IsCompleted)
+            _refresh = RefreshAsync();
+        return Read(state => state.OldestAgeMs / 1000).OrderByDescending(each => each.Value)
+            .DistinctBy(each => each.Key).Take(maxSeries).Select(each => Measure(each.Key, each.Value));
+    }
+
+    private async Task RefreshAsync()
+    {
+        foreach (SharePartition share in replicas.Led())
+            await share.Reader.FindOldestAsync();
+    }
+
+    private IEnumerable<((string, string) Key, long Value)> Read(Func<ShareStateResult, long> figure) =>
+        from share in replicas.Led()
+        let state = share.Describe()
+        where state.StartOffset >= 0
+        select ((share.Group, share.Topic), figure(state));
+
+    private Measurement<long> Measure((string Group, string Topic) key, long value) =>
+        meter.Measure(value, new("group", key.Group), new("topic", key.Topic));
+}

@@ -1,0 +1,55 @@
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Monitoring;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Reading;
+using Broker.Server.Queues;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Security;
+using Broker.Server.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Node;
+
+/// <summary>Composes the delivery state of share groups, and serves its peer calls.</summary>
+internal sealed class NodeQueues
+{
+    private readonly QueueResources _resources;
+
+    public NodeQueues(
+        NodeParts parts,
+        IClusterView cluster,
+        HostedPartitions partitions,
+        DiskReads decompression,
+        BrokerOptions options,
+        ILoggerFactory loggers)
+    {
+        (PeerMesh mesh, Deadlines deadlines) = (parts.Peers.Mesh, parts.Listeners.Deadlines);
+        var audit = new AuditLog(loggers.CreateLogger(AuditLog.Category));
+        var authorizer = new Authorizer(options.Authorization, () => cluster.Image.Access.Acls, audit, deadlines.Time);
+        _resources = new QueueResources
+        {
+            Cluster = cluster,
+            Options = options.Groups.Share,
+            Limits = options.Resources,
+            Deadlines = deadlines,
+            Decompression = decompression,
+            DeadLetters = new DeadLetterSender(cluster, mesh, partitions, authorizer, deadlines),
+            Traffic = new QueueTraffic(options.Metrics.MaxSeries, BrokerMeter.Other),
+            Logger = loggers.CreateLogger("Broker.Groups"),
+        };
+        States = new MeshShareStates(cluster, mesh, Replicas, deadlines.Time);
+        States.Serve();
+        _resources.DeadLetters.Serve();
+    }
+
+    public ShareReplicas Replicas { get; } = new();
+
+    public MeshShareStates States { get; }
+
+    public QueueTraffic Traffic => _resources.Traffic;
+
+    public IReplicaStateMachine MachineOf(string topic, Partition partition) =>
+        Replicas.Add(new ShareReplica(partition, topic, _resources));
+}

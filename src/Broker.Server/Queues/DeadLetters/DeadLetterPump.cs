@@ -1,0 +1,142 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Server.Partitions;
+using Broker.Server.Queues.State;
+using Broker.Storage;
+
+namespace Broker.Server.Queues.DeadLetters;
+
+/// <summary>
+/// Copies a share-partition's pending dead letters in the background. A record finishes only after its copy is
+/// committed, so a failure in between duplicates the dead letter and never loses it.
+/// </summary>
+internal sealed class DeadLetterPump(SharePartition share, QueueResources resources)
+{
+    private const int MaxRuns = 4_096;
+    private const int ReadBytes = 1 << 20;
+    private const int FailuresBeforeWarning = 4;
+
+    private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(5);
+
+    private int _isRunning;
+    private uint _failedSends;
+    private bool _hasLoggedLoop;
+
+    /// <summary>Why the last attempt failed, or null.</summary>
+    public string? Error { get; private set; }
+
+    /// <summary>Does nothing if the pump is already running. Thread-safe.</summary>
+    public void Start()
+    {
+        if (Interlocked.Exchange(ref _isRunning, 1) == 0)
+            _ = RunAsync();
+    }
+
+    private async Task RunAsync()
+    {
+        await Task.Yield();
+        int failures = 0;
+        while (TakePending() is ({ } machine, { } pending))
+        {
+            try
+            {
+                // If the decision were lost in a failover, a dead-lettered record could still be accepted.
+                Error = await share.Flush() ? await CopyAsync(machine, pending) : "The leader is changing.";
+            }
+            catch (Exception failure)
+            {
+                Error = failure.Message;
+            }
+
+            failures = Error is null ? 0 : failures + 1;
+            if (failures == FailuresBeforeWarning)
+                QueueLog.DeadLettersPending(resources.Logger, share.Partition.Id, share.Group, Error!);
+            if (failures > 0)
+                await Task.Delay(TimeSpan.FromMilliseconds(50 << Math.Min(failures, 5)), resources.Deadlines.Time);
+        }
+    }
+
+    private (DeliveryMachine?, RangeMap<RecordState>?) TakePending()
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            if (machine is not { DeadLetters.Count: > 0 })
+            {
+                // Under the lock, so that the next dead letter starts the pump again.
+                (Error, _isRunning) = (null, 0);
+                return default;
+            }
+
+            var pending = new RangeMap<RecordState>();
+            foreach (OffsetRun<RecordState> run in machine.DeadLetters)
+            {
+                pending.Set(run.First, run.End, run.Value);
+                if (pending.Count == MaxRuns)
+                    break;
+            }
+
+            return (machine, pending);
+        }
+    }
+
+    private async Task<string?> CopyAsync(DeliveryMachine machine, RangeMap<RecordState> pending)
+    {
+        ClusterImage image = resources.Cluster.Image;
+        ShareGroupConfig config = resources.Options.For(share.Group, image);
+        if (config.DeadLetterTopic is not { } name || name == share.Topic)
+            return await DiscardAsync(machine, pending, config.DeadLetterTopic);
+        if (image.FindTopic(name) is not { } topic)
+            return $"Dead-letter topic '{name}' does not exist. Create it, or change the group's config.";
+        if (resources.DeadLetters.Denial(share.Group, share.Topic, name, image) is { } denial)
+            return denial;
+
+        int source = share.Partition.Id.Index;
+        var batch = new DeadLetterBatch(new TopicPartition(share.Topic, source), share.Group, pending, resources.Now);
+        byte[]? bytes;
+        using (var read = new LogSlices())
+        {
+            pending.TryFind(0, out OffsetRun<RecordState> first);
+            FetchOutcome outcome = await share.Reader.ReadAsync(first.First, pending.Length > 1 ? ReadBytes : 1, read);
+            if (outcome.Fault != PartitionFault.None || read.NextOffset.Value <= first.First)
+                return $"Offset {first.First} cannot be read ({outcome.Fault}).";
+            bytes = await resources.Decompression.RunAsync(
+                () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
+        }
+
+        int target = (int)((source + _failedSends) % topic.Partitions.Count);
+        if (bytes is not null && await resources.DeadLetters.SendAsync(topic, target, bytes) is { } error)
+        {
+            _failedSends++;
+            return error;
+        }
+
+        share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count);
+        Finish(machine, pending, batch.End, batch.Looping);
+        return null;
+    }
+
+    private async Task<string?> DiscardAsync(DeliveryMachine machine, RangeMap<RecordState> pending, string? topic)
+    {
+        // A broker that has just started may not have seen the group's config yet.
+        if (!await resources.Cluster.BarrierAsync(MetadataTimeout, CancellationToken.None))
+            return "The metadata quorum has no reachable leader.";
+        if (share.Config.DeadLetterTopic == topic)
+            Finish(machine, pending, long.MaxValue, topic is null ? 0 : pending.Length);
+        return null;
+    }
+
+    private void Finish(DeliveryMachine machine, RangeMap<RecordState> pending, long end, long looping)
+    {
+        if (looping > 0 && !_hasLoggedLoop)
+            QueueLog.DeadLetterLoop(resources.Logger, share.Partition.Id, share.Group, looping);
+        _hasLoggedLoop |= looping > 0;
+
+        // After an offset reset this changes the discarded machine, which has no effect.
+        share.Update(_ =>
+        {
+            foreach (OffsetRun<RecordState> run in pending.Within(0, end))
+                machine.FinishDeadLetters(run.First, run.End);
+        });
+    }
+}

@@ -1,0 +1,137 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Controller;
+
+namespace Broker.Server.Queues;
+
+/// <summary>Sends share state operations to the partition leaders, and serves those of other brokers.</summary>
+internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, ShareReplicas replicas, TimeProvider time)
+    : IShareStates
+{
+    private static readonly PeerMethod Method = new(160);
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly ShareStateResult NotLeader = new(ErrorCode.NotLeaderOrFollower);
+
+    public void Serve() => mesh.Handle(Method, async (_, body, _) => JsonSerializer.SerializeToUtf8Bytes(
+        await RunLocallyAsync(JsonSerializer.Deserialize(body.Span, ShareStateJson.Default.ShareStateCall)!),
+        ShareStateJson.Default.ShareStateResultArray));
+
+    public Task<ShareStateResult[]> DescribeAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(new(group, Replaces: false, [.. partitions.Select(id => TargetOf(id))]), timeout, cancellation);
+
+    public Task<ShareStateResult[]> ResetAsync(
+        string group,
+        IReadOnlyList<(PartitionId Partition, long StartOffset)> offsets,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(
+            new(group, Replaces: true, [.. offsets.Select(each => TargetOf(each.Partition, each.StartOffset))]),
+            timeout,
+            cancellation);
+
+    public Task<ShareStateResult[]> DeleteAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(new(group, Replaces: true, [.. partitions.Select(id => TargetOf(id))]), timeout, cancellation);
+
+    private static ShareStateTarget TargetOf(PartitionId id, long? start = null) =>
+        new(id.Topic.Value, id.Index, start);
+
+    private async Task<ShareStateResult[]> RouteAsync(
+        ShareStateCall call, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (cluster.Image.Level < FeatureLevel.ShareGroups)
+            return [.. call.Targets.Select(_ => new ShareStateResult(ErrorCode.UnsupportedVersion))];
+
+        long started = time.GetTimestamp();
+        ShareStateResult[] results = [.. call.Targets.Select(_ => NotLeader)];
+        while (true)
+        {
+            Task[] attempts = [.. Enumerable.Range(0, results.Length).Where(i => results[i] == NotLeader)
+                .GroupBy(i => LeaderOf(call.Targets[i])).Select(AttemptAsync)];
+            await Waiting.AllAsync(attempts);
+            if (!results.Contains(NotLeader))
+                return results;
+            if (time.GetElapsedTime(started) >= timeout)
+                return [.. results.Select(result => result == NotLeader ? new(ErrorCode.RequestTimedOut) : result)];
+            await Task.Delay(RetryInterval, time, cancellation);
+        }
+
+        async Task AttemptAsync(IGrouping<BrokerId?, int> led)
+        {
+            ShareStateCall part = call with { Targets = [.. led.Select(i => call.Targets[i])] };
+            foreach ((int index, ShareStateResult result) in led.Zip(await CallAsync(led.Key, part, cancellation)))
+                results[index] = result.Error == NotLeader.Error ? NotLeader : result;
+        }
+    }
+
+    private BrokerId? LeaderOf(ShareStateTarget target) =>
+        cluster.Image.FindTopic(new TopicId(target.Topic)) is { } topic && (uint)target.Index < topic.Partitions.Count
+        && !InternalTopics.IsInternal(topic.Name)
+            ? cluster.LeaderOf(topic, target.Index).Leader
+            : null;
+
+    /// <returns>No results if the leader did not respond.</returns>
+    private async Task<ShareStateResult[]> CallAsync(BrokerId? leader, ShareStateCall call, CancellationToken token)
+    {
+        if (leader is not { } broker)
+            return [.. call.Targets.Select(_ => new ShareStateResult(ErrorCode.UnknownTopicOrPartition))];
+        if (broker == BrokerId.None)
+            return [];
+        if (broker == cluster.Self)
+            return await RunLocallyAsync(call);
+
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(call, ShareStateJson.Default.ShareStateCall);
+        PeerReply reply = await mesh.CallAsync(broker, Method, body, AttemptTimeout * 1.5, token);
+        return reply.IsOk
+            ? JsonSerializer.Deserialize(reply.Body.Span, ShareStateJson.Default.ShareStateResultArray)!
+            : [];
+    }
+
+    private async Task<ShareStateResult[]> RunLocallyAsync(ShareStateCall call)
+    {
+        Task<ShareStateResult>[] running = [.. call.Targets.Select(target => RunLocallyAsync(call, target))];
+        await Waiting.AllAsync(running).WithinAsync(AttemptTimeout, time, CancellationToken.None);
+        var results = new ShareStateResult[running.Length];
+        for (int i = 0; i < results.Length; i++)
+            results[i] = running[i].IsCompleted ? await running[i] : NotLeader;
+        return results;
+    }
+
+    private async Task<ShareStateResult> RunLocallyAsync(ShareStateCall call, ShareStateTarget target)
+    {
+        if (replicas.Find(new PartitionId(new TopicId(target.Topic), target.Index)) is not { } replica)
+            return NotLeader;
+        ErrorCode error = replica.Find(call.Group, create: target.Start is not null, out SharePartition? share);
+        if (share is null)
+            return new ShareStateResult(error);
+
+        if (!call.Replaces)
+        {
+            await share.Reader.FindOldestAsync();
+            ShareStateResult described = share.Describe();
+            return await share.Flush() && await share.ConfirmLeadershipAsync() ? described : NotLeader;
+        }
+
+        (long first, long end) = (share.Partition.Replica.LogStart.Value, share.Partition.HighWatermark.Value);
+        if (!await share.Replace(target.Start is { } start ? Math.Max(first, Math.Min(start, end)) : null))
+            return NotLeader;
+        ShareStateResult result = share.Describe();
+        replica.Forget(share);
+        return result;
+    }
+}
+
+/// <param name="Replaces">False describes the state.</param>
+internal sealed record ShareStateCall(string Group, bool Replaces, ShareStateTarget[] Targets);
+
+/// <param name="Start">The new start offset. A replacement without one deletes the state.</param>
+internal sealed record ShareStateTarget(Guid Topic, int Index, long? Start);
+
+[JsonSerializable(typeof(ShareStateCall))]
+[JsonSerializable(typeof(ShareStateResult[]))]
+internal sealed partial class ShareStateJson : JsonSerializerContext;

@@ -1,0 +1,26 @@
+using Broker.Model;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Queues;
+
+internal static partial class QueueLog
+{
+    [LoggerMessage(LogLevel.Warning,
+        "{Partition}: {Count} records were deleted before share group {Group} finished them. "
+        + "Raise the topic's retention or add consumers.")]
+    public static partial void RecordsRemoved(ILogger logger, PartitionId partition, long count, string group);
+
+    [LoggerMessage(LogLevel.Warning,
+        "{Partition}: dead letters of share group {Group} stay pending and hold back retention. {Reason}")]
+    public static partial void DeadLettersPending(ILogger logger, PartitionId partition, string group, string reason);
+
+    [LoggerMessage(LogLevel.Warning,
+        "{Partition}: share group {Group} did not dead-letter {Count} records again, because they are in a loop. "
+        + "They remain in this topic.")]
+    public static partial void DeadLetterLoop(ILogger logger, PartitionId partition, string group, long count);
+
+    [LoggerMessage(LogLevel.Warning,
+        "{Partition}: share group {Group} has too many delayed or retrying records; new records wait until some "
+        + "finish. Add partitions or memory.")]
+    public static partial void Saturated(ILogger logger, PartitionId partition, string group);
+}

@@ -1,0 +1,33 @@
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Partitions.Reading;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Queues;
+
+/// <summary>The dependencies that all share-partitions of a broker have in common.</summary>
+internal sealed record QueueResources
+{
+    public required IClusterView Cluster { get; init; }
+
+    public required ShareGroupOptions Options { get; init; }
+
+    public required ResourceLimits Limits { get; init; }
+
+    public required Deadlines Deadlines { get; init; }
+
+    public required DiskReads Decompression { get; init; }
+
+    public required DeadLetterSender DeadLetters { get; init; }
+
+    public required QueueTraffic Traffic { get; init; }
+
+    public required ILogger Logger { get; init; }
+
+    /// <summary>The most runs and timers that one share-partition keeps in memory.</summary>
+    public int MaxEntries => (int)Math.Min(Limits.HeapBytes / 512, 4_000_000);
+
+    public long Now => Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
+}

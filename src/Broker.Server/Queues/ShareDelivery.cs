@@ -1,0 +1,62 @@
+using System.Runtime.InteropServices;
+using Broker.Server.Queues.State;
+using Broker.Storage;
+
+namespace Broker.Server.Queues;
+
+/// <summary>The records that a fetch acquired in one partition. Owns their buffers until it is cleared.</summary>
+internal sealed class ShareDelivery(string member, MemoryBudget budget)
+{
+    private List<LogSlices>? _reads;
+    private List<SharedBuffer>? _copies;
+
+    public Acquisition Acquisition { get; } = new(member);
+
+    public List<AcquiredRange> Ranges => Acquisition.Ranges;
+
+    /// <summary>One record batch each. A batch may contain records outside <see cref="Ranges"/>.</summary>
+    public List<ReadOnlyMemory<byte>> Batches { get; } = [];
+
+    public int Bytes { get; private set; }
+
+    public LogSlices NewRead() => new() { Budget = budget };
+
+    /// <summary>Adds a whole batch without copying, and takes ownership of the read that holds it.</summary>
+    public void Add(ReadOnlyMemory<byte> batch, LogSlices read)
+    {
+        if (!Owns(read))
+            (_reads ??= []).Add(read);
+        Add(batch);
+    }
+
+    /// <summary>Adds a copy of the acquired records of an uncompressed batch.</summary>
+    public void AddAcquired(ReadOnlyMemory<byte> batch)
+    {
+        SharedBuffer copy = StoredBatches.Filter(batch, CollectionsMarshal.AsSpan(Ranges));
+        budget.Reserve(copy.Capacity);
+        (_copies ??= []).Add(copy);
+        Add(copy.Memory);
+    }
+
+    public bool Owns(LogSlices read) => _reads?[^1] == read;
+
+    public void Clear()
+    {
+        _reads?.ForEach(static read => read.Dispose());
+        foreach (SharedBuffer copy in CollectionsMarshal.AsSpan(_copies))
+        {
+            budget.Release(copy.Capacity);
+            copy.Release();
+        }
+
+        (_reads, _copies, Bytes) = (null, null, 0);
+        Batches.Clear();
+        Acquisition.Clear();
+    }
+
+    private void Add(ReadOnlyMemory<byte> batch)
+    {
+        Batches.Add(batch);
+        Bytes += batch.Length;
+    }
+}

@@ -1,0 +1,319 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Configuration;
+using Broker.Server.Partitions;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.State;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Queues;
+
+/// <summary>
+/// Runs one group's <see cref="DeliveryMachine"/> for one term of a partition's leader: it supplies the lock, the
+/// clock and the config, replicates the changes, and wakes fetches. Thread-safe.
+/// </summary>
+internal sealed class SharePartition : Deadline
+{
+    /// <summary>Deadlines may fire up to 2 ms early.</summary>
+    private const int TimerSlackMs = 3;
+    private const int MaxTimerMs = 60_000;
+
+    private readonly Lock _gate = new();
+    private readonly QueueResources _resources;
+    private readonly long _createdAt;
+    private readonly DeadLetterPump _deadLetters;
+    private readonly List<PartitionWaiter> _waiters = [];
+    private DeliveryMachine? _machine;
+    private ClusterImage? _configImage;
+    private long _timerDue = long.MaxValue;
+    private bool _isReplaced;
+    private bool _wasSaturated;
+    private volatile bool _isClosed;
+
+    // The write that will collect the current changes, and whether the group's loop has it yet.
+    private ShareWrite? _nextWrite;
+    private bool _isProposed;
+    private Task<bool> _lastWrite = Task.FromResult(true);
+
+    /// <param name="ledger">Null if the group has no state yet.</param>
+    public SharePartition(ShareReplica replica, string group, Term term, ShareLedger? ledger, QueueResources resources)
+    {
+        (Partition, Topic, Group, Term, _resources) = (replica.Partition, replica.Topic, group, term, resources);
+        _createdAt = resources.Deadlines.Now;
+        Counts = resources.Traffic.Of(group, Topic);
+        _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
+        _deadLetters = new DeadLetterPump(this, resources);
+        Reader = new ShareReader(this, resources);
+    }
+
+    public Partition Partition { get; }
+
+    public string Topic { get; }
+
+    public string Group { get; }
+
+    public Term Term { get; }
+
+    public DeliveryCounts Counts { get; }
+
+    public ShareReader Reader { get; }
+
+    public bool IsClosed => _isClosed;
+
+    /// <summary>The members with a fetch in progress. Use it only inside <see cref="Enter"/>.</summary>
+    public List<string> Fetching { get; } = [];
+
+    public ShareGroupConfig Config
+    {
+        get
+        {
+            lock (_gate)
+            {
+                ClusterImage image = _resources.Cluster.Image;
+                if (field is null || !ReferenceEquals(image, _configImage))
+                    (field, _configImage) = (_resources.Options.For(Group, image), image);
+                return field;
+            }
+        }
+    }
+
+    /// <summary>The end of the log at the group's isolation level.</summary>
+    public long Limit => (Config.ReadCommitted ? Partition.LastStable : Partition.HighWatermark).Value;
+
+    public long? FirstDeadLetter
+    {
+        get
+        {
+            lock (_gate)
+                return _machine is not null && _machine.DeadLetters.TryFind(0, out var run) ? run.First : null;
+        }
+    }
+
+    /// <summary>Takes the lock and brings the machine up to date. Call <see cref="Flush"/> after leaving it.</summary>
+    /// <param name="machine">Null if the group has no state, or the leadership has ended.</param>
+    public Lock.Scope Enter(out DeliveryMachine? machine)
+    {
+        Lock.Scope scope = _gate.EnterScope();
+        try
+        {
+            machine = _isClosed || !Partition.IsAttached ? null : _machine;
+            if (machine is not null)
+                Advance(machine);
+            return scope;
+        }
+        catch
+        {
+            scope.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Replicates the changes so far. The result is true once all of them are committed.</summary>
+    public Task<bool> Flush()
+    {
+        ShareWrite? write;
+        Task<bool> committed;
+        bool hasDeadLetters;
+        lock (_gate)
+        {
+            if (_isClosed)
+                return Task.FromResult(false);
+            if (_nextWrite is null && (_isReplaced || _machine?.Changes.Count > 0))
+                _lastWrite = (_nextWrite = new ShareWrite(Term, TakeChanges)).Committed;
+            (write, committed) = (_isProposed ? null : _nextWrite, _lastWrite);
+            _isProposed = _nextWrite is not null;
+            hasDeadLetters = _machine?.DeadLetters.Count > 0;
+            if (_machine is not null)
+                Arm(Math.Min(_machine.UntilLockExpiry, _waiters.Count > 0 ? _machine.UntilDue : long.MaxValue));
+        }
+
+        if (write is not null && !Partition.Replica.TryPropose(write))
+        {
+            lock (_gate)
+                _isProposed = false;
+            RefreshSoon();
+        }
+
+        if (hasDeadLetters)
+            _deadLetters.Start();
+        return committed;
+    }
+
+    /// <summary>Whether a quorum still follows this leader, so that no other can have finished its records.</summary>
+    public async Task<bool> ConfirmLeadershipAsync() =>
+        await Partition.Replica.ReadBarrierAsync(CancellationToken.None) && !_isClosed;
+
+    /// <summary>Discards the state, and starts at an offset unless that is null.</summary>
+    public Task<bool> Replace(long? start, bool onlyIfMissing = false)
+    {
+        lock (_gate)
+        {
+            if (!_isClosed && (_machine is null || !onlyIfMissing))
+            {
+                _machine = start is { } offset ? new(new ShareLedger(offset), Counts, _resources.MaxEntries) : null;
+                _isReplaced = true;
+                WakeAll();
+            }
+        }
+
+        return Flush();
+    }
+
+    /// <summary>Applies the acknowledgements in memory. They are confirmed only by <see cref="Flush"/>.</summary>
+    public (ErrorCode Code, string? Message) Acknowledge(string member, List<Acknowledgement> acknowledgements)
+    {
+        using (Enter(out DeliveryMachine? machine))
+        {
+            (ErrorCode, string?) result = machine?.Acknowledge(member, acknowledgements)
+                ?? (_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.InvalidRecordState, null);
+            WakeIfReady();
+            return result;
+        }
+    }
+
+    /// <summary>Changes the machine, if there is one, and replicates the result in the background.</summary>
+    public void Update(Action<DeliveryMachine> change)
+    {
+        using (Enter(out DeliveryMachine? machine))
+        {
+            if (machine is not null)
+                change(machine);
+            WakeIfReady();
+        }
+
+        _ = Flush();
+    }
+
+    /// <summary>Until <see cref="EndFetch"/>, the fetch is due a fair share and is woken when records return.</summary>
+    public void BeginFetch(string member, PartitionWaiter waiter)
+    {
+        lock (_gate)
+        {
+            Fetching.Add(member);
+            _waiters.Add(waiter);
+        }
+    }
+
+    public void EndFetch(string member, PartitionWaiter waiter)
+    {
+        lock (_gate)
+        {
+            Fetching.Remove(member);
+            _waiters.Remove(waiter);
+            WakeIfReady();
+        }
+    }
+
+    public ShareStateResult Describe()
+    {
+        using (Enter(out DeliveryMachine? machine))
+        {
+            if (machine is null)
+                return new(_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.None, LeaderEpoch: Term.Value);
+
+            long backlog = Math.Max(0, Partition.HighWatermark.Value - machine.Ledger.Start - machine.Ledger.Finished);
+            return new ShareStateResult(ErrorCode.None, machine.Ledger.Start, Term.Value, backlog)
+            {
+                InFlight = machine.InFlight,
+                Delayed = machine.Delayed,
+                OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
+                PendingDeadLetters = machine.DeadLetters.Length,
+                DeadLetterError = machine.DeadLetters.Count > 0 ? _deadLetters.Error : null,
+            };
+        }
+    }
+
+    public void RefreshSoon()
+    {
+        lock (_gate)
+            Arm(0);
+    }
+
+    /// <summary>Closes this share-partition if it has no state, in memory or in the log.</summary>
+    public bool TryRetire()
+    {
+        lock (_gate)
+        {
+            if (_machine is null && !_isReplaced && _lastWrite.IsCompleted && _waiters.Count == 0)
+                Close();
+            return _isClosed;
+        }
+    }
+
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            _nextWrite?.Abandon();
+            _resources.Deadlines.Remove(this);
+            WakeAll();
+        }
+    }
+
+    protected internal override void Expired()
+    {
+        using (Enter(out _))
+        {
+            _timerDue = long.MaxValue;
+            WakeAll();
+            if (!Partition.IsAttached)
+            {
+                Arm(0);
+                return;
+            }
+        }
+
+        _ = Flush();
+    }
+
+    private void Advance(DeliveryMachine machine)
+    {
+        machine.Config = Config;
+        machine.Advance(_resources.Now, (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds);
+        if (machine.MoveLogStart(Partition.Replica.LogStart.Value) is > 0 and long removed)
+            QueueLog.RecordsRemoved(_resources.Logger, Partition.Id, removed, Group);
+        if (machine.IsSaturated && !_wasSaturated)
+            QueueLog.Saturated(_resources.Logger, Partition.Id, Group);
+        _wasSaturated = machine.IsSaturated || (_wasSaturated && machine.Entries > _resources.MaxEntries / 2);
+    }
+
+    private byte[] TakeChanges()
+    {
+        lock (_gate)
+        {
+            byte[] changes = _isReplaced || _machine is null
+                ? LedgerCodec.Replace(Group, _machine?.Ledger)
+                : LedgerCodec.Update(Group, _machine.Ledger.Start, _machine.Changes);
+            _machine?.Changes.Clear();
+            (_nextWrite, _isProposed, _isReplaced) = (null, false, false);
+            return changes;
+        }
+    }
+
+    // The timer is never postponed, so it also wakes fetches for events that another caller handled first.
+    private void Arm(long delayMs)
+    {
+        if (_isClosed || delayMs == long.MaxValue)
+            return;
+        Deadlines deadlines = _resources.Deadlines;
+        long due = deadlines.After(TimeSpan.FromMilliseconds(Math.Clamp(delayMs, 0, MaxTimerMs) + TimerSlackMs));
+        if (due >= _timerDue)
+            return;
+        deadlines.Remove(this);
+        deadlines.Add(this, _timerDue = due);
+    }
+
+    private void WakeIfReady()
+    {
+        if (_waiters.Count > 0 && _machine is not null && _machine.TryFindReady(0, Limit, out _))
+            WakeAll();
+    }
+
+    private void WakeAll()
+    {
+        foreach (PartitionWaiter waiter in _waiters)
+            waiter.Wake();
+    }
+}

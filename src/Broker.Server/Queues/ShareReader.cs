@@ -1,0 +1,282 @@
+using System.Runtime.InteropServices;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Compression;
+using Broker.Protocol.Records;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.State;
+using Broker.Storage;
+
+namespace Broker.Server.Queues;
+
+/// <summary>
+/// Reads a share-partition's ready offsets from the log and offers them to its state machine. Fetches take turns, so
+/// that they do not read the same records, while acknowledgements proceed. Thread-safe.
+/// </summary>
+internal sealed class ShareReader(SharePartition share, QueueResources resources)
+{
+    private const int MaxReadBytes = 2 << 20;
+    private const int MaxBytesPerTurn = 32 << 20;
+    private const int MaxReadsPerTurn = 256;
+    private const int InlineInflatedBytes = 2 << 20;
+    private const int MaxRunsPerScan = 1 << 16;
+    private const int RetainedRuns = 1 << 10;
+
+    private static readonly Term AnyEpoch = new(-1);
+    private static readonly TimeSpan ConfigTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly Turns _turns = new(1);
+    private volatile Oldest _oldest = new(-1, -1);
+
+    // These belong to the fetch whose turn it is.
+    private readonly List<ScheduledRun> _runs = [];
+    private long _bytesPerOffset = 1 << 10;
+
+    /// <summary>As of the last <see cref="FindOldestAsync"/>.</summary>
+    public long OldestAgeMs => _oldest.Timestamp is >= 0 and long time ? Math.Max(0, resources.Now - time) : 0;
+
+    public ValueTask<FetchOutcome> ReadAsync(long offset, long maxBytes, LogSlices into, bool committedOnly = false) =>
+        share.Partition.ReadAsync(
+            new FetchPosition(new Offset(offset), AnyEpoch, AnyEpoch, committedOnly),
+            (int)Math.Clamp(maxBytes, 1, MaxReadBytes),
+            atLeastOne: true,
+            into);
+
+    /// <summary>Acquires records. Returns Busy if it stopped early and should be called again shortly.</summary>
+    public async ValueTask<PartitionFault> AcquireAsync(
+        ShareDelivery into, int maxRecords, int maxBytes, bool completesBatch)
+    {
+        if (NeedsState() && !await InitializeAsync())
+            return PartitionFault.NotLeader;
+
+        await _turns.EnterAsync(CancellationToken.None);
+        try
+        {
+            DeliveryMachine? machine;
+            using (share.Enter(out machine))
+                machine?.Begin(into.Acquisition, maxRecords, completesBatch, share.Fetching, share.Limit);
+            return machine is not null ? await FillAsync(new Turn(machine, into, maxBytes))
+                : share.IsClosed ? PartitionFault.NotLeader
+                : PartitionFault.Busy;
+        }
+        finally
+        {
+            _runs.Clear();
+            _runs.Capacity = Math.Min(_runs.Capacity, RetainedRuns);
+            _turns.Leave();
+            _ = share.Flush();
+        }
+    }
+
+    /// <summary>The size of the log from the first ready offset on, up to <paramref name="enough"/>.</summary>
+    public async ValueTask<long> ReadyBytesAsync(ShareDelivery delivery, int enough)
+    {
+        long limit = share.Limit;
+        OffsetRun<bool> ready;
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            if (machine is null || machine.UntilDue <= 0)
+                return enough;
+            if (!machine.TryFindReady(0, limit, out ready))
+                return 0;
+        }
+
+        using LogSlices read = delivery.NewRead();
+        await ReadAsync(ready.First, enough, read, share.Config.ReadCommitted);
+        return read.NextOffset.Value < limit ? enough : read.Bytes;
+    }
+
+    /// <summary>Looks up the timestamp of the batch at the start offset, if that has moved.</summary>
+    public async Task FindOldestAsync()
+    {
+        long start;
+        using (share.Enter(out DeliveryMachine? machine))
+            start = machine?.Ledger.Start ?? -1;
+        if (start < 0 || start == _oldest.Offset)
+            return;
+
+        using var read = new LogSlices();
+        await ReadAsync(start, 1, read);
+        RecordBatchHeader? found = read.Bytes > 0 ? RecordBatchHeader.Read(read.Pieces[0].Span) : null;
+        _oldest = found is not { } header ? new Oldest(-1, -1)
+            : header.Attributes.HasDeleteHorizon ? new Oldest(start, header.MaxTimestamp)
+            : new Oldest(start, StoredBatches.TimestampOf(header, 0));
+    }
+
+    private static bool IsAborted(in RecordBatchHeader header, IReadOnlyList<AbortedTransaction> aborted)
+    {
+        for (int i = 0; header.Attributes.IsTransactional && i < aborted.Count; i++)
+        {
+            AbortedTransaction each = aborted[i];
+            if (each.Producer == header.ProducerId && each.First <= header.BaseOffset && header.BaseOffset <= each.Last)
+                return true;
+        }
+
+        return false;
+    }
+
+    private bool NeedsState()
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+            return machine is null && !share.IsClosed;
+    }
+
+    private async Task<bool> InitializeAsync()
+    {
+        // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
+        (Offset stable, Offset end) = (share.Partition.LastStable, share.Partition.HighWatermark);
+        await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None);
+        ShareGroupConfig config = share.Config;
+        long start = config.OffsetReset == ShareOffsetReset.Earliest ? 0 : (config.ReadCommitted ? stable : end).Value;
+        if (config.OffsetReset == ShareOffsetReset.ByDuration)
+        {
+            long time = Math.Max(0, resources.Now - (long)config.OffsetResetDuration.TotalMilliseconds);
+            OffsetOutcome found = await share.Partition.LookUpAsync(time, share.Term, config.ReadCommitted);
+            if (found.Fault != PartitionFault.None)
+                return false;
+            start = found.Offset.Value < 0 ? start : found.Offset.Value;
+        }
+
+        Task<bool> stored = share.Replace(Math.Max(start, share.Partition.Replica.LogStart.Value), onlyIfMissing: true);
+        return await stored.WithinAsync(CommitTimeout, resources.Deadlines.Time, default) && await stored;
+    }
+
+    private async ValueTask<PartitionFault> FillAsync(Turn turn)
+    {
+        (Acquisition acquisition, long total) = (turn.Delivery.Acquisition, 0);
+        for (int reads = 0; TryFindReady(turn, share.Limit, out OffsetRun<bool> ready); reads++)
+        {
+            if (reads == MaxReadsPerTurn || total >= MaxBytesPerTurn)
+                return PartitionFault.Busy;
+
+            // Reads grow while they yield too little, as in a long stretch of delayed records.
+            long offsets = (long)(acquisition.Target - acquisition.Count) << Math.Min(reads, 16);
+            long bytes = Math.Min(Math.Min(offsets, ready.Length), MaxReadBytes) * _bytesPerOffset;
+            LogSlices read = turn.Delivery.NewRead();
+            try
+            {
+                FetchOutcome outcome = await ReadAsync(ready.First, bytes, read, share.Config.ReadCommitted);
+                if (outcome.Fault is PartitionFault.OffsetOutOfRange or PartitionFault.LeaderNotReady)
+                    return PartitionFault.Busy;
+                if (outcome.Fault != PartitionFault.None)
+                    return outcome.Fault;
+                if (read.NextOffset.Value <= ready.First)
+                    return PartitionFault.Busy;
+
+                turn.Position = ready.First;
+                total += read.Bytes;
+                await OfferAsync(turn, read, outcome.Aborted);
+            }
+            finally
+            {
+                if (!turn.Delivery.Owns(read))
+                    read.Dispose();
+            }
+        }
+
+        return PartitionFault.None;
+    }
+
+    private async ValueTask OfferAsync(Turn turn, LogSlices read, IReadOnlyList<AbortedTransaction> aborted)
+    {
+        ShareDelivery delivery = turn.Delivery;
+        foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read))
+        {
+            RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+            if (header.Attributes.IsControl || IsAborted(header, aborted))
+                continue;
+
+            SkipTo(turn, header.BaseOffset.Value);
+            turn.IsOutOfBytes = delivery.Bytes > 0 && delivery.Bytes + (long)batch.Length > turn.MaxBytes;
+            if (turn.IsOver)
+                return;
+
+            _bytesPerOffset = (batch.Length / (header.LastOffsetDelta + 1L)) + 1;
+            (int before, bool isReadable) = (delivery.Acquisition.Count, true);
+            while (TryFindReady(turn, header.NextOffset.Value, out OffsetRun<bool> ready))
+            {
+                long? end = TryScan(batch, ready.First, InlineInflatedBytes)
+                    ?? await ScanLargeAsync(batch, ready.First);
+                isReadable = end is not null;
+                Offer(turn, new BatchExtent(ready.First, end ?? header.NextOffset.Value, batch.Length));
+            }
+
+            turn.Position = header.NextOffset.Value;
+            int acquired = delivery.Acquisition.Count - before;
+            bool canFilter = isReadable && header.Attributes.Compression == CompressionType.None;
+            if (acquired > 0 && acquired < header.RecordCount && canFilter)
+                delivery.AddAcquired(batch);
+            else if (acquired > 0)
+                delivery.Add(batch, read);
+        }
+
+        SkipTo(turn, read.NextOffset.Value);
+    }
+
+    private bool TryFindReady(Turn turn, long limit, out OffsetRun<bool> ready)
+    {
+        ready = default;
+        if (turn.IsOver || turn.Position >= limit)
+            return false;
+        using (share.Enter(out DeliveryMachine? machine))
+            return machine == turn.Machine && machine.TryFindReady(turn.Position, limit, out ready);
+    }
+
+    private void SkipTo(Turn turn, long end)
+    {
+        if (turn.Position >= end)
+            return;
+        using (share.Enter(out DeliveryMachine? machine))
+            machine?.Skip(turn.Position, end);
+        turn.Position = end;
+    }
+
+    private void Offer(Turn turn, in BatchExtent batch)
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            if (machine == turn.Machine)
+                machine.Offer(batch, CollectionsMarshal.AsSpan(_runs), turn.Delivery.Acquisition);
+        }
+
+        turn.Position = batch.End;
+    }
+
+    private Task<long?> ScanLargeAsync(ReadOnlyMemory<byte> batch, long from) =>
+        resources.Decompression.RunAsync(() => TryScan(batch, from, int.MaxValue));
+
+    /// <summary>Returns null for an unreadable batch, and lists all its offsets for the consumer to handle.</summary>
+    private long? TryScan(ReadOnlyMemory<byte> batch, long from, int maxInflatedBytes)
+    {
+        var rules = new BatchRules(int.MaxValue, OpenCompressed: true, maxInflatedBytes)
+        {
+            MaxBufferBytes = resources.Limits.DecompressionBytes,
+        };
+        try
+        {
+            return StoredBatches.Scan(batch, from, MaxRunsPerScan, rules, _runs);
+        }
+        catch (ProtocolException)
+        {
+            _runs.Clear();
+            _runs.Add(new(from, RecordBatchHeader.Read(batch.Span).NextOffset.Value, DeliveryWindow.Always));
+            return null;
+        }
+    }
+
+    private sealed record Oldest(long Offset, long Timestamp);
+
+    private sealed record Turn(DeliveryMachine Machine, ShareDelivery Delivery, int MaxBytes)
+    {
+        /// <summary>Only increases, because a response lists its batches in offset order.</summary>
+        public long Position { get; set; }
+
+        public bool IsOutOfBytes { get; set; }
+
+        public bool IsOver => IsOutOfBytes || Delivery.Acquisition.IsFull;
+    }
+}

@@ -1,0 +1,162 @@
+using System.Buffers;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Coordination;
+using Broker.Server.Partitions;
+using Broker.Server.Queues.State;
+using Broker.Storage;
+
+namespace Broker.Server.Queues;
+
+/// <summary>
+/// Adds share state to a partition's replica. Every replica applies the committed changes, so a new leader has nothing
+/// to load. The state machine methods run on the group's loop; the public ones are thread-safe.
+/// </summary>
+internal sealed class ShareReplica(Partition partition, string topic, QueueResources resources) : IReplicaStateMachine
+{
+    public const int MaxGroups = 1_000;
+
+    /// <summary>Distinct from the first byte of every other checkpoint.</summary>
+    private const byte CheckpointVersion = 0x51;
+
+    private readonly Lock _gate = new();
+
+    // These are null on a partition that no share group reads.
+    private SortedDictionary<string, ShareLedger>? _committed;
+    private UncommittedRecords<byte[]>? _uncommitted;
+    private Dictionary<string, SharePartition>? _led;
+    private Term? _term;
+
+    public Partition Partition => partition;
+
+    public string Topic => topic;
+
+    private IReplicaStateMachine Inner => partition;
+
+    private SortedDictionary<string, ShareLedger> Ledgers => _committed ??= new(StringComparer.Ordinal);
+
+    /// <param name="found">Null on an error, or if the group is unknown here and is not to be created.</param>
+    public ErrorCode Find(string group, bool create, out SharePartition? found)
+    {
+        found = null;
+        lock (_gate)
+        {
+            if (_term is not { } term || !partition.IsAttached)
+                return ErrorCode.NotLeaderOrFollower;
+            if (_led?.TryGetValue(group, out found) == true || !create)
+                return ErrorCode.None;
+            if (_led?.Count >= MaxGroups)
+                return ErrorCode.PolicyViolation;
+
+            (_led ??= [])[group] = found = new SharePartition(this, group, term, null, resources);
+            return ErrorCode.None;
+        }
+    }
+
+    public SharePartition[] Led()
+    {
+        lock (_gate)
+            return _led is null ? [] : [.. _led.Values];
+    }
+
+    /// <summary>Frees a share-partition whose deletion is committed, unless it is in use again.</summary>
+    public void Forget(SharePartition deleted)
+    {
+        lock (_gate)
+        {
+            if (_led?.GetValueOrDefault(deleted.Group) == deleted && deleted.TryRetire())
+                _led!.Remove(deleted.Group);
+        }
+    }
+
+    /// <summary>The first offset that retention must keep, because it is a pending dead letter.</summary>
+    public Offset? RetainedFrom() => Led().Min(led => led.FirstDeadLetter) is { } first ? new Offset(first) : null;
+
+    public void StepDown()
+    {
+        SharePartition[] led;
+        lock (_gate)
+            (led, _led, _term) = (Led(), null, null);
+        foreach (SharePartition each in led)
+            each.Close();
+    }
+
+    void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint)
+    {
+        if (checkpoint is [CheckpointVersion, .. var rest])
+            checkpoint = CoordinatorCheckpoint.Read(ref rest, (_, ledger) => LedgerCodec.Apply(ledger, Ledgers));
+        Inner.Restore(checkpoint);
+    }
+
+    void IReplicaStateMachine.Appended(in LogEntry entry, bool recovering)
+    {
+        Inner.Appended(entry, recovering);
+        if (entry.Kind == EntryKind.ShareState)
+            (_uncommitted ??= new()).Appended(entry.Index, [entry.Payload.ToArray()]);
+    }
+
+    void IReplicaStateMachine.Truncated(LogIndex from, Offset nextOffset)
+    {
+        Inner.Truncated(from, nextOffset);
+        _uncommitted?.Truncated(from);
+    }
+
+    void IReplicaStateMachine.Committed(LogIndex commit, Offset highWatermark)
+    {
+        while (_uncommitted is not null && _uncommitted.TryTake(commit, out IReadOnlyList<byte[]> changes))
+            LedgerCodec.Apply(changes[0], Ledgers);
+        Inner.Committed(commit, highWatermark);
+    }
+
+    void IReplicaStateMachine.StatusChanged(ReplicaStatus status)
+    {
+        Inner.StatusChanged(status);
+        if (!status.IsLeader || status.Term != _term)
+            StepDown();
+    }
+
+    void IReplicaStateMachine.LeaderReady(Term term)
+    {
+        if (term != _term)
+        {
+            StepDown();
+            Dictionary<string, SharePartition>? led = _committed?.ToDictionary(
+                each => each.Key, each => new SharePartition(this, each.Key, term, each.Value.Clone(), resources));
+            lock (_gate)
+                (_led, _term) = (led, term);
+            Refresh();
+        }
+
+        Inner.LeaderReady(term);
+    }
+
+    void IReplicaStateMachine.LogStartMoved(Offset logStart)
+    {
+        Inner.LogStartMoved(logStart);
+        Refresh();
+    }
+
+    void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into)
+    {
+        // Without share state, the checkpoint stays readable by brokers below the feature level.
+        if (_committed is not { Count: > 0 })
+        {
+            Inner.WriteCheckpoint(into);
+            return;
+        }
+
+        var inner = new ArrayBufferWriter<byte>();
+        Inner.WriteCheckpoint(inner);
+        List<(byte[], byte[]?)> ledgers = [];
+        foreach ((string group, ShareLedger ledger) in _committed)
+            ledgers.Add(([], LedgerCodec.Replace(group, ledger)));
+        CoordinatorCheckpoint.Write(into, CheckpointVersion, inner.WrittenSpan, ledgers);
+    }
+
+    private void Refresh()
+    {
+        foreach (SharePartition each in Led())
+            each.RefreshSoon();
+    }
+}

@@ -1,0 +1,29 @@
+using System.Collections.Concurrent;
+using Broker.Model;
+
+namespace Broker.Server.Queues;
+
+/// <summary>The share state of the partitions on this broker. Thread-safe.</summary>
+internal sealed class ShareReplicas
+{
+    private readonly ConcurrentDictionary<PartitionId, ShareReplica> _replicas = new();
+
+    public ShareReplica? Find(PartitionId id) => _replicas.GetValueOrDefault(id);
+
+    /// <summary>The share-partitions that this broker leads, in no particular order.</summary>
+    public IEnumerable<SharePartition> Led() => _replicas.SelectMany(replica => replica.Value.Led());
+
+    public ShareReplica Add(ShareReplica replica) => _replicas[replica.Partition.Id] = replica;
+
+    public void Remove(PartitionId id)
+    {
+        if (_replicas.TryRemove(id, out ShareReplica? replica))
+            replica.StepDown();
+    }
+
+    public void Clear()
+    {
+        foreach (PartitionId id in _replicas.Keys.Order())
+            Remove(id);
+    }
+}

@@ -1,0 +1,46 @@
+using Broker.Protocol.Records;
+
+namespace Broker.Server.Queues.State;
+
+/// <summary>The records that one fetch locks in one partition.</summary>
+internal sealed class Acquisition(string member)
+{
+    public string Member => member;
+
+    /// <summary>In ascending order.</summary>
+    public List<AcquiredRange> Ranges { get; } = [];
+
+    public int Count { get; private set; }
+
+    /// <summary>The fetch stops at this many records.</summary>
+    public int Target { get; set; }
+
+    /// <summary>The fetch may exceed its target up to this count if that completes a batch.</summary>
+    public int Ceiling { get; set; }
+
+    public bool IsFull => Count >= Target;
+
+    public void Add(long first, long end, int deliveries)
+    {
+        Count += (int)(end - first);
+        if (Ranges is [.., var last] && last.Last == first - 1 && last.DeliveryCount == deliveries)
+            Ranges[^1] = last with { Last = end - 1 };
+        else
+            Ranges.Add(new AcquiredRange(first, end - 1, (short)deliveries));
+    }
+
+    public void Clear()
+    {
+        Ranges.Clear();
+        Count = 0;
+    }
+}
+
+/// <param name="Last">Inclusive.</param>
+internal readonly record struct AcquiredRange(long First, long Last, short DeliveryCount);
+
+/// <summary>Consecutive records of one batch with the same delivery and expiry times.</summary>
+internal readonly record struct ScheduledRun(long First, long End, DeliveryWindow Window);
+
+/// <summary>The offsets and the size of a record batch.</summary>
+internal readonly record struct BatchExtent(long First, long End, int Bytes);

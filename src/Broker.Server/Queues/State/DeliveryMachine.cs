@@ -1,0 +1,343 @@
+using Broker.Protocol;
+using Broker.Server.Configuration;
+
+namespace Broker.Server.Queues.State;
+
+/// <summary>
+/// The delivery rules of one share group in one partition, on the leader. It does no I/O and reads no clock: the
+/// caller supplies the time and the log's contents, and replicates <see cref="Changes"/>. Not thread-safe.
+/// </summary>
+internal sealed class DeliveryMachine
+{
+    private readonly LockTable _locks = new();
+    private readonly ReadySet _ready;
+    private readonly DeliveryCounts _counts;
+    private readonly int _maxEntries;
+    private long _now;
+    private long _uptime;
+    private long _logStart;
+
+    // No fetch has examined this offset or any later one.
+    private long _frontier;
+
+    /// <param name="maxEntries">With this many runs and timers, no new records are examined until some finish.</param>
+    public DeliveryMachine(ShareLedger ledger, DeliveryCounts counts, int maxEntries)
+    {
+        (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.Start);
+        _ready = new ReadySet(ledger, _locks);
+        foreach (OffsetRun<RecordState> run in ledger.Runs)
+        {
+            _frontier = run.End;
+            if (run.Value.IsDeadLetter)
+                DeadLetters.Set(run.First, run.End, run.Value);
+        }
+    }
+
+    public ShareGroupConfig Config { get; set; } = new();
+
+    /// <summary>Includes the changes that are not committed yet.</summary>
+    public ShareLedger Ledger { get; }
+
+    /// <summary>The changes to the ledger since the caller last cleared this map.</summary>
+    public RangeMap<RecordState> Changes { get; } = new();
+
+    /// <summary>The records that must be copied to the dead-letter topic before they finish.</summary>
+    public RangeMap<RecordState> DeadLetters { get; } = new();
+
+    public long InFlight => _locks.Runs.Length;
+
+    public long Delayed => _ready.DelayedAt(_now);
+
+    public int Entries => Ledger.Runs.Count + _ready.Timers;
+
+    public bool IsSaturated => Entries >= _maxEntries;
+
+    public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
+
+    public long UntilDue => _ready.NextDue == long.MaxValue ? long.MaxValue : _ready.NextDue - _now;
+
+    private int DeliveryLimit => Math.Min(Config.DeliveryCountLimit, short.MaxValue);
+
+    private long LockExpiry => _uptime + (long)Config.LockDuration.TotalMilliseconds;
+
+    /// <summary>Expires locks and ends backoffs.</summary>
+    /// <param name="now">Unix milliseconds, for the times that outlive this leader.</param>
+    /// <param name="uptime">Monotonic milliseconds, for locks.</param>
+    public void Advance(long now, long uptime)
+    {
+        (_now, _uptime) = (now, uptime);
+        _ready.EndBackoffs(now);
+        if (uptime <= _locks.NextExpiry)
+            return;
+
+        _locks.NextExpiry = long.MaxValue;
+        foreach (OffsetRun<RecordLock> run in _locks.Runs)
+        {
+            if (run.Value.Expiry < uptime)
+                Release(run, backsOff: true);
+            else
+                _locks.NextExpiry = Math.Min(_locks.NextExpiry, run.Value.Expiry);
+        }
+    }
+
+    /// <summary>Finishes everything below the log start, and returns how many offsets were unfinished.</summary>
+    public long MoveLogStart(long logStart)
+    {
+        _logStart = logStart;
+        if (logStart <= Ledger.Start)
+            return 0;
+
+        long before = Ledger.Start + Ledger.Finished;
+        foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(0, logStart))
+            _locks.Remove(run);
+        DeadLetters.Remove(0, logStart);
+        Store(Ledger.Start, logStart, RecordState.Finished);
+        _ready.Rebuild();
+        _ready.EndBackoffs(_now);
+        long removed = Ledger.Start + Ledger.Finished - before;
+        _counts.Add(DeliveryEvent.Removed, removed);
+        return removed;
+    }
+
+    /// <summary>Finds the next offsets to read, if a lock is free.</summary>
+    public bool TryFindReady(long from, long limit, out OffsetRun<bool> run) =>
+        _ready.Runs.TryFind(from, out run) && InFlight < Config.MaxRecordLocks
+        && run.First < (IsSaturated ? Math.Min(limit, _frontier) : limit);
+
+    /// <summary>Starts a fetch, and limits it to a fair share if other members are fetching too.</summary>
+    /// <param name="fetching">The members with a fetch in progress, including this one.</param>
+    /// <param name="limit">The end of the readable log.</param>
+    public void Begin(Acquisition into, int maxRecords, bool completesBatch, List<string> fetching, long limit)
+    {
+        _ready.EndDelays(_now);
+        long ceiling = Math.Min(Config.MaxRecordLocks - InFlight, completesBatch ? 2L * maxRecords : maxRecords);
+        int rivals = 0, members = _locks.Holders;
+        foreach (string member in fetching)
+        {
+            rivals += member == into.Member ? 0 : 1;
+            members += _locks.HeldBy(member) == 0 ? 1 : 0;
+        }
+
+        if (rivals > 0)
+        {
+            long ready = 0;
+            foreach (OffsetRun<bool> run in _ready.Runs.Within(0, limit))
+            {
+                if ((ready += run.Length) >= ceiling * (rivals + 1))
+                    break;
+            }
+
+            long locks = Math.Max(1, Config.MaxRecordLocks / members) - _locks.HeldBy(into.Member);
+            ceiling = Math.Min(ceiling, Math.Min(locks, (ready + rivals) / (rivals + 1)));
+        }
+
+        into.Ceiling = (int)Math.Max(0, ceiling);
+        into.Target = Math.Min(into.Ceiling, maxRecords);
+    }
+
+    /// <summary>Finishes offsets without a deliverable record: gaps, control records and aborted records.</summary>
+    public void Skip(long first, long end)
+    {
+        foreach (OffsetRun<bool> run in _ready.Runs.Within(first, end))
+        {
+            TakeReady(run.First, run.End);
+            Store(run.First, run.End, RecordState.Finished);
+        }
+    }
+
+    /// <summary>Acquires, delays or expires the ready records of a batch, until the fetch is full.</summary>
+    /// <param name="records">The batch's deliverable records, in order.</param>
+    public void Offer(in BatchExtent batch, ReadOnlySpan<ScheduledRun> records, Acquisition into)
+    {
+        if (_ready.Runs.TryFind(batch.First, out var next) && into.Count + batch.End - next.First <= into.Ceiling)
+            into.Target = (int)Math.Max(into.Target, into.Count + batch.End - next.First);
+
+        long end = batch.First;
+        foreach (ScheduledRun scheduled in records)
+        {
+            Skip(end, scheduled.First);
+            end = scheduled.End;
+            foreach (OffsetRun<bool> run in _ready.Runs.Within(scheduled.First, end))
+            {
+                for (long at = run.First; at < run.End && !into.IsFull;)
+                    at = Examine(scheduled with { First = at, End = run.End }, batch, into);
+                if (into.IsFull)
+                    return;
+            }
+        }
+
+        Skip(end, batch.End);
+    }
+
+    /// <summary>Applies all of the acknowledgements or, with an error, none.</summary>
+    public (ErrorCode Code, string? Message) Acknowledge(string member, List<Acknowledgement> acknowledgements)
+    {
+        long previous = -1;
+        foreach (Acknowledgement each in acknowledgements)
+        {
+            if (Validate(member, each, previous) is { } error)
+                return error;
+            previous = each.Last;
+        }
+
+        foreach (Acknowledgement each in acknowledgements)
+        {
+            foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(each.First, each.Last + 1))
+                Apply(each.Type, each.IsUnread, run);
+        }
+
+        return default;
+    }
+
+    /// <summary>Releases the records of a member that has left.</summary>
+    public void ReleaseAll(string member)
+    {
+        foreach (OffsetRun<RecordLock> run in _locks.Runs)
+        {
+            if (run.Value.Member == member)
+                Release(run, backsOff: false);
+        }
+    }
+
+    /// <summary>Unlocks records that were never sent, without counting a delivery.</summary>
+    public void Cancel(Acquisition acquisition)
+    {
+        foreach (AcquiredRange range in acquisition.Ranges)
+        {
+            foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(range.First, range.Last + 1))
+            {
+                if (run.Value.Member != acquisition.Member || run.Value.Deliveries != range.DeliveryCount)
+                    continue;
+                _locks.Remove(run);
+                _ready.Add(run.First, run.End);
+            }
+        }
+    }
+
+    public void FinishDeadLetters(long first, long end)
+    {
+        foreach (OffsetRun<RecordState> run in DeadLetters.Within(first, end))
+            Store(run.First, run.End, RecordState.Finished);
+        DeadLetters.Remove(first, end);
+    }
+
+    /// <summary>Handles a prefix of ready records that share one state, and returns its end.</summary>
+    private long Examine(in ScheduledRun run, in BatchExtent batch, Acquisition into)
+    {
+        OffsetRun<RecordState> known = Ledger.At(run.First);
+        (long first, long end, int deliveries) = (run.First, Math.Min(run.End, known.End), known.Value.Deliveries);
+        if (run.Window.ExpiresAt <= _now)
+            Abandon(first, end, RecordStatus.Expired, deliveries);
+        else if (deliveries >= DeliveryLimit)
+            Abandon(first, end, RecordStatus.Exhausted, deliveries);
+        else if (deliveries == 0 && run.Window.DeliverAt > _now)
+            _ready.Delay(first, end, Math.Min(run.Window.DeliverAt, run.Window.ExpiresAt), batch, _now);
+        else
+            end = Acquire(first, end, deliveries, into);
+        TakeReady(first, end);
+        return end;
+    }
+
+    private long Acquire(long first, long end, int deliveries, Acquisition into)
+    {
+        // A record that crashes its consumer must not use up its neighbours' attempts, so the last one is made alone.
+        if (deliveries >= 2 && deliveries == DeliveryLimit - 1)
+            into.Target = into.Ceiling = 1;
+        if (into.IsFull)
+            return first;
+
+        end = Math.Min(end, first + into.Target - into.Count);
+        _locks.Add(first, end, new RecordLock(into.Member, deliveries + 1, LockExpiry));
+        into.Add(first, end, deliveries + 1);
+        if (deliveries > 0)
+            _counts.Add(DeliveryEvent.Redelivered, end - first);
+        return end;
+    }
+
+    private (ErrorCode, string?)? Validate(string member, in Acknowledgement each, long previous)
+    {
+        if (each.First <= previous || each.Last < each.First || each.Last == long.MaxValue
+            || each.Type is < AcknowledgeType.Gap or > AcknowledgeType.Renew)
+        {
+            return (ErrorCode.InvalidRequest, "Acknowledgements need a known type and ascending, distinct offsets.");
+        }
+
+        if (each.Type == AcknowledgeType.Renew && !Config.RenewEnabled)
+            return (ErrorCode.InvalidRecordState, "The group has share.renew.acknowledge.enable=false.");
+        if (_locks.HoldsAll(member, Math.Max(each.First, _logStart), each.Last + 1))
+            return null;
+
+        return each.Last >= _frontier && _locks.HeldBy(member) > 0
+            ? (ErrorCode.InvalidRequest, $"Offset {each.Last} is beyond the acquired records.")
+            : (ErrorCode.InvalidRecordState, $"The member does not hold all of offsets {each.First} to {each.Last}: "
+                + "a lock expired, the leader changed, or a record was already acknowledged.");
+    }
+
+    private void Apply(AcknowledgeType type, bool isUnread, in OffsetRun<RecordLock> run)
+    {
+        if (type == AcknowledgeType.Release && !isUnread)
+        {
+            Release(run, backsOff: true);
+            return;
+        }
+
+        _locks.Remove(run);
+        if (type == AcknowledgeType.Renew)
+            _locks.Add(run.First, run.End, run.Value with { Expiry = LockExpiry });
+        else if (type == AcknowledgeType.Release)
+            _ready.Add(run.First, run.End);
+        else if (type == AcknowledgeType.Reject)
+            Abandon(run.First, run.End, RecordStatus.Rejected, run.Value.Deliveries);
+        else
+            Store(run.First, run.End, RecordState.Finished);
+        if (type == AcknowledgeType.Accept)
+            _counts.Add(DeliveryEvent.Accepted, run.Length);
+    }
+
+    private void Release(in OffsetRun<RecordLock> run, bool backsOff)
+    {
+        _locks.Remove(run);
+        int deliveries = run.Value.Deliveries;
+        if (deliveries >= DeliveryLimit)
+        {
+            Abandon(run.First, run.End, RecordStatus.Exhausted, deliveries);
+            return;
+        }
+
+        long backoff = (long)Math.Min(
+            Math.ScaleB(Config.RetryBackoff.TotalMilliseconds, deliveries - 1),
+            Config.MaxRetryBackoff.TotalMilliseconds);
+
+        // The clock is rounded down to a millisecond, so one is added.
+        long notBefore = backsOff && backoff > 0 ? _now + backoff + 1 : 0;
+        Store(run.First, run.End, new RecordState(RecordStatus.Available, deliveries, notBefore));
+        _ready.Add(run.First, run.End, notBefore);
+    }
+
+    private void Abandon(long first, long end, RecordStatus reason, int deliveries)
+    {
+        DeliveryEvent kind = reason switch
+        {
+            RecordStatus.Rejected => DeliveryEvent.Rejected,
+            RecordStatus.Exhausted => DeliveryEvent.Exhausted,
+            _ => DeliveryEvent.Expired,
+        };
+        _counts.Add(kind, end - first);
+        RecordState state = Config.DeadLetterTopic is null ? RecordState.Finished : new(reason, deliveries);
+        Store(first, end, state);
+        if (state.IsDeadLetter)
+            DeadLetters.Set(first, end, state);
+    }
+
+    private void TakeReady(long first, long end)
+    {
+        _ready.Runs.Remove(first, end);
+        _frontier = Math.Max(_frontier, end);
+    }
+
+    private void Store(long first, long end, RecordState state)
+    {
+        Ledger.Set(first, end, state);
+        Changes.Set(first, end, state);
+    }
+}

@@ -1,0 +1,75 @@
+using Broker.Storage;
+
+namespace Broker.Server.Queues.State;
+
+/// <summary>
+/// The stored form of a change to a ledger, in log entries and checkpoints: an operation byte, the group, the start
+/// offset, the number of runs, and for each run its distance from the previous one, its length and its state. Numbers
+/// are unsigned varints. A deletion ends after the group.
+/// </summary>
+internal static class LedgerCodec
+{
+    private const byte UpdateCode = 1;
+    private const byte ReplaceCode = 2;
+    private const byte DeleteCode = 3;
+
+    public static byte[] Update(string group, long start, RangeMap<RecordState> changes) =>
+        Encode(UpdateCode, group, start, changes);
+
+    /// <param name="ledger">Null deletes the group's state.</param>
+    public static byte[] Replace(string group, ShareLedger? ledger) =>
+        Encode(ledger is null ? DeleteCode : ReplaceCode, group, ledger?.Start ?? 0, ledger?.Runs);
+
+    public static void Apply(byte[] change, IDictionary<string, ShareLedger> ledgers)
+    {
+        using var reader = new BinaryReader(new MemoryStream(change));
+        byte operation = reader.ReadByte();
+        if (operation is < UpdateCode or > DeleteCode)
+            throw new StorageException($"Share state operation {operation} is unsupported: upgrade this broker.");
+
+        string group = reader.ReadString();
+        if (operation == DeleteCode)
+        {
+            ledgers.Remove(group);
+            return;
+        }
+
+        // An update finds no ledger only on a replica that lost its checkpoint.
+        long start = reader.Read7BitEncodedInt64();
+        if (operation == ReplaceCode || !ledgers.TryGetValue(group, out ShareLedger? ledger))
+            ledgers[group] = ledger = new ShareLedger(start);
+
+        long end = 0;
+        for (int left = reader.Read7BitEncodedInt(); left > 0; left--)
+        {
+            long first = end + reader.Read7BitEncodedInt64();
+            end = first + reader.Read7BitEncodedInt64();
+            ledger.Set(first, end, new RecordState(reader.Read7BitEncodedInt64()));
+        }
+
+        ledger.Set(0, start, RecordState.Finished);
+    }
+
+    private static byte[] Encode(byte operation, string group, long start, RangeMap<RecordState>? runs)
+    {
+        var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        writer.Write(operation);
+        writer.Write(group);
+        if (runs is null)
+            return bytes.ToArray();
+
+        writer.Write7BitEncodedInt64(start);
+        writer.Write7BitEncodedInt(runs.Count);
+        long end = 0;
+        foreach (OffsetRun<RecordState> run in runs)
+        {
+            writer.Write7BitEncodedInt64(run.First - end);
+            writer.Write7BitEncodedInt64(run.Length);
+            writer.Write7BitEncodedInt64(run.Value.Bits);
+            end = run.End;
+        }
+
+        return bytes.ToArray();
+    }
+}

@@ -1,0 +1,98 @@
+using System.Buffers.Binary;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Records;
+using Broker.Server.Queues.State;
+using Broker.Storage;
+
+namespace Broker.Server.Queues;
+
+/// <summary>Takes apart the record batches that a read returned.</summary>
+internal static class StoredBatches
+{
+    public static IEnumerable<ReadOnlyMemory<byte>> In(LogSlices slices)
+    {
+        foreach (ReadOnlyMemory<byte> piece in slices.Pieces)
+        {
+            for (int at = 0, size; at < piece.Length; at += size)
+            {
+                size = (int)RecordBatchHeader.Read(piece.Span[at..]).SizeInBytes;
+                yield return piece.Slice(at, size);
+            }
+        }
+    }
+
+    public static long TimestampOf(in RecordBatchHeader header, long delta) =>
+        header.Attributes.IsLogAppendTime ? header.MaxTimestamp : header.BaseTimestamp + delta;
+
+    /// <summary>Lists the records from an offset on. Returns where it stopped: later records are not listed.</summary>
+    /// <param name="maxRuns">Bounds the list, since a small compressed batch can hold millions of records.</param>
+    /// <exception cref="ProtocolException">The batch is unreadable or exceeds the rules.</exception>
+    public static long Scan(
+        ReadOnlyMemory<byte> batch, long from, int maxRuns, BatchRules rules, List<ScheduledRun> into)
+    {
+        into.Clear();
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+        using var records = new RecordScanner(batch, rules);
+        for (int i = 0; i < header.RecordCount; i++)
+        {
+            if (!records.MoveNext())
+                throw new ProtocolException($"record {i} of the batch at {header.BaseOffset} is malformed");
+            long offset = header.BaseOffset.Value + records.OffsetDelta;
+            if (offset < from || offset > header.LastOffset.Value)
+                continue;
+
+            from = offset + 1;
+            DeliveryWindow window = records.WindowAt(TimestampOf(header, records.TimestampDelta));
+            if (into is [.., var last] && last.End == offset && last.Window == window)
+                into[^1] = last with { End = from };
+            else if (into.Count < maxRuns)
+                into.Add(new ScheduledRun(offset, from, window));
+            else
+                return offset;
+        }
+
+        return header.NextOffset.Value;
+    }
+
+    /// <summary>Copies an uncompressed batch with only the given records, as compaction would leave it.</summary>
+    public static SharedBuffer Filter(ReadOnlyMemory<byte> batch, ReadOnlySpan<AcquiredRange> ranges)
+    {
+        List<Range> kept = [];
+        long baseOffset = RecordBatchHeader.Read(batch.Span).BaseOffset.Value;
+        (int count, int size) = (0, RecordBatchLayout.HeaderSize);
+        using var records = new RecordScanner(batch, default);
+        for (int start = 0; !ranges.IsEmpty && records.MoveNext(); start = (int)records.Consumed)
+        {
+            long offset = baseOffset + records.OffsetDelta;
+            while (!ranges.IsEmpty && ranges[0].Last < offset)
+                ranges = ranges[1..];
+            if (ranges.IsEmpty || offset < ranges[0].First)
+                continue;
+
+            int end = (int)records.Consumed;
+            (count, size) = (count + 1, size + end - start);
+            if (kept is [.., var last] && last.End.Value == start)
+                kept[^1] = last.Start..end;
+            else
+                kept.Add(start..end);
+        }
+
+        SharedBuffer buffer = SharedBuffer.Rent(size);
+        Span<byte> copy = buffer.Span, rest = copy[RecordBatchLayout.HeaderSize..];
+        batch.Span[..RecordBatchLayout.HeaderSize].CopyTo(copy);
+        foreach (Range range in kept)
+        {
+            ReadOnlySpan<byte> bytes = batch.Span[RecordBatchLayout.HeaderSize..][range];
+            bytes.CopyTo(rest);
+            rest = rest[bytes.Length..];
+        }
+
+        BinaryPrimitives.WriteInt32BigEndian(
+            copy[RecordBatchLayout.BatchLength..], size - RecordBatchLayout.LogOverhead);
+        BinaryPrimitives.WriteInt32BigEndian(copy[RecordBatchLayout.RecordCount..], count);
+        BinaryPrimitives.WriteUInt32BigEndian(
+            copy[RecordBatchLayout.Crc..], Crc32C.Compute(copy[RecordBatchLayout.Attributes..]));
+        return buffer;
+    }
+}

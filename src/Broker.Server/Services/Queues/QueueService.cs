@@ -1,0 +1,240 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Partitions;
+using Broker.Server.Queues;
+using Broker.Server.Security;
+using Broker.Server.Services.Fetching;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Services.Queues;
+
+/// <summary>Acknowledges and acquires records in the partitions that this broker leads. Thread-safe.</summary>
+internal sealed class QueueService(
+    IClusterView cluster,
+    PartitionFinder finder,
+    ShareReplicas replicas,
+    Authorizer authorizer,
+    BrokerOptions options,
+    ResponseMemory memory,
+    Deadlines deadlines)
+{
+    private static readonly TimeSpan BusyRetry = TimeSpan.FromMilliseconds(2);
+
+    private uint _rounds;
+
+    /// <summary>Raised with the topic name and the bytes returned from a partition. Handlers must not block.</summary>
+    public event Action<string, long>? Fetched;
+
+    public ShareRound Begin(string group, string member) => new(group, member, memory.Budget)
+    {
+        // Scrambled, so that callers who take turns do not each keep the same first partition.
+        Rotation = unchecked(Interlocked.Increment(ref _rounds) * 2_654_435_761) >> 8,
+    };
+
+    /// <summary>Returns why the caller cannot use the group, or null.</summary>
+    public (ErrorCode Code, string? Message)? Check(in CallContext call, string? group) =>
+        string.IsNullOrEmpty(group)
+            ? (ErrorCode.InvalidRequest, "The group id is empty.")
+            : authorizer.Denial(call, AclOperation.Read, Resource.Group(group))
+                ?? (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.ShareGroups, "A share group") is { } old
+                    ? (ErrorCode.UnsupportedVersion, old.Message)
+                    : null);
+
+    /// <summary>
+    /// Applies the acknowledgements before it first yields, and fetches while they are being committed. Returns the
+    /// error of <see cref="Check"/>; all other results are in the round's parts.
+    /// </summary>
+    public async ValueTask<ErrorCode> RunAsync(CallContext call, ShareRound round, ShareLimits limits = default)
+    {
+        if (Check(call, round.Group) is { } refusal)
+            return refusal.Code;
+
+        ShareGroupConfig? config = null;
+        foreach (SharePart part in round.Parts)
+        {
+            part.Error = Locate(call, round.Group, part);
+            config ??= part.Share?.Config;
+            if (part.Acknowledgements.Count > 0 && part.AcknowledgeError == ErrorCode.None)
+                Acknowledge(round.Member, part);
+        }
+
+        config ??= options.Groups.Share.For(round.Group, cluster.Image);
+        round.LockDurationMs = (int)config.LockDuration.TotalMilliseconds;
+        List<SharePart> fetching = round.Parts.FindAll(static part => part is { Fetches: true, Share: not null });
+        bool hasWaited = limits.MaxRecords > 0 && fetching.Count > 0 && await FetchAsync(call, round, fetching, limits);
+
+        // A deposed leader must not deliver records that its successor has finished. The quorum that confirms this
+        // request's acknowledgements rules that out without another round trip.
+        foreach (SharePart part in fetching)
+        {
+            if (part.Delivery.Ranges.Count > 0)
+                part.Acquired = (hasWaited ? null : part.Acknowledged) ?? part.Share!.ConfirmLeadershipAsync();
+        }
+
+        await ConfirmAsync(call, round);
+        return ErrorCode.None;
+    }
+
+    /// <summary>Releases the records of a member whose session has ended.</summary>
+    public void Release(string group, string member, IEnumerable<PartitionId> partitions)
+    {
+        foreach (PartitionId id in partitions)
+        {
+            if (replicas.Find(id) is { } replica && replica.Find(group, false, out var share) == ErrorCode.None)
+                share?.Update(machine => machine.ReleaseAll(member));
+        }
+    }
+
+    private static void Acknowledge(string member, SharePart part)
+    {
+        if (part.Share is not { } share)
+        {
+            part.AcknowledgeError = part.Error == ErrorCode.None ? ErrorCode.InvalidRecordState : part.Error;
+            return;
+        }
+
+        (part.AcknowledgeError, part.AcknowledgeMessage) = share.Acknowledge(member, part.Acknowledgements);
+        Task<bool> committed = share.Flush();
+        if (part.AcknowledgeError != ErrorCode.None)
+            return;
+
+        // Without a write, as for renewals or deleted records, the leader needs a separate confirmation.
+        long logStart = share.Partition.Replica.LogStart.Value;
+        bool writes = part.Acknowledgements.Exists(each => each.IsDurable && each.Last >= logStart);
+        part.Acknowledged = writes ? committed : share.ConfirmLeadershipAsync();
+    }
+
+    private static bool IsUrgent(SharePart part) => part.AcknowledgeError != ErrorCode.None
+        || part.Error == ErrorCode.NotLeaderOrFollower || part.Delivery.Ranges.Count > 0;
+
+    private static async ValueTask<bool> HasMinBytesAsync(List<SharePart> parts, int minBytes)
+    {
+        long bytes = 0;
+        for (int i = 0; i < parts.Count && bytes < minBytes; i++)
+            bytes += await parts[i].Share!.Reader.ReadyBytesAsync(parts[i].Delivery, minBytes);
+        return bytes >= minBytes;
+    }
+
+    private ErrorCode Locate(in CallContext call, string group, SharePart part)
+    {
+        ErrorCode error = finder.FindTopic(call, AclOperation.Read, part.Wanted, out TopicImage? topic);
+        part.Topic = topic;
+        if (topic is null)
+            return error;
+        if ((uint)part.Index >= topic.Partitions.Count)
+            return ErrorCode.UnknownTopicOrPartition;
+        if (InternalTopics.IsInternal(topic.Name))
+        {
+            part.Message = "A share group cannot read an internal topic.";
+            return ErrorCode.InvalidTopicException;
+        }
+
+        if (replicas.Find(new PartitionId(topic.Id, part.Index)) is not { } replica)
+            return ErrorCode.NotLeaderOrFollower;
+
+        error = replica.Find(group, create: part.Fetches, out SharePartition? share);
+        part.Share = share;
+        if (error == ErrorCode.PolicyViolation)
+            part.Message = $"The partition already has {ShareReplica.MaxGroups} share groups. Delete unused ones.";
+        return error;
+    }
+
+    /// <summary>Returns whether it had to wait.</summary>
+    private async ValueTask<bool> FetchAsync(
+        CallContext call, ShareRound round, List<SharePart> parts, ShareLimits limits)
+    {
+        FetchWait wait = round.Wait;
+        if (limits.MaxWait > TimeSpan.Zero)
+            deadlines.Add(wait.Deadline, deadlines.After(limits.MaxWait));
+        else
+            wait.End();
+        using CancellationTokenRegistration registration =
+            call.Cancellation.UnsafeRegister(static wait => ((FetchWait)wait!).End(), wait);
+        parts.ForEach(part => part.Share!.BeginFetch(round.Member, wait));
+        try
+        {
+            for (bool hasWaited = false; !call.Cancellation.IsCancellationRequested; hasWaited = true)
+            {
+                parts.ForEach(part => part.Share!.Partition.Watch(wait));
+                bool isLast = wait.IsOver;
+                bool isBusy = (isLast || limits.MinBytes <= 1 || await HasMinBytesAsync(parts, limits.MinBytes))
+                    && await AcquireAsync(parts, round.Rotation, limits);
+                if (isLast || round.Parts.Exists(IsUrgent))
+                    return hasWaited;
+
+                if (isBusy)
+                    await Task.Delay(BusyRetry, deadlines.Time, CancellationToken.None);
+                else
+                    await wait.WaitAsync();
+                parts.ForEach(part => part.Share!.Partition.Unwatch(wait));
+            }
+
+            return true;
+        }
+        finally
+        {
+            deadlines.Remove(wait.Deadline);
+            foreach (SharePart part in parts)
+            {
+                part.Share!.Partition.Unwatch(wait);
+                part.Share.EndFetch(round.Member, wait);
+            }
+        }
+    }
+
+    /// <summary>Returns whether a partition has more to examine.</summary>
+    private async ValueTask<bool> AcquireAsync(List<SharePart> parts, uint rotation, ShareLimits limits)
+    {
+        int records = limits.MaxRecords;
+        int bytes = Math.Max(1, memory.Room(Math.Min(limits.MaxBytes, options.Requests.MaxFetchBytes)));
+        bool isBusy = false;
+        for (int i = 0; i < parts.Count && records > 0 && bytes > 0; i++)
+        {
+            SharePart part = parts[(int)((rotation + i) % parts.Count)];
+            PartitionFault fault = await part.Share!.Reader.AcquireAsync(
+                part.Delivery, records, bytes, limits.CompletesBatches);
+            isBusy |= fault == PartitionFault.Busy;
+            part.Error = fault == PartitionFault.Busy ? ErrorCode.None : FaultCode.OfRead(fault);
+            records -= part.Delivery.Acquisition.Count;
+            bytes -= part.Delivery.Bytes;
+        }
+
+        return isBusy;
+    }
+
+    private async ValueTask ConfirmAsync(CallContext call, ShareRound round)
+    {
+        long deadline = deadlines.After(call.Timeout);
+        foreach (SharePart part in round.Parts)
+        {
+            if (part.Acknowledged is { } acknowledged)
+                part.AcknowledgeError = await OutcomeAsync(acknowledged, deadline);
+            if (part.Acquired is { } acquired && await OutcomeAsync(acquired, deadline) != ErrorCode.None)
+                part.Error = ErrorCode.NotLeaderOrFollower;
+        }
+
+        foreach (SharePart part in round.Parts.Where(static part => part.Acquired is not null))
+        {
+            if (part.Error == ErrorCode.None && !call.Cancellation.IsCancellationRequested)
+            {
+                Fetched?.Invoke(part.Topic!.Name, part.Delivery.Bytes);
+                continue;
+            }
+
+            part.Share!.Update(machine => machine.Cancel(part.Delivery.Acquisition));
+            part.Delivery.Clear();
+        }
+    }
+
+    private async ValueTask<ErrorCode> OutcomeAsync(Task<bool> confirmed, long deadline)
+    {
+        if (!confirmed.IsCompleted && !await confirmed.WithinAsync(deadlines.Until(deadline), deadlines.Time, default))
+            return ErrorCode.RequestTimedOut;
+        return await confirmed ? ErrorCode.None : ErrorCode.NotLeaderOrFollower;
+    }
+}

@@ -1,0 +1,81 @@
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Server.Queues;
+using Broker.Server.Queues.State;
+using Broker.Server.Services.Fetching;
+using Broker.Storage;
+
+namespace Broker.Server.Services.Queues;
+
+/// <summary>One member's acknowledgements and fetch. Run it once, and dispose it when the records are sent.</summary>
+internal sealed class ShareRound(string group, string member, MemoryBudget budget) : IDisposable
+{
+    public string Group => group;
+
+    public string Member => member;
+
+    public List<SharePart> Parts { get; } = [];
+
+    /// <summary>Selects the partition that is read first. It varies between fetches, so that none starves.</summary>
+    public uint Rotation { get; set; }
+
+    /// <summary>Ending it makes the fetch return early.</summary>
+    public FetchWait Wait { get; } = new();
+
+    public int LockDurationMs { get; set; }
+
+    public long Bytes => Parts.Sum(static part => (long)part.Delivery.Bytes);
+
+    public SharePart Add(TopicRef topic, int index)
+    {
+        Parts.Add(new SharePart(topic, index, new ShareDelivery(member, budget)));
+        return Parts[^1];
+    }
+
+    public void Dispose() => Parts.ForEach(static part => part.Delivery.Clear());
+}
+
+/// <summary>The request and the result for one partition of a <see cref="ShareRound"/>.</summary>
+internal sealed class SharePart(TopicRef wanted, int index, ShareDelivery delivery)
+{
+    public TopicRef Wanted => wanted;
+
+    public int Index => index;
+
+    public bool Fetches { get; set; }
+
+    /// <summary>In ascending order.</summary>
+    public List<Acknowledgement> Acknowledgements { get; } = [];
+
+    public ShareDelivery Delivery => delivery;
+
+    /// <summary>Null if the topic is unknown or denied.</summary>
+    public TopicImage? Topic { get; set; }
+
+    public ErrorCode Error { get; set; }
+
+    public string? Message { get; set; }
+
+    /// <summary>If the caller sets it, the acknowledgements are not applied.</summary>
+    public ErrorCode AcknowledgeError { get; set; }
+
+    public string? AcknowledgeMessage { get; set; }
+
+    public SharePartition? Share { get; set; }
+
+    /// <summary>True once a quorum has confirmed the acknowledgements.</summary>
+    public Task<bool>? Acknowledged { get; set; }
+
+    /// <summary>True once a quorum has confirmed the leader that acquired the records.</summary>
+    public Task<bool>? Acquired { get; set; }
+}
+
+/// <param name="MaxRecords">Across all partitions; 0 fetches nothing.</param>
+/// <param name="MaxBytes">A partition's first batch may exceed it.</param>
+internal readonly record struct ShareLimits(int MaxRecords, int MaxBytes, TimeSpan MaxWait)
+{
+    public int MinBytes { get; init; }
+
+    /// <summary>Allows up to twice <see cref="MaxRecords"/> if that completes a batch.</summary>
+    public bool CompletesBatches { get; init; }
+}
