@@ -55,6 +55,9 @@ public sealed class BrokerNode
 
     internal NodeSecurity Security { get; }
 
+    /// <summary>Set before the broker becomes ready.</summary>
+    internal BrokerReports? Reports { get; private set; }
+
     internal BrokerOptions Options => _options;
 
     /// <summary>Set before the broker is ready.</summary>
@@ -268,6 +271,7 @@ public sealed class BrokerNode
         services.ShareRegistrar.Serve(parts.Peers.Mesh);
         MeshBrokers.Serve(parts.Peers.Mesh, handlers, logger);
         parts.Metrics.ObserveReplicas(parts.Peers, control, replicas);
+        Reports = parts.Metrics.ServeReports(parts, control, replicas.Partitions);
         parts.Metrics.ObserveClients(parts, services, handlers);
         parts.Listeners.Serve(handlers, Security, work, _shutdown.Options.RequestTimeout);
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
