@@ -65,6 +65,7 @@ need_chaos_tools() {
 install_test_tools() {
     need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
         librdkafka-dev gcc libc6-dev pkg-config curl
+    command -v chromium >/dev/null || need_packages chromium
     need_chaos_tools
     need_prometheus
     need_node
