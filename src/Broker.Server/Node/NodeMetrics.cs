@@ -34,6 +34,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     {
         var ranges = new OffsetRanges(peers.Mesh, replicas.Partitions);
         ranges.Serve();
+        new QueueMetrics(replicas.Queues.Replicas, replicas.Queues.Traffic, _meter, options.Metrics.MaxSeries)
+            .Register();
         new PartitionMetrics(control.View, replicas.Partitions, options.Metrics.MaxSeries).Register(_meter);
         new ConsumerLag(control.View, replicas.Groups, ranges, options.Metrics.MaxSeries).Register(_meter);
         _meter.Counter("broker.group.rebalances", "Group rebalances started.", () => replicas.Groups.Events.Rebalances);
@@ -54,6 +56,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             options.Metrics.MaxSeries, topic => services.Cluster.Image.FindTopic(topic) is not null);
         traffic.Register(_meter);
         services.FetchService.Fetched += traffic.Fetched;
+        services.QueueService.Fetched += traffic.Fetched;
         services.FetchService.Fetched += (_, bytes) => _history.Fetched(bytes);
         services.ProduceService.Appended += (topic, batch, latency) =>
         {
