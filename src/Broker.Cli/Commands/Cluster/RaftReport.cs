@@ -139,7 +139,7 @@ internal sealed class RaftReport(TopicPartition asked, PartitionDescription part
             ? heard.TotalMilliseconds.ToString("0 'ms ago'", CultureInfo.InvariantCulture)
             : "-",
         replica == Leader || Seen(replica.Broker)?.IsInSync == true ? "yes" : Leader is null ? "-" : "no",
-        Remarks.Of(replica, Leader?.Learners.Contains(replica.Broker) == true),
+        ReplicaRemarks.Of(replica, Leader?.Learners.Contains(replica.Broker) == true),
     ];
 
     private string[] RowOfSilent(BrokerId broker) =>

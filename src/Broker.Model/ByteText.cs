@@ -1,9 +1,9 @@
 using System.Globalization;
 
-namespace Broker.Cli.Output;
+namespace Broker.Model;
 
 /// <summary>Bytes for people: <c>512 B</c>, <c>1.5 GiB</c>.</summary>
-internal static class ByteText
+public static class ByteText
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 

@@ -1,9 +1,7 @@
-using Broker.Client.Replicas;
-
-namespace Broker.Cli.Commands.Cluster;
+namespace Broker.Client.Replicas;
 
 /// <summary>What is out of the ordinary with a replica, in words.</summary>
-internal static class Remarks
+public static class ReplicaRemarks
 {
     public static string Of(ReplicaDescription replica, bool isLearner) => string.Join(
         ", ",

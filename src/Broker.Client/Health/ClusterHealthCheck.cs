@@ -1,0 +1,116 @@
+using Broker.Client.Disks;
+using Broker.Client.Features;
+using Broker.Client.Replicas;
+using Broker.Client.Voters;
+using Broker.Model;
+
+namespace Broker.Client.Health;
+
+/// <summary>The check behind <c>broker cluster health</c>, the HTTP API and the web console.</summary>
+public static class ClusterHealthCheck
+{
+    private const int Retries = 3;
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Queries every broker. Needs Describe on the cluster, and covers the visible topics.</summary>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
+    public static async Task<ClusterHealthReport> RunAsync(BrokerClient client, CancellationToken token = default)
+    {
+        IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token).ConfigureAwait(false);
+        IReadOnlyList<BrokerDescription> brokers =
+            (await client.Admin.DescribeClusterAsync(token).ConfigureAwait(false)).Brokers;
+        (TopicPartition Name, PartitionDescription Partition)[] partitions =
+        [
+            .. topics.SelectMany(topic => topic.Partitions.Select(
+                partition => (new TopicPartition(topic.Name, partition.Index), partition))),
+        ];
+        ReplicaSurvey survey = await client.Replicas.SurveyAsync(
+            brokers, [.. partitions.Select(partition => partition.Name)], token).ConfigureAwait(false);
+        IReadOnlySet<BrokerId> draining = await client.Draining.FindAsync(brokers, token).ConfigureAwait(false);
+        BrokerId[] hosts = [.. brokers.Select(broker => broker.Id).Where(broker => !draining.Contains(broker))];
+        DiskSurvey disks = partitions.Any(each => each.Partition.Offline.Count > 0)
+            ? await client.Disks.SurveyAsync(brokers, token).ConfigureAwait(false)
+            : DiskSurvey.Nothing;
+        (QuorumDescription? quorum, string? quorumSilent) =
+            await VotersAsync(client, brokers, token).ConfigureAwait(false);
+        IReadOnlyList<QuorumReplica> voters = quorum?.Voters ?? [];
+        return new ClusterHealthReport
+        {
+            Partitions =
+            [
+                .. partitions.Select(each => new PartitionHealth(each.Name, each.Partition, survey, hosts, disks))
+                    .Where(partition => partition.HasProblem),
+            ],
+            Down = NotAmong(brokers, partitions.SelectMany(each => each.Partition.Replicas)),
+            VotersDown = NotAmong(brokers, voters.Select(voter => voter.Broker)),
+            VotesLost = Voteless(brokers, voters),
+            QuorumSilent = quorumSilent,
+            QuorumLost = QuorumLoss(voters),
+            MetadataMismatch = quorum?.Diverged ?? [],
+            Silent = [.. survey.Silent.OrderBy(broker => broker.Key)],
+            Draining = ReplicasLeft(draining, topics),
+            Features = await FeaturesAsync(client, token).ConfigureAwait(false),
+        };
+    }
+
+    private static BrokerId[] NotAmong(IReadOnlyList<BrokerDescription> alive, IEnumerable<BrokerId> brokers) =>
+        [.. brokers.Distinct().Where(broker => alive.All(each => each.Id != broker)).Order()];
+
+    private static BrokerId[] Voteless(IReadOnlyList<BrokerDescription> alive, IReadOnlyList<QuorumReplica> voters) =>
+        [.. voters.Where(voter => voter.LogEnd < 0 && alive.Any(broker => broker.Id == voter.Broker))
+            .Select(voter => voter.Broker)];
+
+    private static string? QuorumLoss(IReadOnlyList<QuorumReplica> voters)
+    {
+        BrokerId[] missing = [.. voters.Where(voter => voter.LogEnd < 0).Select(voter => voter.Broker)];
+        return missing.Length > 0 && 2 * missing.Length >= voters.Count
+            ? $"{missing.Length} of {voters.Count} voters ({string.Join(", ", missing)}) are unreachable or have "
+                + "lost their metadata log"
+            : null;
+    }
+
+    private static bool IsDoubtful(IReadOnlyList<BrokerDescription> alive, QuorumDescription quorum) =>
+        Voteless(alive, quorum.Voters).Length > 0
+        || (quorum.Leader == BrokerId.None && QuorumLoss(quorum.Voters) is null);
+
+    // A voter that does not answer in time looks like one without a vote: it is asked again before that is said.
+    private static async Task<(QuorumDescription? Quorum, string? Silent)> VotersAsync(
+        BrokerClient client, IReadOnlyList<BrokerDescription> alive, CancellationToken token)
+    {
+        try
+        {
+            QuorumDescription quorum = await client.Quorum.DescribeAsync(token).ConfigureAwait(false);
+            for (int i = 0; i < Retries && IsDoubtful(alive, quorum); i++)
+            {
+                await Task.Delay(Pause, token).ConfigureAwait(false);
+                quorum = await client.Quorum.DescribeAsync(token).ConfigureAwait(false);
+            }
+
+            return (quorum, quorum.Leader == BrokerId.None ? "it has no leader" : null);
+        }
+        catch (Exception e) when (e is RequestException or UnreachableException)
+        {
+            return (null, e.Message);
+        }
+    }
+
+    private static IReadOnlyList<KeyValuePair<BrokerId, int>> ReplicasLeft(
+        IReadOnlySet<BrokerId> draining, IReadOnlyList<TopicDescription> topics) =>
+    [
+        .. draining.Order().Select(broker => KeyValuePair.Create(
+            broker,
+            topics.Sum(topic => topic.Partitions.Count(partition => partition.Replicas.Contains(broker))))),
+    ];
+
+    private static async Task<FeatureDescription?> FeaturesAsync(BrokerClient client, CancellationToken token)
+    {
+        try
+        {
+            return await client.Features.DescribeAsync(token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RequestException or UnreachableException)
+        {
+            return null;
+        }
+    }
+}

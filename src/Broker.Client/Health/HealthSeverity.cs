@@ -1,0 +1,14 @@
+namespace Broker.Client.Health;
+
+/// <summary>How urgent a finding is.</summary>
+public enum HealthSeverity
+{
+    /// <summary>The cluster is healthy all the same.</summary>
+    Note,
+
+    /// <summary>Everything works, but the next failure may stop the metadata quorum.</summary>
+    Warning,
+
+    /// <summary>A broker, a partition or the metadata quorum is degraded or unavailable.</summary>
+    Error,
+}
