@@ -93,6 +93,12 @@ public sealed class BrokerClient : IAsyncDisposable
     /// <summary>The configs of topics, groups, brokers and loggers.</summary>
     public ConfigClient Configs { get; }
 
+    internal ClientOptions Options => _options;
+
+    internal ConnectionPool Connections => _pool;
+
+    internal MetadataCache MetadataCache => _metadata;
+
     /// <summary>Makes a client and asks the cluster once, so that wrong addresses show here.</summary>
     /// <exception cref="UnreachableException">None of the bootstrap servers answers.</exception>
     public static async Task<BrokerClient> ConnectAsync(ClientOptions options, CancellationToken token = default)

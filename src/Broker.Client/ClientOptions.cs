@@ -57,6 +57,9 @@ public sealed record ClientOptions
     /// <summary>Receives the client's log, in the category <c>Broker.Client</c>. Default: no logging.</summary>
     public ILoggerFactory? LoggerFactory { get; init; }
 
+    /// <summary>Replaces TCP for a client that runs inside a broker, which is its only bootstrap server.</summary>
+    internal Func<HostAndPort, CancellationToken, Task<Stream>>? OpenTunnel { get; init; }
+
     internal ILogger CreateLogger() => LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
 
     /// <summary>Options for a comma-separated list of <c>host:port</c>.</summary>

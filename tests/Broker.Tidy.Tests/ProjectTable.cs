@@ -29,10 +29,16 @@ internal static class ProjectTable
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
         ],
+        ["Broker.HttpApi"] =
+        [
+            "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Protocol",
+            "Broker.Replication", "Broker.Storage",
+        ],
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
+            "Broker.HttpApi",
         ],
 
         // It knows a cluster only from outside.
@@ -61,6 +67,7 @@ internal static class ProjectTable
         ["Broker.Client.Hosting"] =
             ["Microsoft.Extensions.Configuration.Binder", "Microsoft.Extensions.Diagnostics.HealthChecks"],
         ["Broker.Testing"] = [],
+        ["Broker.HttpApi"] = ["Microsoft.AspNetCore.OpenApi"],
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
             ["System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting"],

@@ -61,7 +61,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         bool isNegotiated = false;
         try
         {
-            await connection._socket.ConnectAsync(address, options.Tls, limit.Token).ConfigureAwait(false);
+            await connection._socket.ConnectAsync(address, options, limit.Token).ConfigureAwait(false);
             connection._receiving = connection.ReceiveAsync();
             await connection.NegotiateAsync(limit.Token).ConfigureAwait(false);
             isNegotiated = true;

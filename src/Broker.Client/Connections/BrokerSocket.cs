@@ -9,17 +9,24 @@ namespace Broker.Client.Connections;
 /// <summary>The bytes of one connection, with or without TLS. One send and one receive may run at a time.</summary>
 internal sealed class BrokerSocket : IDisposable
 {
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly List<ArraySegment<byte>> _segments = [];
-    private Stream? _tls;
+    private Socket? _socket;
+    private Stream? _stream;
 
-    public bool IsEncrypted => _tls is not null;
+    public bool IsEncrypted => _socket is not null && _stream is not null;
 
-    public async Task ConnectAsync(HostAndPort address, TlsOptions? tls, CancellationToken token)
+    public async Task ConnectAsync(HostAndPort address, ClientOptions options, CancellationToken token)
     {
+        if (options.OpenTunnel is { } open)
+        {
+            _stream = await open(address, token).ConfigureAwait(false);
+            return;
+        }
+
+        _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await _socket.ConnectAsync(address.Host, address.Port, token).ConfigureAwait(false);
-        if (tls is not null)
-            _tls = await TlsHandshake.RunAsync(_socket, address, tls, token).ConfigureAwait(false);
+        if (options.Tls is { } tls)
+            _stream = await TlsHandshake.RunAsync(_socket, address, tls, token).ConfigureAwait(false);
     }
 
     public async Task SendAsync(ProtocolWriter writer)
@@ -28,32 +35,32 @@ internal sealed class BrokerSocket : IDisposable
         foreach (ReadOnlyMemory<byte> segment in writer.Segments)
             _segments.Add(MemoryMarshal.TryGetArray(segment, out ArraySegment<byte> array) ? array : segment.ToArray());
 
-        if (_tls is not null)
+        if (_stream is not null)
         {
-            await GatheredWrites.WriteAsync(_tls, _segments.Select(segment => (ReadOnlyMemory<byte>)segment))
+            await GatheredWrites.WriteAsync(_stream, _segments.Select(segment => (ReadOnlyMemory<byte>)segment))
                 .ConfigureAwait(false);
             return;
         }
 
         while (_segments.Count > 0)
-            Skip(await _socket.SendAsync(_segments, SocketFlags.None).ConfigureAwait(false));
+            Skip(await _socket!.SendAsync(_segments, SocketFlags.None).ConfigureAwait(false));
     }
 
     public async Task ReadFullAsync(Memory<byte> into, CancellationToken token)
     {
         while (!into.IsEmpty)
         {
-            int read = _tls is null
-                ? await _socket.ReceiveAsync(into, token).ConfigureAwait(false)
-                : await _tls.ReadAsync(into, token).ConfigureAwait(false);
+            int read = _stream is null
+                ? await _socket!.ReceiveAsync(into, token).ConfigureAwait(false)
+                : await _stream.ReadAsync(into, token).ConfigureAwait(false);
             into = read > 0 ? into[read..] : throw new EndOfStreamException("the broker closed it");
         }
     }
 
     public void Dispose()
     {
-        _socket.Dispose();
-        _tls?.Dispose();
+        _socket?.Dispose();
+        _stream?.Dispose();
     }
 
     private void Skip(int sent)

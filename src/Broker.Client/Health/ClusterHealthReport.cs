@@ -61,7 +61,7 @@ public sealed class ClusterHealthReport
         foreach ((BrokerId id, int left) in Draining)
         {
             yield return Of(
-                id, Note, $"broker {id} is being drained and has {left} replicas left", null, "stop it once it is empty");
+                id, Note, $"broker {id} is being drained and has {left} replicas left", null, "stop it when empty");
         }
 
         if (LevelToFinalize is { } level)

@@ -126,6 +126,8 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     public IEnumerable<HostAndPort> Addresses()
     {
         HostAndPort[] known = [.. Current.Brokers.OrderBy(broker => broker.Key).Select(broker => broker.Value)];
+        if (options.OpenTunnel is not null)
+            return options.BootstrapServers.Union(known);
         int first = known.Length == 0 ? 0 : (int)((uint)Interlocked.Increment(ref _nextAsked) % (uint)known.Length);
         return known.Skip(first).Concat(known.Take(first)).Concat(options.BootstrapServers).Distinct();
     }

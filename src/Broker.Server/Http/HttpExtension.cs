@@ -4,4 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Broker.Server.Http;
 
 /// <summary>What another assembly adds to an <see cref="HttpServer"/>.</summary>
-internal sealed record HttpExtension(Action<IServiceCollection> AddServices, Action<WebApplication> AddRoutes);
+/// <param name="Node">The broker to use for a request, which may change while the server runs.</param>
+internal sealed record HttpExtension(
+    Func<BrokerNode> Node, Action<IServiceCollection> AddServices, Action<WebApplication> AddRoutes);

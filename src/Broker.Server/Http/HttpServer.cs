@@ -58,7 +58,7 @@ public sealed class HttpServer : IAsyncDisposable
         WebApplication application = Build(socket, node, loggers, extension);
         extension?.AddRoutes(application);
         if (node is not null)
-            application.MapGet("/health/quorum", context => QuorumProbe.RespondAsync(node, context));
+            application.MapGet("/health/quorum", http => QuorumProbe.RespondAsync(extension?.Node() ?? node, http));
         application.MapGet("/health/live", Results.Text("live\n").ExecuteAsync);
         application.MapGet("/health/ready", context => (isReady()
             ? Results.Text("ready\n")

@@ -1,3 +1,4 @@
+using Broker.HttpApi;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Http;
@@ -28,10 +29,9 @@ internal sealed partial class BrokerService(
         try
         {
             using IDisposable? otlp = OtlpExport.Start(options, loggers);
-            await using HttpServer? http = options.HttpBind is { } bind
-                ? await HttpServer.StartAsync(
-                    bind, () => node.IsReady, node, loggers, stopping.Token)
-                : null;
+            await using HttpServer? http = options.HttpBind is not { } bind ? null
+                : options.ServesHttpApi ? await HttpApiServer.StartAsync(new(bind, () => node, loggers), stopping.Token)
+                : await HttpServer.StartAsync(bind, () => node.IsReady, node, loggers, stopping.Token);
             await node.RunAsync(stopping.Token);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

@@ -1,0 +1,124 @@
+using Broker.Client;
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server;
+using Broker.Server.Http;
+using Broker.Server.Node;
+using Broker.Server.Security;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.HttpResults;
+
+namespace Broker.HttpApi;
+
+/// <summary>One authenticated API request. Route handlers take it as a parameter.</summary>
+public sealed class ApiCall
+{
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly Lazy<CallerClient> _lease;
+    private long _reserved;
+
+    internal ApiCall(HttpContext http, BrokerNode node, CallContext context, HttpApiLimits limits, ClientPool clients)
+    {
+        (Http, Node, Access, Context, Limits) = (http, node, node.Access!, context, limits);
+        _lease = new(() => clients.Rent(Access, context));
+    }
+
+    /// <summary>The broker that received the request.</summary>
+    public BrokerNode Node { get; }
+
+    /// <summary>Reaches every broker as the caller. Valid until the request ends; do not dispose it.</summary>
+    public BrokerClient Client => Lease.Client;
+
+    /// <summary>Cancelled when the caller disconnects.</summary>
+    public CancellationToken Token => Context.Cancellation;
+
+    internal HttpContext Http { get; }
+
+    internal CallContext Context { get; }
+
+    internal HttpApiLimits Limits { get; }
+
+    internal NodeServices Services => Access.Services;
+
+    internal PeerMesh Mesh => Access.Mesh;
+
+    internal CallerClient Lease => _lease.Value;
+
+    internal bool HasLease => _lease.IsValueCreated;
+
+    private NodeAccess Access { get; }
+
+    /// <summary>The call of a request under <c>/api</c>.</summary>
+    public static ApiCall Of(HttpContext context) => context.Features.GetRequiredFeature<ApiCall>();
+
+    /// <summary>Called by ASP.NET Core to bind a handler's parameter.</summary>
+    public static ValueTask<ApiCall?> BindAsync(HttpContext context) => new(Of(context));
+
+    internal void RequireCluster(AclOperation operation) => Require(operation, Resource.Cluster);
+
+    internal void Require(AclOperation operation, Resource resource)
+    {
+        if (Services.Authorizer.Denies(Context, operation, resource))
+            throw KafkaErrors.Of(resource.DenialCode, $"{Context.Principal} lacks {operation} on {resource}.");
+    }
+
+    /// <summary>Authorizes first, so that a denied caller cannot learn which topics exist.</summary>
+    internal async ValueTask<TopicImage> RequireTopicAsync(string name, AclOperation operation)
+    {
+        Require(operation, Resource.Topic(name));
+        if (Services.Cluster.Image.FindTopic(name) is { } known)
+            return known;
+        Broker.Client.Metadata.TopicNames.Validate(name);
+        await CatchUpAsync();
+        return Services.Cluster.Image.FindTopic(name)
+            ?? throw KafkaErrors.Of(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
+    }
+
+    internal string[] OperationsOn(Resource resource) =>
+        [.. resource.Operations.Where(each => Services.Authorizer.Allows(Context, each, resource)).Select(o => $"{o}")];
+
+    /// <summary>Waits briefly for committed metadata, so that the caller's next request sees its change.</summary>
+    internal async Task CatchUpAsync() => await Services.Cluster.BarrierAsync(CatchUpTimeout, Token);
+
+    internal async Task<NoContent> ChangeAsync(Task metadataChange)
+    {
+        await metadataChange;
+        await CatchUpAsync();
+        return TypedResults.NoContent();
+    }
+
+    /// <summary>Counts memory until the request ends or <see cref="ReleaseMemory"/> is called.</summary>
+    internal void Reserve(long bytes)
+    {
+        if (_reserved > 0)
+            Limits.Memory.Reserve(bytes);
+        else if (!Limits.Memory.TryReserve(bytes))
+            throw ProblemException.Overloaded("Other HTTP requests are using all memory of the API.");
+        _reserved += bytes;
+    }
+
+    internal void ReleaseMemory() => Limits.Memory.Release(Interlocked.Exchange(ref _reserved, 0));
+
+    /// <summary>Records usage of a byte-rate quota, and returns how long the caller must pause.</summary>
+    internal TimeSpan Charge(string quota, long bytes) =>
+        Services.QuotaLimiter.IsActive ? Services.QuotaLimiter.Charge(Context, quota, bytes) : TimeSpan.Zero;
+
+    internal void RequireQuota(string quota)
+    {
+        if (Charge(quota, 0) is { Ticks: > 0 } pause)
+        {
+            throw new ProblemException(
+                429, "THROTTLING_QUOTA_EXCEEDED", $"{Context.Principal} exceeded its {quota} quota. Nothing was done.",
+                "Retry after the seconds in the Retry-After header, or raise the quota with 'broker quota set'.")
+            {
+                RetryAfter = pause,
+            };
+        }
+    }
+}

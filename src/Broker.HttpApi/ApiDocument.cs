@@ -1,0 +1,63 @@
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.OpenApi;
+
+namespace Broker.HttpApi;
+
+/// <summary>Adds what all routes share to the OpenAPI document.</summary>
+internal static class ApiDocument
+{
+    private static readonly Dictionary<string, string> Parameters = new()
+    {
+        ["search"] = "Only names that contain this text, in any case.",
+        ["after"] = "The previous page's `next`.",
+        ["limit"] = "The most items to return. Default: 100.",
+        ["from"] = "`earliest`, `latest`, an offset, or -N for the last N offsets of each partition.",
+        ["time"] = "Start at the first record at or after this time: Unix milliseconds or ISO 8601.",
+        ["cursor"] = "The previous response's `cursor`. Replaces partition, from and time.",
+        ["waitMs"] = "How long to wait for the first record, up to 60000. Default: 0.",
+        ["encoding"] = "`text` (default), `json` or `base64`. Bytes that do not fit fall back to text or base64.",
+        ["isolation"] = "`read_committed` (default) or `read_uncommitted`.",
+    };
+
+    public static void Configure(OpenApiOptions options)
+    {
+        options.ShouldInclude =
+            route => $"/{route.RelativePath}".StartsWith(ApiRoutes.Prefix, StringComparison.Ordinal);
+        options.AddOperationTransformer((operation, context, _) =>
+        {
+            foreach (IOpenApiParameter parameter in operation.Parameters ?? [])
+                parameter.Description ??= Parameters.GetValueOrDefault(parameter.Name ?? "");
+            var problem = new OpenApiSchemaReference(nameof(Problem), context.Document);
+            (operation.Responses ??= [])["default"] = new OpenApiResponse
+            {
+                Description = "An error, with its cause and remedy.",
+                Content = new Dictionary<string, OpenApiMediaType> { [Problem.MediaType] = new() { Schema = problem } },
+            };
+            return Task.CompletedTask;
+        });
+        options.AddDocumentTransformer(DescribeAsync);
+    }
+
+    private static async Task DescribeAsync(
+        OpenApiDocument document, OpenApiDocumentTransformerContext context, CancellationToken token)
+    {
+        document.Info = new OpenApiInfo
+        {
+            Title = "Broker HTTP API",
+            Version = "1",
+            Description = $"Bodies are JSON, nested at most {JsonBody.MaxDepth} deep and at most "
+                + "http.api.max.request.bytes long (default: 8 MiB). Times are Unix milliseconds.",
+        };
+        document.Servers = [new OpenApiServer { Url = "/" }];
+        document.AddComponent(nameof(Problem), await context.GetOrCreateSchemaAsync(typeof(Problem), null, token));
+        document.Security = [[]];
+        foreach (string scheme in (string[])["basic", "bearer"])
+        {
+            document.AddComponent(
+                scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = scheme });
+            document.Security.Add(new() { [new OpenApiSecuritySchemeReference(scheme, document)] = [] });
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Broker.HttpApi.Endpoints;
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.Records;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Broker.HttpApi;
+
+/// <summary>Reading is strict: a misspelled or repeated field is an error, not a silent default.</summary>
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    AllowDuplicateProperties = false,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true,
+    MaxDepth = JsonBody.MaxDepth)]
+[JsonSerializable(typeof(bool?))]
+[JsonSerializable(typeof(Problem))]
+[JsonSerializable(typeof(SessionInfo))]
+[JsonSerializable(typeof(ClusterInfo))]
+[JsonSerializable(typeof(HealthInfo))]
+[JsonSerializable(typeof(Page<TopicInfo>))]
+[JsonSerializable(typeof(Page<PartitionInfo>))]
+[JsonSerializable(typeof(NewTopic))]
+[JsonSerializable(typeof(CreatedTopic))]
+[JsonSerializable(typeof(TopicChange))]
+[JsonSerializable(typeof(NewRecords))]
+[JsonSerializable(typeof(ProduceResult))]
+[JsonSerializable(typeof(RecordPage))]
+[JsonSerializable(typeof(ConfigList))]
+[JsonSerializable(typeof(ConfigChange))]
+[JsonSerializable(typeof(GroupPage))]
+[JsonSerializable(typeof(GroupInfo))]
+[JsonSerializable(typeof(Page<GroupOffset>))]
+[JsonSerializable(typeof(ResetRequest))]
+[JsonSerializable(typeof(ResetResult))]
+[JsonSerializable(typeof(Page<ReassignmentInfo>))]
+[JsonSerializable(typeof(NewReassignment))]
+[JsonSerializable(typeof(Page<UserInfo>))]
+[JsonSerializable(typeof(NewPassword))]
+[JsonSerializable(typeof(Page<Acl>))]
+[JsonSerializable(typeof(AclList))]
+internal sealed partial class ApiJson : JsonSerializerContext
+{
+    /// <summary>With the server's options, which do not escape quotes and non-ASCII letters.</summary>
+    public static JsonTypeInfo<T> ForResponse<T>(HttpContext http) => (JsonTypeInfo<T>)http.RequestServices
+        .GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions.GetTypeInfo(typeof(T));
+}

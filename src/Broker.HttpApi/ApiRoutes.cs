@@ -1,0 +1,33 @@
+using System.Text.Json.Serialization;
+using Broker.HttpApi.Endpoints;
+using Broker.HttpApi.Records;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+
+namespace Broker.HttpApi;
+
+/// <summary>All routes, and the JSON types that they use.</summary>
+internal static class ApiRoutes
+{
+    public const string Prefix = "/api/v1";
+
+    public static JsonSerializerContext[] JsonContexts =>
+    [
+        ApiJson.Default,
+    ];
+
+    /// <param name="root">Paths outside <c>/api</c> are served without authentication.</param>
+    public static void Map(IEndpointRouteBuilder root, IEndpointRouteBuilder api)
+    {
+        root.MapOpenApi(Prefix + "/openapi.json");
+        ClusterEndpoints.Map(api);
+        TopicEndpoints.Map(api);
+        ProduceEndpoint.Map(api);
+        ReadEndpoints.Map(api);
+        ConfigEndpoints.Map(api);
+        GroupEndpoints.Map(api);
+        ReassignmentEndpoints.Map(api);
+        UserEndpoints.Map(api);
+        AclEndpoints.Map(api);
+    }
+}

@@ -1,0 +1,90 @@
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.Model.Acls;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Routing;
+
+namespace Broker.HttpApi.Endpoints;
+
+/// <summary>ACLs and role memberships.</summary>
+internal static class AclEndpoints
+{
+    private const int MaxAcls = 1000;
+
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        RouteGroupBuilder acls = api.MapGroup("").WithTags("ACLs");
+        acls.MapGet("/acls", ListAsync).WithName("listAcls").WithSummary("List the ACLs that match a filter");
+        acls.MapPost("/acls", CreateAsync).Accepts<AclList>(JsonBody.MediaType)
+            .WithName("createAcls").WithSummary("Create ACLs");
+        acls.MapDelete("/acls", DeleteAsync).WithName("deleteAcls")
+            .WithSummary("Delete the ACLs that match a filter, which must have a principal or resourceName");
+    }
+
+    internal static async Task<Page<Acl>> ListAsync(
+        ApiCall call, string? principal, string? operation, string? resourceType, string? resourceName,
+        string? patternType, string? host, string? permission, string? after, int? limit)
+    {
+        AclFilter filter = FilterOf(principal, operation, resourceType, resourceName, patternType, host, permission);
+        IReadOnlyList<AclBinding> acls = await call.Client.Acls.ListAsync(filter, call.Token);
+        return Paging.Of(acls, acl => acl.ToString(), after, limit).Select(Acl.Of);
+    }
+
+    internal static async Task<NoContent> CreateAsync(ApiCall call)
+    {
+        AclList request = await JsonBody.ReadAsync(call, ApiJson.Default.AclList);
+        AclBinding[] acls = [.. Inputs.Items("acls", request.Acls, MaxAcls).Select(acl => acl.ToBinding())];
+        return await call.ChangeAsync(call.Client.Acls.CreateAsync(acls, call.Token));
+    }
+
+    internal static async Task<AclList> DeleteAsync(
+        ApiCall call, string? principal, string? operation, string? resourceType, string? resourceName,
+        string? patternType, string? host, string? permission)
+    {
+        call.RequireCluster(AclOperation.Alter);
+        if (string.IsNullOrEmpty(principal) && string.IsNullOrEmpty(resourceName))
+            throw ProblemException.Invalid("The filter could match every ACL.", "Pass principal or resourceName.");
+        AclFilter filter = FilterOf(principal, operation, resourceType, resourceName, patternType, host, permission);
+        IReadOnlyList<AclBinding> deleted = await call.Client.Acls.DeleteAsync([filter], call.Token);
+        await call.CatchUpAsync();
+        return new AclList([.. deleted.Select(Acl.Of)]);
+    }
+
+    private static AclFilter FilterOf(
+        string? principal, string? operation, string? resourceType, string? resourceName, string? patternType,
+        string? host, string? permission)
+    {
+        return new AclFilter
+        {
+            Principal = principal,
+            Operation = Inputs.Choice<AclOperation>("operation", operation) ?? AclOperation.Any,
+            ResourceType = Inputs.Choice<AclResourceType>("resourceType", resourceType) ?? AclResourceType.Any,
+            ResourceName = resourceName,
+            PatternType = Inputs.Choice<AclPatternType>("patternType", patternType) ?? AclPatternType.Any,
+            Host = host,
+            Permission = Inputs.Choice<AclPermission>("permission", permission) ?? AclPermission.Any,
+        };
+    }
+}
+
+internal sealed record AclList(IReadOnlyList<Acl> Acls);
+
+internal sealed record Acl(
+    string Principal, string Operation, string ResourceType, string ResourceName, string PatternType = "Literal",
+    string Host = AclBinding.Wildcard, string Permission = "Allow")
+{
+    public static Acl Of(AclBinding acl) => new(
+        acl.Principal, $"{acl.Operation}", $"{acl.ResourceType}", acl.ResourceName, $"{acl.PatternType}", acl.Host,
+        $"{acl.Permission}");
+
+    public AclBinding ToBinding() => new(
+        Principal, Inputs.Choice<AclOperation>("operation", Operation)!.Value,
+        Inputs.Choice<AclResourceType>("resourceType", ResourceType)!.Value, ResourceName)
+    {
+        PatternType = Inputs.Choice<AclPatternType>("patternType", PatternType)!.Value,
+        Host = Host,
+        Permission = Inputs.Choice<AclPermission>("permission", Permission)!.Value,
+    };
+}

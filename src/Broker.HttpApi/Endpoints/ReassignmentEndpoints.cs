@@ -1,0 +1,49 @@
+using System.ComponentModel;
+using Broker.HttpApi.Pipeline;
+using Broker.Model;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Routing;
+
+namespace Broker.HttpApi.Endpoints;
+
+/// <summary>Partition reassignments.</summary>
+internal static class ReassignmentEndpoints
+{
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        RouteGroupBuilder routes = api.MapGroup("").WithTags("Reassignments");
+        routes.MapGet("/reassignments", ListAsync)
+            .WithName("listReassignments").WithSummary("List reassignments in progress");
+        routes.MapPut("/reassignments/{topic}/{partition}", StartAsync).Accepts<NewReassignment>(JsonBody.MediaType)
+            .WithName("startReassignment").WithSummary("Start moving a partition's replicas");
+        routes.MapDelete("/reassignments/{topic}/{partition}", CancelAsync)
+            .WithName("cancelReassignment").WithSummary("Cancel a reassignment");
+    }
+
+    internal static async Task<Page<ReassignmentInfo>> ListAsync(
+        ApiCall call, string? search, string? after, int? limit)
+    {
+        IEnumerable<ReassignmentInfo> moves = (await call.Client.Admin.ListReassignmentsAsync(call.Token))
+            .Where(each => Paging.Matches(each.Topic, search))
+            .Select(each => new ReassignmentInfo(
+                each.Topic, each.Partition, ClusterEndpoints.IdsOf(each.Replicas), ClusterEndpoints.IdsOf(each.Adding),
+                ClusterEndpoints.IdsOf(each.Removing)));
+        return Paging.Of(moves, each => Paging.KeyOf(each.Topic, each.Partition), after, limit);
+    }
+
+    internal static async Task<NoContent> StartAsync(ApiCall call, string topic, int partition)
+    {
+        NewReassignment request = await JsonBody.ReadAsync(call, ApiJson.Default.NewReassignment);
+        BrokerId[] replicas = [.. Inputs.Items("replicas", request.Replicas, 1000).Select(id => new BrokerId(id))];
+        return await call.ChangeAsync(call.Client.Admin.ReassignAsync(topic, partition, replicas, call.Token));
+    }
+
+    internal static Task<NoContent> CancelAsync(ApiCall call, string topic, int partition) =>
+        call.ChangeAsync(call.Client.Admin.ReassignAsync(topic, partition, null, call.Token));
+}
+
+internal sealed record NewReassignment([property: Description("Broker ids, preferred leader first.")] int[] Replicas);
+
+internal sealed record ReassignmentInfo(string Topic, int Partition, int[] Replicas, int[] Adding, int[] Removing);

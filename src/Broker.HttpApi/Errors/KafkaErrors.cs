@@ -1,0 +1,47 @@
+using Broker.Client;
+using Broker.Protocol;
+
+namespace Broker.HttpApi.Errors;
+
+/// <summary>The HTTP status and the remedy for each Kafka error.</summary>
+internal static class KafkaErrors
+{
+    public const string InvalidRemedy = "Correct the request; /api/v1/openapi.json describes every route.";
+
+    public const string UnavailableRemedy =
+        "See /api/v1/health, or use another broker. Before repeating a change, check whether it took effect.";
+
+    public static ProblemException Of(ErrorCode code, string? detail)
+    {
+        (int status, string remedy) = Classify(code);
+        return new ProblemException(status, ErrorText.NameOf(code), detail ?? ErrorText.MessageFor(code), remedy);
+    }
+
+    private static (int Status, string Remedy) Classify(ErrorCode code) => code switch
+    {
+        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
+            or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed =>
+            (403, "Ask an administrator to grant the permission with 'broker acl add'."),
+        ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId =>
+            (404, "Check the topic and partition. GET /api/v1/topics lists topics, and POST creates one."),
+        ErrorCode.GroupIdNotFound => (404, "Check the name against /api/v1/groups and /api/v1/queues."),
+        ErrorCode.ResourceNotFound => (404, "Check the name."),
+        ErrorCode.NoReassignmentInProgress => (404, "GET /api/v1/reassignments lists those in progress."),
+        ErrorCode.TopicAlreadyExists => (409, "Use the existing topic, or choose another name."),
+        ErrorCode.NonEmptyGroup => (409, "Stop the group's consumers first."),
+        ErrorCode.ReassignmentInProgress => (409, "Wait for the reassignment to finish, or cancel it."),
+        ErrorCode.SecurityDisabled => (409, "Set authorizer.class.name=StandardAuthorizer on every broker."),
+        ErrorCode.UnsupportedVersion => (409, "Upgrade every broker, then run 'broker cluster finalize'."),
+        ErrorCode.InvalidRecordState =>
+            (409, "The lock has ended. A record that was not accepted or rejected is delivered again."),
+        ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge =>
+            (413, "Send smaller records, or raise the topic's max.message.bytes."),
+        ErrorCode.OffsetOutOfRange => (400, "Start again with from=earliest, from=latest or an offset in range."),
+        ErrorCode.InvalidConfig => (400, "Correct the config. GET on a configs route lists the valid names."),
+        ErrorCode.ThrottlingQuotaExceeded => (429, "Retry later."),
+        ErrorCode.RequestTimedOut => (504, UnavailableRemedy),
+        ErrorCode.UnknownServerError => (500, "See the brokers' logs."),
+        _ when code == ErrorCode.BrokerNotAvailable || Retriable.Is(code) => (503, UnavailableRemedy),
+        _ => (400, InvalidRemedy),
+    };
+}

@@ -1,0 +1,44 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+using Broker.Client;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
+
+namespace Broker.HttpApi.Errors;
+
+/// <summary>The body of every error response.</summary>
+internal sealed record Problem(string Title, int Status, string Code, string Detail, string Remedy)
+{
+    public const string MediaType = "application/problem+json";
+
+    [Description("If a request may have taken effect in part: the result of each record or receipt, in order.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ItemResult>? Results { get; init; }
+
+    /// <summary>Null if the failure is a defect.</summary>
+    public static Problem? From(Exception failure) => failure switch
+    {
+        ProblemException known => Of(known.Status, known.Code, known.Message, known.Remedy) with
+        {
+            Results = known.Results,
+        },
+        RequestException refused => From(KafkaErrors.Of(refused.Code, refused.Message)),
+        UnreachableException => Of(503, "BROKER_NOT_AVAILABLE", failure.Message, KafkaErrors.UnavailableRemedy),
+        BadHttpRequestException bad => Of(bad.StatusCode, "INVALID_REQUEST", bad.Message, KafkaErrors.InvalidRemedy),
+        _ => null,
+    };
+
+    public static Problem Of(int status, string code, string detail, string remedy) =>
+        new(ReasonPhrases.GetReasonPhrase(status), status, code, detail, remedy);
+}
+
+internal sealed record ItemResult(
+    [property: Description("succeeded, failed (safe to repeat) or unknown (may have taken effect).")] string Status,
+    int? Partition,
+    long? Offset,
+    string? Code)
+{
+    public const string Succeeded = "succeeded";
+    public const string Failed = "failed";
+    public const string Unknown = "unknown";
+}

@@ -1,0 +1,138 @@
+using System.Globalization;
+using Broker.HttpApi.Errors;
+using Broker.Metadata;
+using Broker.Server;
+using Broker.Server.Http;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.HttpApi.Pipeline;
+
+/// <summary>What happens around every route: guards, authentication, limits and error responses.</summary>
+internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
+{
+    public const string LogCategory = "Broker.Http";
+
+    private const int MaxClientIdLength = 256;
+
+    private readonly BrowserGuard _guard = new(new AllowedHosts(host.Node().Options, host.Bind.Host));
+    private readonly HttpApiLimits _limits = new(host.Node().Options.HttpApi, host.Node().Options.Resources);
+    private readonly ILogger _logger = host.Loggers.CreateLogger(LogCategory);
+    private readonly ClientPool _clients = new();
+    private int _active;
+
+    public async Task RunAsync(HttpContext http, RequestDelegate next)
+    {
+        try
+        {
+            bool isApi = http.Request.Path.StartsWithSegments("/api", StringComparison.OrdinalIgnoreCase);
+            _guard.Check(http, isApi);
+            bool isCall = isApi && http.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null;
+            await (isCall ? CallAsync(http, next) : next(http));
+            if (http.Response is { HasStarted: false, StatusCode: >= 400 })
+                await WriteAsync(http, RoutingProblem(http));
+        }
+        catch (Exception failure)
+        {
+            if (http.RequestAborted.IsCancellationRequested || failure is ConnectionResetException)
+                return;
+            Problem? problem = Problem.From(failure);
+            if (problem is null)
+                LogFailure(http.GetEndpoint()?.DisplayName, failure);
+            if (http.Response.HasStarted)
+            {
+                http.Abort();
+                return;
+            }
+
+            if (failure is ProblemException { RetryAfter.TotalSeconds: var seconds })
+                http.Response.Headers.RetryAfter = Math.Ceiling(seconds).ToString(CultureInfo.InvariantCulture);
+            problem ??= Problem.Of(500, "UNKNOWN_SERVER_ERROR", "The request failed.", "See the broker's log.");
+            await WriteAsync(http, problem);
+        }
+    }
+
+    public ValueTask DisposeAsync() => _clients.DisposeAsync();
+
+    private async Task CallAsync(HttpContext http, RequestDelegate next)
+    {
+        BrokerNode node = host.Node();
+        if (!node.IsReady)
+            throw NotReady();
+        Principal principal = await HttpAuthentication.AuthenticateAsync(http, node);
+        ClusterImage image = node.Cluster!.Image;
+        RequireFeatureLevel(image);
+        RouteParameters.Prepare(http);
+        var context = new CallContext(
+            principal, HttpAuthentication.AddressOf(http), ClientIdOf(http), BrokerAddresses.TunnelListener,
+            http.RequestAborted);
+        var call = new ApiCall(http, node, context, _limits, _clients);
+        http.Features.Set(call);
+        int limit = _limits.MaxConcurrentRequests(image.Brokers.Count);
+        try
+        {
+            if (Interlocked.Increment(ref _active) > limit)
+                throw ProblemException.Overloaded($"This broker is at its limit of {limit} concurrent HTTP requests.");
+            await next(http);
+        }
+        catch (Exception failure) when (call.HasLease && Problem.From(failure) is not { Status: < 500 })
+        {
+            call.Lease.Retire();
+            throw;
+        }
+        finally
+        {
+            call.ReleaseMemory();
+            if (call.HasLease)
+                _clients.Return(call.Lease, limit);
+            Interlocked.Decrement(ref _active);
+        }
+    }
+
+    public static ProblemException NotReady() =>
+        new(503, "NOT_READY", "This broker is starting or stopping.", "Retry shortly, or use another broker.")
+        {
+            RetryAfter = TimeSpan.FromSeconds(1),
+        };
+
+    private static void RequireFeatureLevel(ClusterImage image)
+    {
+        if (image.Level < FeatureLevel.ClientTunnels && image.Brokers.Count > 1)
+        {
+            throw new ProblemException(
+                503, "UNSUPPORTED_VERSION",
+                $"The HTTP API needs feature level {FeatureLevel.ClientTunnels}; the cluster is at {image.Level}.",
+                "Upgrade every broker, then run 'broker cluster finalize'.");
+        }
+    }
+
+    private static string ClientIdOf(HttpContext http) => http.Request.Headers["X-Client-Id"].ToString() switch
+    {
+        "" => "http",
+        { Length: <= MaxClientIdLength } id => id,
+        _ => throw ProblemException.Invalid("X-Client-Id is too long.", $"Use up to {MaxClientIdLength} characters."),
+    };
+
+    private static Problem RoutingProblem(HttpContext http) => http.Response.StatusCode switch
+    {
+        404 => Problem.Of(404, "NOT_FOUND", $"There is no route {http.Request.Path}.", KafkaErrors.InvalidRemedy),
+        405 => Problem.Of(
+            405, "METHOD_NOT_ALLOWED", $"This route does not support {http.Request.Method}.",
+            $"Use {http.Response.Headers.Allow}."),
+        415 => Problem.From(JsonBody.NotJson())!,
+        int status => Problem.Of(status, "INVALID_REQUEST", "The request was refused.", KafkaErrors.InvalidRemedy),
+    };
+
+    private static Task WriteAsync(HttpContext http, Problem problem)
+    {
+        http.Response.StatusCode = problem.Status;
+        return http.Response.WriteAsJsonAsync(problem, ApiJson.ForResponse<Problem>(http), Problem.MediaType);
+    }
+
+    [LoggerMessage(LogLevel.Error, "{Route} failed")]
+    private partial void LogFailure(string? route, Exception failure);
+}

@@ -1,0 +1,81 @@
+using System.Diagnostics;
+using Broker.Client;
+using Broker.Client.Groups;
+using Broker.Metadata;
+using Broker.Server.Network.Tunnels;
+using Broker.Server.Node;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.HttpApi.Pipeline;
+
+/// <summary>An SDK client whose connections run as one caller. One request uses it at a time.</summary>
+internal sealed class CallerClient : IAsyncDisposable
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Bounds the metadata of deleted topics that a busy client collects.</summary>
+    private static readonly TimeSpan MaxAge = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(5);
+
+    private readonly NodeAccess _node;
+    private readonly CallContext _caller;
+    private readonly long _created = Stopwatch.GetTimestamp();
+    private long _lastUsed;
+    private Producer? _producer;
+    private bool _isRetired;
+
+    public CallerClient(NodeAccess node, CallContext caller)
+    {
+        (_node, _caller) = (node, caller with { Cancellation = default });
+        var header = new TunnelHeader(caller.Principal, caller.Address);
+        BrokerRegistration self = node.Services.Cluster.Image.Brokers[node.Services.Cluster.Self];
+        Client = BrokerClient.Create(new ClientOptions
+        {
+            BootstrapServers = [BrokerAddresses.OfTunnel(self)],
+            ClientId = caller.ClientId,
+            OperationTimeout = Timeout,
+            OpenTunnel = (address, token) => node.Tunnels.OpenAsync(address, header, token),
+        });
+    }
+
+    public BrokerClient Client { get; }
+
+    public LogBounds Bounds => new(Client.Options, Client.Connections, Client.Admin);
+
+    /// <summary>Idempotent. It lingers until the request flushes, so that a request makes few batches.</summary>
+    public Producer Producer => _producer ??=
+        Client.CreateProducer(new ProducerOptions { Linger = TimeSpan.FromSeconds(1), DeliveryTimeout = Timeout });
+
+    public bool IsExpired =>
+        _isRetired || Stopwatch.GetElapsedTime(_created) > MaxAge || Stopwatch.GetElapsedTime(_lastUsed) > MaxIdle;
+
+    public bool IsFor(NodeAccess node, in CallContext caller) => ReferenceEquals(node, _node)
+        && (caller.Principal, caller.Address, caller.ClientId) == (_caller.Principal, _caller.Address, _caller.ClientId)
+        && caller.Principal.Roles.SequenceEqual(_caller.Principal.Roles);
+
+    public void MarkUsed() => _lastUsed = Stopwatch.GetTimestamp();
+
+    /// <summary>Prevents reuse, because abandoned requests may still block its connections.</summary>
+    public void Retire() => _isRetired = true;
+
+    /// <summary>Refreshes cached metadata if the topic is new, was created again, or has more partitions.</summary>
+    public async ValueTask TrackAsync(TopicImage topic, CancellationToken token)
+    {
+        if (Client.MetadataCache.Current.Topics.GetValueOrDefault(topic.Name) is not { } known
+            || known.Id != topic.Id || known.Leaders.Length < topic.Partitions.Count)
+        {
+            await Client.MetadataCache.RefreshAsync([topic.Name], token);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await using (Client)
+        {
+            if (_producer is not null)
+                await _producer.DisposeAsync();
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
+using Broker.HttpApi.Errors;
+using Microsoft.AspNetCore.Http;
+
+namespace Broker.HttpApi.Pipeline;
+
+/// <summary>A request body in a pooled buffer, within the limits on size, nesting and memory.</summary>
+internal sealed class JsonBody(ApiCall call) : IDisposable
+{
+    public const string MediaType = "application/json";
+    public const int MaxDepth = 64;
+
+    private const int MaxValues = 250_000;
+    private const int BytesPerValue = 128;
+    private const int MaxAdminBytes = 1 << 20;
+
+    /// <summary>The pooled buffer, which may be twice as large, and two copies on the way to the leader.</summary>
+    private const int MemoryFactor = 4;
+
+    private static readonly TimeSpan ReceiveTimeout = TimeSpan.FromSeconds(60);
+
+    private byte[] _buffer = [];
+
+    public ReadOnlyMemory<byte> Bytes { get; private set; }
+
+    public static ProblemException NotJson() => new(
+        415, "UNSUPPORTED_MEDIA_TYPE", "The body must be uncompressed JSON in UTF-8.",
+        "Send the header 'Content-Type: application/json', as curl --json does.");
+
+    /// <summary>Reads a body that holds no records.</summary>
+    public static async Task<T> ReadAsync<T>(ApiCall call, JsonTypeInfo<T> type)
+    {
+        using var body = new JsonBody(call);
+        await body.ReceiveAsync(Math.Min(MaxAdminBytes, call.Limits.MaxRequestBytes));
+        return body.Parse(type, hasRecords: false);
+    }
+
+    public async Task ReceiveAsync(int maxBytes)
+    {
+        HttpRequest request = call.Http.Request;
+        if (!request.HasJsonContentType() || request.Headers.ContentEncoding.Any(name => name != "identity"))
+            throw NotJson();
+        if (request.ContentLength > maxBytes)
+            throw TooLarge(maxBytes);
+
+        // One spare byte detects a chunked body that is too long.
+        int capacity = (int)(request.ContentLength ?? maxBytes) + 1;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Token);
+        timeout.CancelAfter(ReceiveTimeout);
+        try
+        {
+            for (int read = -1; read != 0 && Bytes.Length <= maxBytes;)
+            {
+                if (Bytes.Length == _buffer.Length)
+                    Grow(Math.Min(capacity, Math.Max(64 << 10, 4 * Bytes.Length)));
+                read = await request.Body.ReadAsync(_buffer.AsMemory(Bytes.Length), timeout.Token);
+                Bytes = _buffer.AsMemory(0, Bytes.Length + read);
+            }
+        }
+        catch (OperationCanceledException) when (!call.Token.IsCancellationRequested)
+        {
+            throw new ProblemException(
+                408, "REQUEST_TIMED_OUT", "The body did not arrive within 60 seconds.", "Send smaller requests.");
+        }
+
+        if (Bytes.Length > maxBytes)
+            throw TooLarge(maxBytes);
+        if (Bytes.Span.StartsWith(Encoding.UTF8.Preamble))
+            Bytes = Bytes[Encoding.UTF8.Preamble.Length..];
+    }
+
+    public T Parse<T>(JsonTypeInfo<T> type, bool hasRecords)
+    {
+        ReadOnlySpan<byte> json = Bytes.Span;
+        if (!Utf8.IsValid(json))
+            throw JsonErrors.Malformed("The body is not valid UTF-8.");
+        try
+        {
+            // Commas bound the number of values, which spares most record batches a second pass.
+            int values = json.Count((byte)',');
+            if (!hasRecords || values > MaxValues)
+                values = CountValues(json, hasRecords);
+            call.Reserve((long)values * BytesPerValue);
+            return JsonSerializer.Deserialize(json, type) ?? throw new JsonException(null, "$", 0, 0);
+        }
+        catch (JsonException failure)
+        {
+            throw JsonErrors.Explain(failure, json, type);
+        }
+    }
+
+    public void Dispose()
+    {
+        ArrayPool<byte>.Shared.Return(_buffer);
+        (_buffer, Bytes) = ([], default);
+    }
+
+    private static ProblemException TooLarge(int maxBytes) =>
+        ProblemException.TooLarge($"The body is larger than the limit of {maxBytes} bytes.");
+
+    /// <summary>Counts the values that become objects. Record keys and values stay bytes.</summary>
+    private static int CountValues(ReadOnlySpan<byte> json, bool hasRecords)
+    {
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth });
+        int count = 0;
+        while (reader.Read())
+        {
+            if (!hasRecords && reader.ValueSpan.Length > short.MaxValue)
+                throw ProblemException.Invalid("A string is too long.", $"Use up to {short.MaxValue} bytes.");
+            if (reader.TokenType == JsonTokenType.PropertyName)
+            {
+                if (hasRecords
+                    && (reader.ValueSpan.SequenceEqual("value"u8) || reader.ValueSpan.SequenceEqual("key"u8)))
+                    reader.Skip();
+            }
+            else if (reader.TokenType is not (JsonTokenType.EndArray or JsonTokenType.EndObject) && ++count > MaxValues)
+            {
+                throw ProblemException.TooLarge($"The body has more than {MaxValues} JSON values.");
+            }
+        }
+
+        return count;
+    }
+
+    // Memory is counted as bytes arrive, so that a stalled upload holds little.
+    private void Grow(int size)
+    {
+        call.ReleaseMemory();
+        call.Reserve((long)MemoryFactor * size);
+        byte[] larger = ArrayPool<byte>.Shared.Rent(size);
+        Bytes.CopyTo(larger);
+        ArrayPool<byte>.Shared.Return(_buffer);
+        _buffer = larger;
+    }
+}

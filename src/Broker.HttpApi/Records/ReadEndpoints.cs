@@ -1,0 +1,95 @@
+using System.Text.Json;
+using Broker.Client;
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Model.Quotas;
+using Broker.Server.Security;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace Broker.HttpApi.Records;
+
+/// <summary>Long-poll reads and the live tail.</summary>
+internal static class ReadEndpoints
+{
+    public const int MaxWaitMs = 60_000;
+
+    private const string EventStream = "text/event-stream";
+    private const int TailRecords = 500;
+
+    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(10);
+
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        RouteGroupBuilder topic = api.MapGroup("/topics/{topic}").WithTags("Records");
+        topic.MapGet("/records", ReadAsync).WithName("read").WithSummary("Read records, optionally waiting for them");
+        topic.MapGet("/tail", TailAsync).Produces<string>(contentType: EventStream).WithName("tail")
+            .WithSummary("Stream records as server-sent events")
+            .WithDescription("Each `records` event holds a RecordPage. A `problem` event ends the stream.");
+    }
+
+    internal static async Task<RecordPage> ReadAsync(
+        ApiCall call, string topic, int? partition, string? from, string? time, string? cursor, int? limit,
+        int? waitMs, string? encoding, string? isolation)
+    {
+        int count = Inputs.InRange("limit", limit ?? 100, 1, ProduceEndpoint.MaxRecords);
+        TimeSpan wait = TimeSpan.FromMilliseconds(Inputs.InRange("waitMs", waitMs ?? 0, 0, MaxWaitMs));
+        var start = new ReadStart(partition, from, time, cursor);
+        return await (await OpenAsync(call, topic, start, "earliest", encoding, isolation)).ReadAsync(count, wait);
+    }
+
+    internal static async Task TailAsync(
+        ApiCall call, string topic, int? partition, string? from, string? time, string? cursor, string? encoding,
+        string? isolation)
+    {
+        // An EventSource reconnects with its original URL.
+        ReadStart start = call.Http.Request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last
+            ? new(null, null, null, last)
+            : new(partition, from, time, cursor);
+        TopicReader reader = await OpenAsync(call, topic, start, "latest", encoding, isolation);
+        RecordPage page = await reader.ReadAsync(TailRecords, TimeSpan.Zero);
+        call.Lease.Retire();
+        call.Http.Response.ContentType = EventStream;
+        call.Http.Response.Headers["X-Accel-Buffering"] = "no";
+        try
+        {
+            while (true)
+            {
+                await WriteEventAsync(call, $"event: records\nid: {page.Cursor}", page);
+                call.ReleaseMemory();
+                while (call.Charge(ClientQuota.ConsumerByteRate, 0) is { TotalMilliseconds: >= 1 } pause)
+                    await Task.Delay(pause, call.Token);
+                page = await reader.ReadAsync(TailRecords, KeepAlive);
+
+                // A stream must not outlive its token, password or ACL.
+                await HttpAuthentication.AuthenticateAsync(call.Http, call.Node);
+                call.Require(AclOperation.Read, Resource.Topic(topic));
+            }
+        }
+        catch (Exception failure) when (Problem.From(failure) is { } problem)
+        {
+            await WriteEventAsync(call, "event: problem", problem);
+        }
+    }
+
+    private static async Task<TopicReader> OpenAsync(
+        ApiCall call, string topic, ReadStart start, string defaultFrom, string? encoding, string? isolation)
+    {
+        PayloadEncoding format = Inputs.Choice<PayloadEncoding>("encoding", encoding) ?? PayloadEncoding.Text;
+        Isolation level = Inputs.Choice<Isolation>("isolation", isolation) ?? Isolation.ReadCommitted;
+        TopicImage image = await call.RequireTopicAsync(topic, AclOperation.Read);
+        call.RequireQuota(ClientQuota.ConsumerByteRate);
+        return new TopicReader(call, topic, await start.ResolveAsync(call, image, defaultFrom), format, level);
+    }
+
+    private static async Task WriteEventAsync<T>(ApiCall call, string fields, T data)
+    {
+        HttpResponse response = call.Http.Response;
+        await response.WriteAsync($"{fields}\ndata: ", call.Token);
+        await JsonSerializer.SerializeAsync(response.BodyWriter, data, ApiJson.ForResponse<T>(call.Http), call.Token);
+        await response.WriteAsync("\n\n", call.Token);
+    }
+}

@@ -1,0 +1,93 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace Broker.HttpApi.Tests;
+
+[Collection(nameof(SharedCluster))]
+public sealed class AdministrationTests(ApiCluster cluster)
+{
+    private ApiClient Api => cluster.Api;
+
+    [Fact]
+    public async Task Paging_skips_nothing_when_an_earlier_item_is_deleted()
+    {
+        await Task.WhenAll("abc".Select(name => Api.CreateAsync($"page-{name}")));
+
+        JsonNode first = await Api.OkAsync("GET topics?search=PAGE-&limit=2&internal=true");
+        await Api.OkAsync("DELETE topics/page-a");
+        JsonNode second = await Api.OkAsync($"GET topics?search=page-&limit=2&after={first["next"]}");
+
+        Assert.Equal(["page-a", "page-b"], Column(first["items"], "name"));
+        Assert.Equal(["page-c"], Column(second["items"], "name"));
+        Assert.Equal((3, 2), ((int)first["total"]!, (int)second["total"]!));
+        Assert.Null(second["next"]);
+    }
+
+    [Theory]
+    [InlineData("topics/configured", "retention.ms")]
+    [InlineData("groups/configured", "consumer.session.timeout.ms")]
+    [InlineData("brokers/default", "log.retention.bytes")]
+    public async Task A_config_is_set_and_reset(string resource, string name)
+    {
+        await Api.SendAsync("POST topics", "{'name':'configured'}");
+        async Task<string?> SetAsync(string value)
+        {
+            await Api.OkAsync($"PATCH {resource}/configs", $"{{'configs':{{'{name}':{value}}}}}");
+            return (string?)(await Api.OkAsync($"GET {resource}/configs"))["configs"]!.AsArray()
+                .SingleOrDefault(config => $"{config!["name"]}" == name)?["value"];
+        }
+
+        Assert.Equal("55555", await SetAsync("55555"));
+        Assert.NotEqual("55555", await SetAsync("null"));
+    }
+
+    [Theory]
+    [InlineData("lag-1", "a/b é")]
+    [InlineData("lag-2", "a%2Fb")]
+    public async Task A_group_shows_its_lag_and_is_reset(string topic, string group)
+    {
+        string path = "groups/" + Uri.EscapeDataString(group);
+        await Api.CreateAsync(topic);
+        await Api.ProduceAsync(topic, Enumerable.Repeat("{'value':1}", 5));
+        await cluster.Sdk.Groups.ResetAsync(group, [new(new(topic, 0), null, new(1))], Token);
+
+        await Api.OkAsync($"POST {path}/offsets/reset", $"{{'topic':'{topic}','to':'latest','dryRun':true}}");
+        Assert.Equal(4, (int)(await Api.OkAsync($"GET {path}"))["lag"]!);
+        await Api.OkAsync($"POST {path}/offsets/reset", $"{{'topic':'{topic}','offset':3}}");
+        Assert.Equal(["2"], Column((await Api.OkAsync($"GET {path}/offsets"))["items"], "lag"));
+        Assert.Contains(group, Column((await Api.OkAsync("GET groups"))["items"], "id"));
+        await Api.OkAsync($"DELETE {path}");
+        (await Api.SendAsync($"GET {path}")).Problem(404);
+    }
+
+    [Fact]
+    public async Task A_partition_is_reassigned_and_stays_readable()
+    {
+        await Api.CreateAsync("moved");
+        await Api.ProduceAsync("moved", "{'value':'kept'}");
+
+        await Api.OkAsync("PUT reassignments/moved/0", "{'replicas':[3]}");
+        await Api.UntilAsync("GET reassignments?search=moved", reply => (int)reply.Json["total"]! == 0);
+
+        Assert.Equal(["kept"], await Api.ReadAllAsync("moved"));
+        JsonNode partition = (await Api.OkAsync("GET topics/moved/partitions"))["items"]![0]!;
+        Assert.Equal(("[3]", 1), (partition["replicas"]!.ToJsonString(), (int)partition["endOffset"]!));
+    }
+
+    [Fact]
+    public async Task The_OpenAPI_document_describes_bodies_and_errors()
+    {
+        Reply reply = await Api.SendAsync("GET openapi.json");
+        JsonNode schemas = reply.Json["components"]!["schemas"]!;
+
+        Assert.Equal("[\"value\"]", schemas["NewRecord"]!["required"]!.ToJsonString());
+        Assert.All(
+            Regex.Matches(reply.Text, @"#/components/schemas/([^""]+)"),
+            reference => Assert.NotNull(schemas[reference.Groups[1].Value]));
+        Assert.All(reply.Json["paths"]!.AsObject().SelectMany(path => path.Value!.AsObject()), operation =>
+        {
+            Assert.NotNull(operation.Value!["summary"]);
+            Assert.NotNull(operation.Value["responses"]!["default"]);
+        });
+    }
+}

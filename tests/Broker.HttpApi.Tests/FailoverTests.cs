@@ -1,0 +1,51 @@
+using System.Text.Json.Nodes;
+using Broker.Testing;
+
+namespace Broker.HttpApi.Tests;
+
+[Trait("Tier", "Default")]
+public sealed class FailoverTests
+{
+    [Fact]
+    public async Task Records_are_written_once_and_in_order_while_leaders_fail()
+    {
+        await using var cluster = new ApiCluster();
+        await cluster.InitializeAsync();
+        await cluster.Api.CreateAsync("orders");
+        foreach (string fault in (string[])["kill", "isolate", "stop"])
+        {
+            await cluster.Cluster.HealAsync(Token);
+            TestBroker leader = await cluster.Cluster.WaitForLeaderAsync("orders", 0, Token);
+            ApiClient api = await cluster.ConnectAsync((leader.Id % 3) + 1);
+            await api.UntilAsync("GET health", reply => $"{reply.Json["status"]}" == "healthy");
+            Task failed = Task.CompletedTask;
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(async writer =>
+            {
+                for (int i = 0; i < 30; i++)
+                {
+                    await api.ProduceAsync("orders", $"{{'value':'{fault}{writer} {i}'}}");
+                    if ((writer, i) == (0, 5))
+                        failed = InjectAsync(fault, leader);
+                }
+            }));
+            await failed;
+
+            var values = (await api.ReadAllAsync("orders")).Select(v => v.Split(' ')).ToLookup(v => v[0], v => v[1]);
+            for (int writer = 0; writer < 4; writer++)
+                Assert.Equal(Enumerable.Range(0, 30).Select(i => $"{i}"), values[$"{fault}{writer}"]);
+            if (fault == "kill")
+                await AssertReportedDownAsync(cluster, api, leader.Id);
+        }
+    }
+
+    private static Task InjectAsync(string fault, TestBroker broker) =>
+        fault == "kill" ? broker.KillAsync() : fault == "stop" ? broker.StopAsync() : broker.IsolateAsync();
+
+    private static async Task AssertReportedDownAsync(ApiCluster cluster, ApiClient api, int broker)
+    {
+        JsonNode health = (await api.UntilAsync("GET health", r => r.Text.Contains($"broker {broker} is down"))).Json;
+        Assert.Equal("unhealthy", $"{health["status"]}");
+        Assert.All(Column(health["problems"], "remedy"), Assert.NotEmpty);
+        (await (await cluster.ConnectAsync(broker)).SendAsync("GET topics")).Problem(503, "NOT_READY");
+    }
+}

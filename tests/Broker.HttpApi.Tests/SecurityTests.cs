@@ -1,0 +1,180 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Broker.Model.Quotas;
+
+namespace Broker.HttpApi.Tests;
+
+[Trait("Tier", "Default")]
+public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<SecureApiCluster>
+{
+    /// <summary>A valid body for each operation that takes one.</summary>
+    private static readonly Dictionary<string, string> Bodies = new()
+    {
+        ["createTopic"] = "{'name':'another'}",
+        ["addPartitions"] = "{'partitions':9}",
+        ["produce"] = "{'records':[{'value':1}]}",
+        ["alterTopicConfigs"] = "{'configs':{'retention.ms':1}}",
+        ["alterGroupConfigs"] = "{'configs':{'consumer.session.timeout.ms':50000}}",
+        ["alterBrokerConfigs"] = "{'configs':{'log.retention.ms':1}}",
+        ["resetGroupOffsets"] = "{'topic':'walk','to':'latest'}",
+        ["startReassignment"] = "{'replicas':[1]}",
+        ["setUser"] = "{'password':'p'}",
+        ["createAcls"] = $"{{'acls':[{Acl("viewer", "All Topic *")}]}}",
+        ["receive"] = "{'topic':'walk'}",
+        ["acknowledge"] = "{'receipts':['x']}",
+        ["redrive"] = "{}",
+    };
+
+    private static readonly string[] ToEachLeader =
+        [.. Enumerable.Range(0, 3).Select(index => $"{{'value':1,'partition':{index}}}")];
+
+    [Fact]
+    public async Task No_route_is_open_without_valid_credentials()
+    {
+        ApiClient[] strangers =
+        [
+            cluster.Api, cluster.Api.As("admin", "wrong"), cluster.Api.With("Authorization", "Basic !"),
+            cluster.Api.With("Authorization", "Bearer x"), cluster.WithToken("ops", expiry: 1),
+        ];
+
+        (string, string?)[] unlisted = [("GET openapi.json", null), ("GET /API/v1/topics", null)];
+        foreach ((string line, string? body) in (await RoutesAsync()).Concat(unlisted))
+        {
+            foreach (ApiClient stranger in strangers)
+                (await stranger.SendAsync(line, body)).Problem(401);
+        }
+
+        Reply scripted = await cluster.Api.With("X-Requested-With", "fetch").SendAsync("GET session");
+        Assert.Equal("Bearer", Assert.Single(scripted.Headers.WwwAuthenticate).Scheme);
+        Assert.Equal(200, (await cluster.Api.SendAsync("GET /health/live")).Status);
+        Assert.Contains(cluster.Log.Lines, line => line.Contains("failed user=\"admin\"") && line.Contains("\"http\""));
+    }
+
+    [Fact]
+    public async Task A_read_only_user_changes_nothing()
+    {
+        await cluster.Admin.CreateAsync("walk", 3);
+        await cluster.Admin.ProduceAsync("walk", ToEachLeader);
+        await cluster.Sdk.Groups.ResetAsync("walk", [new(new("walk", 0), null, new(0))], Token);
+        ApiClient viewer = await UserAsync(
+            "viewer", "Read Topic *", "DescribeConfigs Topic *", "Describe Group *", "DescribeConfigs Group *",
+            "Describe Cluster kafka-cluster", "DescribeConfigs Cluster kafka-cluster");
+
+        foreach ((string line, string? body) in await RoutesAsync())
+        {
+            if (!line.StartsWith("GET", StringComparison.Ordinal))
+            {
+                (await viewer.SendAsync(line, body)).Problem(403, "AUTHORIZATION_FAILED");
+                continue;
+            }
+
+            // "walk" is a consumer group, so there is no such queue.
+            using HttpResponseMessage response = await viewer.OpenAsync(line);
+            Assert.Equal((line, line.Contains("queues/") ? 404 : 200), (line, (int)response.StatusCode));
+        }
+
+        Assert.Equal(3, (await viewer.ReadAllAsync("walk")).Count);
+        Assert.Contains(
+            cluster.Log.Lines, line => line.Contains("denied principal=\"User:viewer\" address=\"127.0.0.1"));
+        Assert.DoesNotContain(cluster.Log.Lines, line => line.Contains("changed principal=\"User:viewer\""));
+    }
+
+    [Fact]
+    public async Task A_user_without_ACLs_sees_no_topic_or_group()
+    {
+        await cluster.Admin.CreateAsync("secret");
+        await cluster.Sdk.Groups.ResetAsync("secret", [new(new("secret", 0), null, new(0))], Token);
+        ApiClient nobody = await UserAsync("nobody", "Read Topic unrelated");
+
+        foreach ((string line, string? body) in await RoutesAsync())
+        {
+            Reply reply = await nobody.SendAsync(line.Replace("walk", "secret"), body);
+            Assert.True(reply.Status == 403 || !(line.Contains("walk") || reply.Text.Contains("secret")), line + reply);
+        }
+    }
+
+    [Fact]
+    public async Task Tokens_and_certificates_keep_their_principal_on_other_brokers()
+    {
+        await cluster.WithToken("ops").CreateAsync("roles", 3);
+        await cluster.WithToken("ops").ProduceAsync("roles", ToEachLeader);
+        await cluster.WithToken("ops").OkAsync("GET brokers/2/configs");
+        (await cluster.WithToken("guest").SendAsync("GET brokers/2/configs")).Problem(403);
+        Assert.Contains(cluster.Log.Lines, line => line.Contains("changed principal=\"User:svc\" address=\"127.0.0.1"));
+
+        ApiClient carol = await cluster.ConnectAsync(
+            1, cluster.Cluster.Security!.Authority.IssueClient("carol", TimeSpan.FromDays(1)));
+        string principal = $"{(await carol.OkAsync("GET session"))["principal"]}";
+        Assert.Contains("carol", principal);
+        await GrantAsync(principal["User:".Length..], "Read Topic roles");
+        Assert.Equal(3, (await carol.ReadAllAsync("roles")).Count);
+    }
+
+    [Theory]
+    [InlineData("tail-1", "DELETE users/tail-1", "UNAUTHENTICATED")]
+    [InlineData("tail-2", "DELETE acls?principal=User:tail-2", "TOPIC_AUTHORIZATION_FAILED")]
+    public async Task A_tail_ends_when_access_is_revoked(string name, string revocation, string code)
+    {
+        await cluster.Admin.CreateAsync(name);
+        ApiClient user = await UserAsync(name, $"Read Topic {name}");
+        using HttpResponseMessage tail = await user.OpenAsync($"GET topics/{name}/tail");
+
+        await cluster.Admin.OkAsync(revocation);
+        await cluster.Admin.ProduceAsync(name, "{'value':'too late'}");
+
+        string events = await tail.Content.ReadAsStringAsync(Token);
+        Assert.Contains(code, events);
+        Assert.DoesNotContain("too late", events);
+    }
+
+    [Fact]
+    public async Task A_caller_over_its_quota_is_refused_with_a_retry_time()
+    {
+        await cluster.Admin.CreateAsync("quota");
+        Dictionary<string, double?> rates =
+            new() { [ClientQuota.ProducerByteRate] = 1, [ClientQuota.ConsumerByteRate] = 1 };
+        await cluster.Sdk.Quotas.AlterAsync(new QuotaEntity("slow"), rates, Token);
+        ApiClient slow = await UserAsync("slow", "Read Topic quota", "Write Topic quota");
+
+        await slow.ProduceAsync("quota", $"{{'value':'{new string('x', 1000)}'}}");
+        Reply refused = await slow.SendAsync("POST topics/quota/records", Bodies["produce"]);
+
+        refused.Problem(429, ClientQuota.ProducerByteRate);
+        Assert.NotNull(refused.Headers.RetryAfter);
+        Assert.Single(await slow.ReadAllAsync("quota"));
+        (await slow.SendAsync("GET topics/quota/records")).Problem(429, ClientQuota.ConsumerByteRate);
+    }
+
+    private static string Acl(string user, string rule) => Regex.Replace(
+        rule, "(.+) (.+) (.+)",
+        $"{{'principal':'User:{user}','operation':'$1','resourceType':'$2','resourceName':'$3'}}");
+
+    private async Task<ApiClient> UserAsync(string name, params string[] rules)
+    {
+        await cluster.Admin.OkAsync($"PUT users/{name}", "{'password':'pä:ss'}");
+        await GrantAsync(name, rules);
+        return cluster.Api.As(name, "pä:ss");
+    }
+
+    private async Task GrantAsync(string user, params string[] rules)
+    {
+        await cluster.Admin.OkAsync("POST acls", $"{{'acls':[{string.Join(',', rules.Select(r => Acl(user, r)))}]}}");
+        foreach (var broker in cluster.Cluster.Brokers)
+            Assert.True(await broker.Node.Cluster!.BarrierAsync(TimeSpan.FromMinutes(1), Token));
+    }
+
+    /// <summary>From the OpenAPI document, so that a new route is covered at once.</summary>
+    private async Task<(string Line, string? Body)[]> RoutesAsync()
+    {
+        JsonObject paths = (await cluster.Admin.OkAsync("GET openapi.json"))["paths"]!.AsObject();
+        Assert.True(paths.Count >= 20);
+        return
+        [
+            .. from path in paths
+               from operation in path.Value!.AsObject()
+               let url = Regex.Replace(Regex.Replace(path.Key, "{(id|partition)}", "2"), "{.+?}", "walk")
+               let body = operation.Value!["requestBody"] is null ? null : Bodies[$"{operation.Value["operationId"]}"]
+               select ($"{operation.Key.ToUpperInvariant()} {url}", body),
+        ];
+    }
+}
