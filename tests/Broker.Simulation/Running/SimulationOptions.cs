@@ -13,7 +13,8 @@ public sealed record SimulationOptions
           --world      the scenario. replica (default): replication on three brokers; relaxed: the same with
                        relaxed groups; cluster: whole brokers, and clients; losses: disks lose data;
                        groups: offsets are committed and fetched; configs: topics' configs are changed; transactions:
-                       clients write in them; compaction: logs are compacted all the time; moves: four brokers, and
+                       clients write in them; compaction: logs are compacted all the time;
+                       queues: a share group with retries and dead letters; moves: four brokers, and
                        replicas that move; gone: one of the four is lost; draining: brokers are decommissioned; raft,
                        raft-members, raft-sleep, raft-relaxed: the consensus core alone, with members that change,
                        with groups that sleep, with relaxed ones

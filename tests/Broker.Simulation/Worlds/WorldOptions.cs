@@ -38,6 +38,9 @@ public sealed record WorldOptions
         Torment = TimeSpan.FromSeconds(16),
     };
 
+    /// <summary>A share group works through a queue with delays, retries and dead letters.</summary>
+    public static readonly WorldOptions Queueing = new() { HasQueues = true, Torment = TimeSpan.FromSeconds(12) };
+
     /// <summary>Every other group promises by what is written.</summary>
     public static readonly WorldOptions Relaxed = new() { HasRelaxedGroups = true };
 
@@ -99,6 +102,9 @@ public sealed record WorldOptions
 
     /// <summary>A client writes to a compacted topic, and compaction never rests.</summary>
     public bool HasCompaction { get; init; }
+
+    /// <summary>Clients consume a topic as a share group.</summary>
+    public bool HasQueues { get; init; }
 
     /// <summary>0 draws it.</summary>
     public int Groups { get; init; }

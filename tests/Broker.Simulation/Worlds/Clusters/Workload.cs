@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Simulation.Clients;
 using Broker.Simulation.Clients.Admins;
+using Broker.Simulation.Clients.Queues;
 using Broker.Simulation.Invariants.Clients;
 
 namespace Broker.Simulation.Worlds.Clusters;
@@ -42,6 +43,8 @@ internal sealed class Workload
 
     /// <summary>Who writes to a compacted topic, where there is one.</summary>
     public KeyedClient? Keyed => _keyed;
+
+    public QueueWorkload? Queues { get; private set; }
 
     /// <summary>Transactions that were answered as committed.</summary>
     public int Transfers => _transfers.Sum(transfers => transfers.Committed);
@@ -100,6 +103,8 @@ internal sealed class Workload
 
         if (_world.Options.HasCompaction)
             BeginKeys();
+        if (_world.Options.HasQueues)
+            BeginQueues();
         if (_world.Options.HasMoves)
             BeginMoves();
 
@@ -157,6 +162,16 @@ internal sealed class Workload
             own.Add(InternalTopics.TransactionState);
         var shortener = new ShortenerClient(Add("shortener"), own, () => _isOver);
         _running.Add(_clients[^1].Begin(shortener.RunAsync));
+    }
+
+    private void BeginQueues()
+    {
+        Queues = new QueueWorkload(Add, (broker, partition) =>
+            _world.Seat(broker).Cluster is { } view && view.Image.FindTopic(partition.Topic) is { } topic
+                && view.LeaderOf(topic, partition.Index) is var leader && leader.Leader == broker
+                ? leader.Epoch.Value
+                : null);
+        _running.Add(Queues.Run(() => _isOver));
     }
 
     private void BeginMoves()
@@ -244,6 +259,10 @@ internal sealed class Workload
         Doing = "writing and reading a compacted topic";
         if (_keyed is { } keyed)
             await keyed.VerifyAsync();
+
+        Doing = "draining the queue";
+        if (Queues is { } queues)
+            await queues.Verify();
 
         Doing = "raising the feature level";
         if (_finalizer is { } finalizer)

@@ -1,0 +1,77 @@
+using Broker.Simulation.Invariants.Clients;
+using Broker.Simulation.Worlds;
+using Broker.Simulation.Worlds.Clusters;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>The queue scenario, and a violating history for each property of its checker.</summary>
+public sealed class QueueTests
+{
+    private readonly List<string> _violations = [];
+    private readonly QueueLedger _ledger;
+
+    public QueueTests()
+    {
+        _ledger = new QueueLedger(_violations.Add);
+        _ledger.Produced(_ledger.Add(due: 100));
+    }
+
+    [Fact]
+    public void Queues_keep_their_guarantees_under_faults()
+    {
+        (int accepted, int deadLettered) = (0, 0);
+        for (int seed = 1; seed <= (Tier.IsFull ? 20 : 2); seed++)
+        {
+            var world = new ClusterWorld(seed, WorldOptions.Queueing);
+            string? violation = world.Run();
+            Assert.True(violation is null, $"seed {seed}: {violation}");
+            accepted += world.Workload.Queues!.Ledger.Accepted;
+            deadLettered += world.Workload.Queues.Ledger.DeadLettered;
+        }
+
+        Assert.True(accepted > 20 && deadLettered > 0, $"{accepted} accepted, {deadLettered} dead-lettered");
+    }
+
+    [Fact]
+    public void The_checker_finds_a_lost_record()
+    {
+        _ledger.Drained(new HashSet<int> { 0 });
+        _ledger.Drained(new HashSet<int>());
+        Assert.Contains("is lost", Assert.Single(_violations));
+    }
+
+    [Fact]
+    public void The_checker_finds_a_delivery_after_a_confirmed_accept()
+    {
+        _ledger.Acknowledged(0, QueueOutcome.Accept, 100, confirmed: null);
+        _ledger.Delivered(At(110));
+        _ledger.Acknowledged(0, QueueOutcome.Accept, 120, confirmed: 130);
+        _ledger.Delivered(At(131));
+        Assert.Contains("returned after", Assert.Single(_violations));
+    }
+
+    [Fact]
+    public void The_checker_finds_two_locks_under_one_leader()
+    {
+        _ledger.Held(At(100), until: 900);
+        _ledger.Held(At(150) with { LeaderEpoch = 2 }, until: 200);
+        _ledger.Held(At(100 + QueueLedger.LockMs), until: 900);
+        Assert.Empty(_violations);
+        _ledger.Held(At(150), until: 200);
+        Assert.Contains("locked twice", Assert.Single(_violations));
+    }
+
+    [Fact]
+    public void The_checker_finds_a_delivery_before_the_delay_or_the_backoff_ends()
+    {
+        _ledger.Delivered(At(99));
+        _ledger.Acknowledged(0, QueueOutcome.Release, 200, confirmed: 210);
+        _ledger.Delivered(At(211));
+        _ledger.Delivered(At(200 + QueueLedger.BackoffMs));
+        Assert.Equal(2, _violations.Count);
+        Assert.All(_violations, violation => Assert.Contains("early", violation));
+    }
+
+    private static QueueDelivery At(long time) => new(0, 0, LeaderEpoch: 1, time, time);
+}

@@ -1,0 +1,115 @@
+namespace Broker.Simulation.Invariants.Clients;
+
+/// <summary>
+/// Checks what the clients of a share group observe: every record is accepted or dead-lettered, none returns once it
+/// is finished, none is locked twice under one leader, and none arrives early. Times are Unix milliseconds.
+/// </summary>
+internal sealed class QueueLedger(Action<string> report)
+{
+    public const int LockMs = 400;
+    public const int BackoffMs = 60;
+
+    private readonly List<History> _records = [];
+
+    public int Accepted => _records.Count(record => record.FinishedBy == QueueOutcome.Accept);
+
+    public int DeadLettered { get; private set; }
+
+    /// <summary>Returns the id of a record that is about to be sent, exactly once.</summary>
+    public int Add(long due)
+    {
+        _records.Add(new History { Due = due });
+        return _records.Count - 1;
+    }
+
+    public void Produced(int id) => _records[id].IsStored = true;
+
+    public void Delivered(QueueDelivery delivery)
+    {
+        History record = _records[delivery.Id];
+        record.IsStored = true;
+        if (delivery.Requested > record.FinishedAt)
+            report($"{delivery} returned after a confirmed {record.FinishedBy}");
+        if (delivery.Received < record.Due)
+            report($"{delivery} arrived early: it is due at {record.Due}");
+        if (delivery.Requested > record.ReleasedAt && delivery.Received < record.BackoffEnd)
+            report($"{delivery} arrived early: its backoff ends at {record.BackoffEnd}");
+    }
+
+    /// <summary>The consumer's session lasted until <paramref name="until"/> without an acknowledgement.</summary>
+    public void Held(QueueDelivery delivery, long until)
+    {
+        if (delivery.LeaderEpoch is null)
+            return;
+
+        until = Math.Min(until, delivery.Requested + LockMs);
+        foreach ((QueueDelivery other, long otherUntil) in _records[delivery.Id].Locks)
+        {
+            if (other.LeaderEpoch == delivery.LeaderEpoch && delivery.Received < otherUntil && other.Received < until)
+                report($"{delivery} was locked twice: see {other}");
+        }
+
+        _records[delivery.Id].Locks.Add((delivery, until));
+    }
+
+    /// <param name="confirmed">Null if the acknowledgement may or may not have taken effect.</param>
+    public void Acknowledged(int id, QueueOutcome outcome, long sent, long? confirmed)
+    {
+        History record = _records[id];
+        record.MayBeAccepted |= outcome == QueueOutcome.Accept;
+        if (confirmed is not { } at)
+            return;
+
+        if (outcome == QueueOutcome.Release)
+            (record.ReleasedAt, record.BackoffEnd) = (at, sent + BackoffMs);
+        else if (record.FinishedBy is { } earlier)
+            report($"record {id} was finished twice: {earlier}, then {outcome}");
+        else
+            (record.FinishedBy, record.FinishedAt) = (outcome, at);
+    }
+
+    /// <summary>The broker reports no backlog. Expired records are dead letters too.</summary>
+    public void Drained(IReadOnlySet<int> deadLetters)
+    {
+        DeadLettered = deadLetters.Count;
+        foreach ((int id, History record) in _records.Index())
+        {
+            bool mustBeDead = record.FinishedBy == QueueOutcome.Reject || (record.IsStored && !record.MayBeAccepted);
+            if (mustBeDead && !deadLetters.Contains(id))
+                report($"record {id} is lost: it was neither accepted nor dead-lettered");
+            if (record.FinishedBy == QueueOutcome.Accept && deadLetters.Contains(id))
+                report($"record {id} was dead-lettered despite a confirmed Accept");
+        }
+    }
+
+    private sealed class History
+    {
+        public long Due { get; init; }
+
+        public bool IsStored { get; set; }
+
+        public bool MayBeAccepted { get; set; }
+
+        public QueueOutcome? FinishedBy { get; set; }
+
+        public long? FinishedAt { get; set; }
+
+        public long? ReleasedAt { get; set; }
+
+        public long BackoffEnd { get; set; }
+
+        public List<(QueueDelivery Delivery, long Until)> Locks { get; } = [];
+    }
+}
+
+/// <summary>A record that was acquired between <paramref name="Requested"/> and <paramref name="Received"/>.</summary>
+/// <param name="LeaderEpoch">Null if the broker's epoch changed during the fetch.</param>
+internal sealed record QueueDelivery(int Id, long Offset, int? LeaderEpoch, long Requested, long Received);
+
+/// <summary>The values are the protocol's acknowledge types.</summary>
+internal enum QueueOutcome
+{
+    Accept = 1,
+    Release = 2,
+    Reject = 3,
+}
