@@ -22,6 +22,6 @@ internal static class BundledLibrdkafka
             name == "librdkafka" && File.Exists(Bundled) ? NativeLibrary.Load(Bundled) : 0);
     }
 
-    private static string Bundled => Path.Combine(
+    internal static string Bundled => Path.Combine(
         AppContext.BaseDirectory, "runtimes", "linux-x64", "native", "centos8-librdkafka.so");
 }
