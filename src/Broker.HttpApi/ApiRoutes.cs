@@ -1,6 +1,9 @@
 using System.Text.Json.Serialization;
 using Broker.HttpApi.Endpoints;
+using Broker.HttpApi.RaftState;
 using Broker.HttpApi.Records;
+using Broker.HttpApi.Statistics;
+using Broker.HttpApi.WebConsole;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 
@@ -14,13 +17,18 @@ internal static class ApiRoutes
     public static JsonSerializerContext[] JsonContexts =>
     [
         ApiJson.Default,
+        RaftJson.Default,
+        StatisticsJson.Default,
     ];
 
     /// <param name="root">Paths outside <c>/api</c> are served without authentication.</param>
     public static void Map(IEndpointRouteBuilder root, IEndpointRouteBuilder api)
     {
         root.MapOpenApi(Prefix + "/openapi.json");
+        ConsoleFiles.Map(root);
         ClusterEndpoints.Map(api);
+        StatisticsEndpoints.Map(api);
+        RaftEndpoints.Map(api);
         TopicEndpoints.Map(api);
         ProduceEndpoint.Map(api);
         ReadEndpoints.Map(api);

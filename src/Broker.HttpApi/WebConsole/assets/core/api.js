@@ -1,0 +1,96 @@
+const CREDENTIALS = "broker.authorization";
+const TIMEOUT_MS = 60_000;
+
+/** @typedef {Record<string, string | number | boolean | null | undefined>} Query */
+
+/** A problem-details response. Status 0 means that there was no response. */
+export class ApiError extends Error {
+    /** @param {{ status: number, title?: string, detail?: string, remedy?: string }} problem */
+    constructor(problem) {
+        super(problem.detail ?? problem.title ?? `The request failed with status ${problem.status}.`);
+        this.status = problem.status;
+        this.remedy = problem.remedy;
+    }
+}
+
+/** @param {unknown} error */
+export const statusOf = error => error instanceof ApiError ? error.status : null;
+
+export const hasCredentials = () => sessionStorage.getItem(CREDENTIALS) !== null;
+
+/** Credentials last as long as the browser tab. @param {string | null} authorization */
+export function setCredentials(authorization) {
+    if (authorization === null) sessionStorage.removeItem(CREDENTIALS);
+    else sessionStorage.setItem(CREDENTIALS, authorization);
+}
+
+/** A template tag that escapes each value. @param {TemplateStringsArray} parts @param {(string | number)[]} values */
+export const path = (parts, ...values) => String.raw(parts, ...values.map(encodeURIComponent));
+
+/** @param {string} route @param {Query} query Empty values are left out. */
+export function withQuery(route, query) {
+    const pairs = Object.entries(query).filter(([, value]) => value != null && value !== "");
+    return pairs.length ? `${route}?${new URLSearchParams(pairs.map(([name, value]) => [name, `${value}`]))}` : route;
+}
+
+/** @param {string} route @param {RequestInit} init */
+async function request(route, init) {
+    const headers = new Headers({ "X-Requested-With": "fetch", ...init.headers });
+    const stored = sessionStorage.getItem(CREDENTIALS);
+    if (stored && !headers.has("Authorization")) headers.set("Authorization", stored);
+    if (init.body) headers.set("Content-Type", "application/json");
+
+    const response = await fetch(`api/v1${route}`, { ...init, headers, cache: "no-store" }).catch(() => {
+        throw new ApiError({
+            status: 0,
+            detail: "The broker did not respond.",
+            remedy: "Check that it is running, or open the console on another broker.",
+        });
+    });
+    if (!response.ok) throw new ApiError({ ...await response.json().catch(() => ({})), status: response.status });
+    return response;
+}
+
+/** @param {string} route @param {AbortSignal} signal @returns {Promise<any>} */
+export async function get(route, signal) {
+    return (await request(route, { signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]) })).json();
+}
+
+/** @param {"POST" | "PATCH" | "DELETE"} method @param {string} route @param {object} [body] @returns {Promise<any>} */
+export async function send(method, route, body) {
+    const response = await request(route, { method, body: JSON.stringify(body) });
+    return JSON.parse(await response.text() || "null");
+}
+
+/** Throws unless the broker accepts the credentials. @param {string} authorization */
+export async function checkCredentials(authorization) {
+    await request("/session", { headers: { Authorization: authorization } });
+}
+
+/** Closes the connection when the caller stops iterating. @param {Response} response */
+async function* chunks(response) {
+    if (!response.body) return;
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    try {
+        for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
+    } finally {
+        await reader.cancel();
+    }
+}
+
+/**
+ * The data of server-sent events. EventSource cannot send an Authorization header.
+ * @param {string} route @param {AbortSignal} signal @returns {AsyncGenerator<any>}
+ */
+export async function* events(route, signal) {
+    let pending = "";
+    for await (const value of chunks(await request(route, { signal }))) {
+        const blocks = (pending + value).split("\n\n");
+        pending = blocks.pop() ?? "";
+        for (const lines of blocks.map(block => block.split("\n"))) {
+            const data = lines.filter(line => line.startsWith("data:")).map(line => line.slice(5)).join("\n");
+            if (lines.includes("event: problem")) throw new ApiError(JSON.parse(data));
+            if (data) yield JSON.parse(data);
+        }
+    }
+}

@@ -1,0 +1,32 @@
+import { h } from "../core/dom.js";
+import { count } from "../core/format.js";
+import { LocalPages } from "../ui/paging.js";
+import { empty } from "../ui/states.js";
+import { table } from "../ui/table.js";
+import { badge, muted } from "../ui/widgets.js";
+
+/**
+ * @typedef {{ id: string, clientId: string, host: string, assignment: { topic: string, partition: number }[] }} Member
+ */
+
+const ASSIGNMENT_SHOWN = 8;
+
+/** @param {string} state */
+export const stateBadge = state => badge(state, state === "Stable" ? "good" : state === "Empty" ? "plain" : "warn");
+
+/** @param {Member} member */
+const assignmentOf = ({ assignment }) => h("div.row", {},
+    assignment.slice(0, ASSIGNMENT_SHOWN).map(({ topic, partition }) => badge(`${topic}-${partition}`)),
+    assignment.length > ASSIGNMENT_SHOWN && muted(`and ${count(assignment.length - ASSIGNMENT_SHOWN)} more`));
+
+export function memberList() {
+    const pages = new LocalPages();
+    return (/** @type {Member[]} */ members) => members.length === 0
+        ? empty("No members", "No consumer is connected.")
+        : pages.view(members, page => table(page, member => member.id, [
+            ["Client id", member => member.clientId, "mono"],
+            ["Member id", member => member.id, "mono muted"],
+            ["Host", member => member.host, "mono nowrap"],
+            ["Assignment", assignmentOf],
+        ]));
+}

@@ -1,0 +1,89 @@
+/** @import { Topic } from "../topics/topic.js" */
+/** @import { Message } from "./record.js" */
+import { h, redraw } from "../core/dom.js";
+import { bytes, count, dateTime, plural } from "../core/format.js";
+import { input, numberInput, select, timeInput, valuesOf } from "../ui/forms.js";
+import { empty, failure, loading } from "../ui/states.js";
+import { numeric, table } from "../ui/table.js";
+import { badge, button, muted, needs } from "../ui/widgets.js";
+import { preview, showMessage } from "./detail.js";
+import { produce } from "./produce.js";
+import { sizeOf } from "./record.js";
+import { Search } from "./search.js";
+
+const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time", live: "Live tail" };
+
+/** @param {Message[]} messages */
+const messageTable = messages => table(messages, each => `${each.partition} ${each.offset}`, [
+    ["Time", each => dateTime(each.timestamp), "nowrap muted"],
+    numeric("Partition", each => each.partition),
+    numeric("Offset", each => each.offset),
+    ["Key", each => preview(each.key), "mono clip key"],
+    ["Value", each => h("button.cell", { title: "Open record", onclick: () => showMessage(each) }, preview(each.value)),
+        "mono clip value"],
+    numeric("Headers", each => each.headers.length || null),
+    ["Size", each => bytes(sizeOf(each)), "number muted"],
+]);
+
+/** @param {Search} search */
+function results({ messages, state, error, filter, criteria }) {
+    if (messages.length > 0) return messageTable(messages);
+    if (error) return null;
+    if (state === "reading" || state === "connecting") return loading();
+    if (state === "live") return empty("Waiting for records", "New records appear here as they are committed.");
+    return filter
+        ? empty("No matching records", criteria.start !== "oldest" && "Start from Oldest to search the whole topic.")
+        : empty("No records", "Nothing is stored at this position.");
+}
+
+/** @param {Search} search */
+const progress = search => h("div.row", {},
+    search.state === "live" && badge("Live", "good"),
+    search.state === "connecting" && badge("Connecting", "warn"),
+    muted(`${plural(search.messages.length, "record")} shown, ${count(search.scanned)} scanned`),
+    search.state === "paused"
+        ? button("Continue", () => search.resume())
+        : search.state !== "done" && button("Pause", () => search.pause()));
+
+/** @param {AbortSignal} lifetime @param {string} name The topic. */
+export function messageBrowser(lifetime, name) {
+    let start = "newest";
+    let search = new Search(lifetime, name, { start });
+
+    function restart(criteria = search.criteria) {
+        search.pause();
+        search = new Search(lifetime, name, criteria);
+    }
+
+    /** @param {Event} event */
+    function onsubmit(event) {
+        event.preventDefault();
+        restart(valuesOf(event));
+    }
+
+    /** @param {Event} event */
+    function onchange(event) {
+        const values = valuesOf(event);
+        if (values.start === start) return;
+        start = values.start;
+        if (start === "offset" || start === "time") redraw();
+        else restart(values);
+    }
+
+    const produced = () => search.criteria.start === "live" || restart();
+
+    return (/** @type {Topic | undefined} */ topic = undefined) => [
+        h("form.toolbar", { onsubmit, onchange },
+            select("Start from", "start", STARTS),
+            start === "offset" && numberInput("Offset", "offset", { required: true }),
+            start === "time" && timeInput("time"),
+            numberInput("Partition", "partition", { placeholder: "All", max: topic && topic.partitionCount - 1 }),
+            input("Filter", "filter", { type: "search", placeholder: "Text in key, value or headers" }),
+            h("button", {}, "Search"),
+            topic?.internal === false && button("Produce record", () => produce(topic, produced),
+                { class: "primary", ...needs(topic.operations, "Write") })),
+        failure(search.error),
+        progress(search),
+        results(search),
+    ];
+}

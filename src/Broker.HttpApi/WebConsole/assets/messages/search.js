@@ -1,0 +1,152 @@
+/** @import { Query } from "../core/api.js" */
+/** @import { Values } from "../ui/forms.js" */
+/** @import { ApiRecord, Message } from "./record.js" */
+import { events, get, path, statusOf, withQuery } from "../core/api.js";
+import { redraw } from "../core/dom.js";
+import { plural } from "../core/format.js";
+import { sleep } from "../core/poll.js";
+import { decode, matches, sizeOf } from "./record.js";
+
+const PAGE_RECORDS = 100;
+const SCAN_BATCH = 1000;
+/** How many of the newest records a filter searches, over all partitions. */
+const NEWEST_WINDOW = 10_000;
+const MAX_BYTES = 64 << 20;
+const TAIL_REDRAW_MS = 250;
+
+/** One query of the message browser. It holds one page of results, however much it scans. */
+export class Search {
+    /** @type {Message[]} */
+    messages = [];
+    /** @type {"reading" | "connecting" | "live" | "paused" | "done"} */
+    state = "reading";
+    /** @type {unknown} */
+    error;
+    scanned = 0;
+    /** @type {Message[]} Matches that were read beyond the current page. */
+    #ahead = [];
+    /** @type {Query} */
+    #position = {};
+    #running = new AbortController();
+    #lifetime;
+    #route;
+
+    /** @param {AbortSignal} lifetime @param {string} topic @param {Values} criteria */
+    constructor(lifetime, topic, criteria) {
+        this.#lifetime = lifetime;
+        this.#route = path`/topics/${topic}`;
+        this.criteria = criteria;
+        this.filter = criteria.filter?.toLowerCase() ?? "";
+        this.resume();
+    }
+
+    get isNewestFirst() {
+        return ["newest", "live"].includes(this.criteria.start);
+    }
+
+    pause() {
+        this.#running.abort();
+        this.state = "paused";
+        redraw();
+    }
+
+    /** Continues where the search stopped. After a full page, that is the next page. */
+    async resume() {
+        this.#running = new AbortController();
+        const signal = AbortSignal.any([this.#lifetime, this.#running.signal]);
+        const isLive = this.criteria.start === "live";
+        this.state = isLive ? "connecting" : "reading";
+        this.error = undefined;
+        redraw();
+        try {
+            if (!this.#position.cursor) this.#position = await this.#start(signal);
+            await (isLive ? this.#tail(signal) : this.#read(signal));
+        } catch (error) {
+            if (signal.aborted) return;
+            this.error = error;
+            this.state = "paused";
+        }
+        redraw();
+    }
+
+    /** @param {AbortSignal} signal @returns {Promise<Query>} */
+    async #start(signal) {
+        const { start, partition, offset, time } = this.criteria;
+        if (start === "time") return { partition, time: new Date(time).getTime() };
+        if (start !== "newest") return { partition, from: { oldest: "earliest", live: "latest" }[start] ?? offset };
+
+        const share = Math.ceil(NEWEST_WINDOW / (partition ? 1 : (await get(this.#route, signal)).partitionCount));
+        return { partition, from: -(this.filter ? share : Math.min(share, PAGE_RECORDS)) };
+    }
+
+    /** @param {AbortSignal} signal */
+    async #read(signal) {
+        const isFull = () => !this.isNewestFirst && this.messages.length >= PAGE_RECORDS;
+        const limit = this.filter || this.isNewestFirst ? SCAN_BATCH : PAGE_RECORDS;
+        if (isFull()) this.messages = this.#ahead.splice(0, PAGE_RECORDS);
+        let caughtUp = false;
+        while (!caughtUp && !isFull()) {
+            const batch = await get(withQuery(`${this.#route}/records`, { ...this.#position, limit }), signal);
+            this.#accept(batch);
+
+            // Producers may write faster than a browser reads.
+            caughtUp = batch.caughtUp || (this.isNewestFirst && this.scanned >= 2 * NEWEST_WINDOW);
+            redraw();
+        }
+        this.state = caughtUp && this.#ahead.length === 0 ? "done" : "paused";
+    }
+
+    /** Reconnects at its cursor, so a failover skips and repeats nothing. @param {AbortSignal} signal */
+    async #tail(signal) {
+        const timer = setInterval(redraw, TAIL_REDRAW_MS);
+        try {
+            while (!signal.aborted) {
+                await this.#stream(signal);
+                if (!signal.aborted) this.state = "connecting";
+                await sleep(1000);
+            }
+        } finally {
+            clearInterval(timer);
+        }
+    }
+
+    /** @param {AbortSignal} signal */
+    async #stream(signal) {
+        try {
+            for await (const batch of events(withQuery(`${this.#route}/tail`, this.#position), signal)) {
+                signal.throwIfAborted();
+                this.state = "live";
+                this.error = undefined;
+                this.#accept(batch);
+            }
+        } catch (error) {
+            const status = statusOf(error) ?? 0;
+            if (signal.aborted || (status >= 400 && status < 500)) throw error;
+            this.error = error;
+        }
+    }
+
+    /** @param {{ records: ApiRecord[], cursor: string, unavailable: number[] }} batch */
+    #accept({ records, cursor, unavailable }) {
+        this.#position = { cursor };
+        if (records.length === 0 && unavailable.length > 0) {
+            throw new Error(`Records may be missing: ${plural(unavailable.length, "partition")} cannot be read now.`);
+        }
+
+        this.scanned += records.length;
+        const found = records.map(decode).filter(message => matches(message, this.filter));
+        if (!this.isNewestFirst) {
+            this.messages.push(...found.splice(0, PAGE_RECORDS - this.messages.length));
+            this.#ahead = found;
+            return;
+        }
+
+        // Producers choose timestamps, so they only order the records of different partitions.
+        const all = [...found.reverse(), ...this.messages];
+        const isMerged = this.criteria.start === "newest" && all.some(each => each.partition !== all[0].partition);
+        if (isMerged) all.sort((a, b) => b.timestamp - a.timestamp);
+        let bytes = 0;
+        this.messages = all.slice(0, PAGE_RECORDS)
+            .filter((each, index) => !index || (bytes += sizeOf(each)) < MAX_BYTES);
+    }
+}

@@ -1,0 +1,34 @@
+import { path } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { count, sentence } from "../core/format.js";
+import { badge, link, muted } from "../ui/widgets.js";
+
+/**
+ * @typedef {{ severity: "error" | "warning" | "note", cause: string, remedy: ?string, topic: ?string,
+ *     partition: ?number }} Problem
+ * @typedef {{ status: "healthy" | "warning" | "unhealthy", problems: Problem[], problemCount: number }} Health
+ */
+
+const SHOWN = 3;
+const LISTED = 100;
+const TONES = /** @type {const} */ ({
+    healthy: "good", note: "plain", warning: "warn", error: "bad", unhealthy: "bad",
+});
+
+/** @param {Problem} problem */
+const problemView = ({ severity, cause, remedy, topic, partition }) => h("li", {},
+    badge(sentence(severity), TONES[severity]),
+    h("div", {}, h("p", {}, cause), h("p.muted", {}, remedy)),
+    topic !== null && partition !== null && link(path`/raft/${topic}/${partition}`, "Raft group"));
+
+/** @param {Health} health */
+export const healthView = ({ status, problems, problemCount }) => h("section.card", { "aria-label": "Health" },
+    h("div.row", {},
+        h("h2", {}, "Health"),
+        badge(sentence(status), TONES[status]),
+        problemCount === 0 && muted("No problems found.")),
+    problemCount > 0 && h("ul.problems", {}, problems.slice(0, SHOWN).map(problemView)),
+    problemCount > SHOWN && h("details", {},
+        h("summary", {}, `${count(problemCount - SHOWN)} more`),
+        h("ul.problems", {}, problems.slice(SHOWN, LISTED).map(problemView)),
+        problemCount > LISTED && muted("Run broker cluster health for the rest.")));

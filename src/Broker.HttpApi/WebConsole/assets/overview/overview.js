@@ -1,0 +1,71 @@
+/** @import { Health } from "./health.js" */
+import { get } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { bytes, compact, duration } from "../core/format.js";
+import { historyOf, remember } from "../core/history.js";
+import { Poll } from "../core/poll.js";
+import { chart } from "../ui/chart.js";
+import { loaded } from "../ui/states.js";
+import { numeric, table } from "../ui/table.js";
+import { badge, brokerColor, brokerName, heading, meter, muted } from "../ui/widgets.js";
+import { healthView } from "./health.js";
+
+/**
+ * @typedef {{ leaders: number, replicas: number, connections: number, logBytes: number, diskTotalBytes: number,
+ *     diskUsableBytes: number, traffic: Record<string, number>[] }} Usage
+ * @typedef {{ id: number, address: ?string, rack: ?string, reachable: boolean, usage: ?Usage }} Broker
+ * @typedef {{ time: number, metadataLeader: ?number, brokers: Broker[] }} Statistics
+ */
+
+const TRAFFIC = [
+    { field: "recordsPerSecond", title: "Records in per second", format: compact },
+    { field: "bytesInPerSecond", title: "Bytes in per second", format: bytes },
+    { field: "bytesOutPerSecond", title: "Bytes out per second", format: bytes },
+    { field: "produceP50Ms", title: "Produce latency, median", format: duration },
+    { field: "produceP99Ms", title: "Produce latency, p99", format: duration },
+];
+const DISK = { field: "logBytes", title: "Log size on disk", format: bytes };
+
+/** The browser keeps the samples, so a broker's lines outlive its process. @param {Statistics} statistics */
+function rememberSamples(statistics) {
+    for (const { id, usage } of statistics.brokers) {
+        if (!usage) continue;
+        remember(`${DISK.field} ${id}`, [{ time: statistics.time, value: usage.logBytes }]);
+        for (const { field } of TRAFFIC) {
+            remember(`${field} ${id}`, usage.traffic.map(sample => ({ time: sample.time, value: sample[field] })));
+        }
+    }
+    return statistics;
+}
+
+/** @param {Statistics} statistics */
+const charts = ({ brokers, time }) => h("div.columns", {}, [...TRAFFIC, DISK].map(({ field, title, format }) => chart(
+    title,
+    brokers.map(({ id }) => ({ name: `Broker ${id}`, style: brokerColor(id), points: historyOf(`${field} ${id}`) })),
+    format,
+    time)));
+
+/** @param {Statistics} statistics */
+const brokerTable = ({ brokers, metadataLeader }) => table(brokers, broker => broker.id, [
+    ["Broker", ({ id }) => h("div.row", {}, brokerName(id), id === metadataLeader && badge("Metadata leader"))],
+    ["State", ({ reachable }) => reachable ? badge("Up", "good") : badge("Unreachable", "bad")],
+    ["Address", ({ address, rack }) => [address, rack && muted(` rack ${rack}`)], "mono"],
+    numeric("Leaders", ({ usage }) => usage?.leaders),
+    numeric("Replicas", ({ usage }) => usage?.replicas),
+    numeric("Connections", ({ usage }) => usage?.connections),
+    ["Disk", ({ usage }) => usage && h("div.row", {},
+        meter(1 - usage.diskUsableBytes / usage.diskTotalBytes, "Disk used"),
+        muted(`${bytes(usage.diskUsableBytes)} free`))],
+]);
+
+/** @param {AbortSignal} lifetime */
+export function overviewPage(lifetime) {
+    /** @type {Poll<Health>} */
+    const health = new Poll(lifetime, 3000, signal => get("/health", signal));
+    const statistics = new Poll(lifetime, 2000, signal => get("/stats", signal).then(rememberSamples));
+    return () => [
+        heading("Overview"),
+        loaded(health, healthView),
+        loaded(statistics, data => [brokerTable(data), charts(data)]),
+    ];
+}

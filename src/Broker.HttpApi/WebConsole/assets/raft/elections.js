@@ -1,0 +1,32 @@
+/** @import { RaftGroup } from "./replicas.js" */
+import { h } from "../core/dom.js";
+import { clock, dateTime, duration } from "../core/format.js";
+import { empty } from "../ui/states.js";
+import { table } from "../ui/table.js";
+import { brokerColor, brokerName, muted } from "../ui/widgets.js";
+import { words } from "./replicas.js";
+
+/** One segment per term, as wide as the time until the next election. @param {RaftGroup} group */
+export function timeline({ elections, time: now }, limit = elections.length) {
+    return h("div.timeline", {}, elections.slice(0, limit).map(({ term, leader, time }, index) => h("span", {
+        key: term,
+        title: `Term ${term}: broker ${leader}, elected at ${clock(time)}`,
+        style: { ...brokerColor(leader), "flex-grow": Math.max(1, (elections[index - 1]?.time ?? now) - time) },
+    }, leader)).reverse());
+}
+
+/** @param {RaftGroup} group */
+export function electionHistory(group) {
+    const oldest = group.elections.at(-1);
+    if (!oldest) return empty("No recent elections", "Brokers keep a limited history in memory.");
+    return [
+        h("div", {}, timeline(group), h("div.x-axis", {}, muted(dateTime(oldest.time).slice(0, -4)), muted("Now"))),
+        table(group.elections, election => election.term, [
+            ["Term", ({ term }) => term],
+            ["Leader", ({ leader }) => brokerName(leader)],
+            ["Elected", ({ time }) => dateTime(time)],
+            ["Cause", ({ reason }) => reason ? words(reason) : muted("Not reported")],
+            ["Age", ({ time }) => duration(Math.max(0, group.time - time)), "number"],
+        ]),
+    ];
+}

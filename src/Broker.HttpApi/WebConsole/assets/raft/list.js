@@ -1,0 +1,52 @@
+/** @import { Content } from "../core/dom.js" */
+/** @import { RaftGroup } from "./replicas.js" */
+import { get, path } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { Poll } from "../core/poll.js";
+import { PagedList } from "../ui/paging.js";
+import { empty, loaded } from "../ui/states.js";
+import { numeric, table } from "../ui/table.js";
+import { heading, link, muted } from "../ui/widgets.js";
+import { timeline } from "./elections.js";
+import { groupStatus, replicaStrip } from "./replicas.js";
+
+const REFRESH_MS = 1000;
+const TERMS_SHOWN = 6;
+
+/** @param {RaftGroup[]} groups @param {(group: RaftGroup) => Content} name */
+const groupTable = (groups, name) => h("div.raft-table", {}, table(groups, each => `${each.topic} ${each.partition}`, [
+    ["Group", name],
+    ["Status", groupStatus],
+    numeric("Term", group => group.term),
+    numeric("Commit", group => group.commitIndex),
+    ["Replicas", replicaStrip],
+    ["Leaders over time", group => timeline(group, TERMS_SHOWN)],
+]));
+
+/** @param {RaftGroup} group */
+const partitionLink = ({ topic, partition }) => link(path`/raft/${topic}/${partition}`, `${topic}-${partition}`);
+
+/** @param {AbortSignal} lifetime @param {string} [topic] By default, all topics. */
+export function partitionGroups(lifetime, topic) {
+    /** @type {PagedList<RaftGroup>} */
+    const list = new PagedList(lifetime, "/raft/partitions", { topic }, REFRESH_MS);
+    return () => [
+        h("div.row", {},
+            list.search("Search partitions"),
+            list.toggle("Only degraded", "degraded"),
+            !topic && list.toggle("Internal topics", "internal")),
+        list.view(groups => groupTable(groups, partitionLink), empty("No partitions to show")),
+    ];
+}
+
+/** @param {AbortSignal} lifetime */
+export function raftPage(lifetime) {
+    /** @type {Poll<RaftGroup>} */
+    const metadata = new Poll(lifetime, REFRESH_MS, signal => get("/raft/metadata", signal));
+    const partitions = partitionGroups(lifetime);
+    return () => [
+        heading("Raft", muted("One group manages the metadata, and each partition is a group of its own.")),
+        loaded(metadata, group => groupTable([group], () => link("/raft/metadata", "Metadata"))),
+        ...partitions(),
+    ];
+}

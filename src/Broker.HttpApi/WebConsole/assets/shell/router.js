@@ -1,0 +1,56 @@
+/** @import { Content } from "../core/dom.js" */
+import { h, redraw } from "../core/dom.js";
+import { groupPage } from "../groups/group.js";
+import { groupListPage } from "../groups/list.js";
+import { queuePage } from "../groups/queue.js";
+import { overviewPage } from "../overview/overview.js";
+import { raftGroupPage } from "../raft/group.js";
+import { raftPage } from "../raft/list.js";
+import { topicListPage } from "../topics/list.js";
+import { topicPage } from "../topics/topic.js";
+import { empty } from "../ui/states.js";
+import { link } from "../ui/widgets.js";
+
+/** @type {{ hash: string, lifetime: AbortController, view: () => Content } | undefined} */
+let current;
+
+/** The decoded path after "#/". */
+export function segments() {
+    try {
+        return location.hash.slice(2).split("/").map(decodeURIComponent);
+    } catch {
+        return [location.hash];
+    }
+}
+
+/**
+ * A page starts loading when it is opened, stops when its lifetime ends, and returns its view.
+ * @param {AbortSignal} lifetime @param {string[]} path @returns {() => Content}
+ */
+function open(lifetime, [section, name, part]) {
+    switch (section) {
+        case "": return overviewPage(lifetime);
+        case "topics": return name ? topicPage(lifetime, name, part) : topicListPage(lifetime);
+        case "groups": return name ? groupPage(lifetime, name) : groupListPage(lifetime, section);
+        case "queues": return name ? queuePage(lifetime, name, part) : groupListPage(lifetime, section);
+        case "raft": return name ? raftGroupPage(lifetime, name, part) : raftPage(lifetime);
+        default: return () => empty("Page not found", link("/", "Go to the overview"));
+    }
+}
+
+export function currentPage() {
+    if (current?.hash !== location.hash) {
+        current?.lifetime.abort();
+        const lifetime = new AbortController();
+        current = { hash: location.hash, lifetime, view: open(lifetime.signal, segments()) };
+        document.title = [...segments().slice(0, 2).reverse(), "Broker"].filter(Boolean).join(" · ");
+    }
+    return h("div.stack", { key: current.hash }, current.view());
+}
+
+addEventListener("hashchange", () => {
+    document.querySelector("dialog")?.close();
+    document.querySelector("main")?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+    redraw();
+});

@@ -1,0 +1,47 @@
+/** @import { Values } from "../ui/forms.js" */
+import { checkCredentials, get, hasCredentials, setCredentials } from "../core/api.js";
+import { fromText, toBase64 } from "../core/bytes.js";
+import { h } from "../core/dom.js";
+import { Poll } from "../core/poll.js";
+import { formView, openForm } from "../ui/dialog.js";
+import { input, select } from "../ui/forms.js";
+
+/** @typedef {{ principal: string, authenticated: boolean, broker: number, canCreateTopics: boolean }} Session */
+
+/** @type {Poll<Session>} */
+export const session = new Poll(new AbortController().signal, 3000, signal => get("/session", signal));
+
+/** Reloading drops everything that the previous user could see. @param {string | null} authorization */
+function switchUser(authorization) {
+    setCredentials(authorization);
+    location.reload();
+}
+
+const form = {
+    title: "Sign in",
+    action: "Sign in",
+    fields: (/** @type {Values} */ { method }) => [
+        select("Method", "method", { password: "User name and password", token: "Bearer token" }),
+        ...method === "token" ? [input("Token", "token", { type: "password", required: true })] : [
+            input("User name", "user", { required: true, autofocus: true, autocomplete: "username" }),
+            input("Password", "password", { type: "password", required: true, autocomplete: "current-password" }),
+        ],
+    ],
+    submit: async (/** @type {Values} */ { token, user, password }) => {
+        const authorization = token ? `Bearer ${token.trim()}` : `Basic ${toBase64(fromText(`${user}:${password}`))}`;
+        await checkCredentials(authorization);
+        switchUser(authorization);
+    },
+};
+const inlineForm = formView(form);
+
+export const signIn = () => openForm(form);
+
+export const signOut = () => switchUser(null);
+
+export const signInPage = () => h("main.card.sign-in", {},
+    h("div.brand", {}, h("img", { src: "assets/logo.svg", alt: "" }), h("h1", {}, "Sign in to Broker")),
+    h("p.muted", {}, hasCredentials()
+        ? "Your credentials are no longer accepted. Sign in again."
+        : "Use the same credentials as a Kafka client."),
+    inlineForm());

@@ -1,0 +1,31 @@
+import { hasCredentials } from "../core/api.js";
+import { h, redraw } from "../core/dom.js";
+import { button, muted } from "../ui/widgets.js";
+import { segments } from "./router.js";
+import { SECTIONS } from "./sections.js";
+import { session, signIn, signOut } from "./session.js";
+import { showShortcuts } from "./shortcuts.js";
+
+const THEME = "broker.theme";
+const { dataset } = document.documentElement;
+dataset.theme = localStorage.getItem(THEME) ?? "";
+
+const isDark = () => dataset.theme ? dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+
+function switchTheme() {
+    dataset.theme = isDark() ? "light" : "dark";
+    localStorage.setItem(THEME, dataset.theme);
+    redraw();
+}
+
+export const sidebar = () => h("aside.sidebar", {},
+    h("div.brand", {}, h("img", { src: "assets/logo.svg", alt: "" }), "Broker"),
+    h("nav", { "aria-label": "Main" }, SECTIONS.map(({ name, label, icon }) =>
+        h("a", { href: `#/${name}`, "aria-current": segments()[0] === name && "page" },
+            h("svg", { viewBox: "0 0 20 20", "aria-hidden": "true" }, h("path", { d: icon })), label))),
+    h("footer", {},
+        button(isDark() ? "Light theme" : "Dark theme", switchTheme),
+        button("Keyboard shortcuts", showShortcuts),
+        hasCredentials() ? button("Sign out", signOut) : !session.data?.authenticated && button("Sign in", signIn),
+        session.data && h("p", {}, session.data.principal, h("br"),
+            muted(session.error ? "Disconnected" : `Connected to broker ${session.data.broker}`))));

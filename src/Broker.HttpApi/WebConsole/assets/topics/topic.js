@@ -1,0 +1,96 @@
+/** @import { Content } from "../core/dom.js" */
+import { get, path, send } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { count, plural } from "../core/format.js";
+import { Poll } from "../core/poll.js";
+import { messageBrowser } from "../messages/browser.js";
+import { partitionGroups } from "../raft/list.js";
+import { configEditor } from "../ui/configs.js";
+import { confirmDeletion, openForm } from "../ui/dialog.js";
+import { numberInput } from "../ui/forms.js";
+import { PagedList } from "../ui/paging.js";
+import { empty, loaded } from "../ui/states.js";
+import { numeric, table } from "../ui/table.js";
+import { badge, brokerName, button, heading, link, muted, needs, tabs, toast } from "../ui/widgets.js";
+
+/**
+ * @typedef {{ name: string, internal: boolean, partitionCount: number, replicationFactor: number, leaderless: number,
+ *     underReplicated: number, operations: string[] }} Topic
+ * @typedef {{ partition: number, leader: ?number, replicas: number[], inSync: number[], startOffset: ?number,
+ *     endOffset: ?number }} Partition
+ */
+
+const TABS = { messages: "Messages", partitions: "Partitions", raft: "Replication", configuration: "Configuration" };
+
+/** @param {Topic} topic */
+export function topicStatus({ leaderless, underReplicated }) {
+    if (leaderless) return badge(`${count(leaderless)} without a leader`, "bad");
+    return underReplicated ? badge(`${count(underReplicated)} under-replicated`, "warn") : badge("Healthy", "good");
+}
+
+/** @param {string} name */
+const deleteTopic = name => confirmDeletion("topic", name, "All its records are deleted.", async () => {
+    await send("DELETE", path`/topics/${name}`);
+    toast(`Deleted ${name}`);
+    location.hash = "/topics";
+});
+
+/** @param {Topic} topic @param {() => Promise<void>} refresh */
+const addPartitions = ({ name, partitionCount }, refresh) => openForm({
+    title: "Add partitions",
+    fields: () => [
+        h("p", {}, "Existing keys may map to other partitions afterwards. Partitions cannot be removed."),
+        numberInput("New total", "total", { min: partitionCount + 1, value: partitionCount + 1, required: true }),
+    ],
+    action: "Add",
+    submit: ({ total }) => send("PATCH", path`/topics/${name}`, { partitions: Number(total) }).then(refresh),
+});
+
+/** @param {AbortSignal} lifetime @param {string} name */
+function partitionList(lifetime, name) {
+    /** @type {PagedList<Partition>} */
+    const list = new PagedList(lifetime, path`/topics/${name}/partitions`);
+    return () => list.view(items => table(items, each => each.partition, [
+        ["Partition", ({ partition }) => link(path`/raft/${name}/${partition}`, `${name}-${partition}`)],
+        ["Leader", each => brokerName(each.leader)],
+        ["Replicas", ({ replicas, inSync }) => h("div.row", {},
+            replicas.map(id => inSync.includes(id) ? badge(`${id}`) : badge(`${id} out of sync`, "warn")))],
+        numeric("Start offset", each => each.startOffset),
+        numeric("End offset", each => each.endOffset),
+    ]), null);
+}
+
+/** @param {AbortSignal} lifetime @param {string} name @param {string} tab @returns {(topic: Topic) => Content} */
+function openTab(lifetime, name, tab) {
+    switch (tab) {
+        case "messages": return messageBrowser(lifetime, name);
+        case "partitions": return partitionList(lifetime, name);
+        case "raft": return partitionGroups(lifetime, name);
+        case "configuration": return configEditor(lifetime, path`/topics/${name}/configs`);
+        default: return () => empty("Page not found");
+    }
+}
+
+/** @param {AbortSignal} lifetime @param {string} name */
+export function topicPage(lifetime, name, tab = "messages") {
+    const route = path`/topics/${name}`;
+    /** @type {Poll<Topic>} */
+    const poll = new Poll(lifetime, 3000, signal => get(route, signal));
+    const content = openTab(lifetime, name, tab);
+
+    /** @param {Topic} topic */
+    const actions = topic => !topic.internal && [
+        button("Add partitions", () => addPartitions(topic, () => poll.refresh()), needs(topic.operations, "Alter")),
+        button("Delete topic", () => deleteTopic(name), { class: "danger", ...needs(topic.operations, "Delete") }),
+    ];
+
+    return () => [
+        heading(name, poll.data && actions(poll.data), link("/topics", "Topics")),
+        loaded(poll, topic => [
+            h("div.row", {}, topicStatus(topic),
+                muted(`${plural(topic.partitionCount, "partition")} · replication factor ${topic.replicationFactor}`)),
+            tabs(route, TABS, tab),
+            h("div.stack", {}, content(topic)),
+        ]),
+    ];
+}

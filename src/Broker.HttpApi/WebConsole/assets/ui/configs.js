@@ -1,0 +1,72 @@
+import { get, send } from "../core/api.js";
+import { h, redraw } from "../core/dom.js";
+import { bytes, duration } from "../core/format.js";
+import { Poll } from "../core/poll.js";
+import { openForm } from "./dialog.js";
+import { input, searchBox } from "./forms.js";
+import { empty, loaded } from "./states.js";
+import { table } from "./table.js";
+import { badge, button, muted, needs, toast } from "./widgets.js";
+
+/**
+ * @typedef {{ name: string, value: ?string, isDefault: boolean, isReadOnly: boolean, isSensitive: boolean }} Config
+ */
+
+/** @param {Config} config */
+function readable({ name, value }) {
+    const amount = Number(value);
+    if (!Number.isSafeInteger(amount) || amount < 1000) return null;
+    if (name.endsWith(".bytes")) return ` (${bytes(amount)})`;
+    return name.endsWith(".ms") ? ` (${duration(amount)})` : null;
+}
+
+/** The configuration of a topic or queue. @param {AbortSignal} lifetime @param {string} route */
+export function configEditor(lifetime, route) {
+    /** @type {Poll<{ configs: Config[] }>} */
+    const poll = new Poll(lifetime, 3000, signal => get(route, signal));
+    let search = "";
+
+    /** @param {string} name @param {string | null} value */
+    async function save(name, value) {
+        await send("PATCH", route, { configs: { [name]: value } });
+        toast(`Updated ${name}`);
+        await poll.refresh();
+    }
+
+    /** @param {Config} config */
+    const edit = ({ name, value }) => openForm({
+        title: `Edit ${name}`,
+        fields: () => input("Value", "value", { value }),
+        action: "Save",
+        submit: values => save(name, values.value),
+    });
+
+    /** @param {Config} config */
+    const reset = ({ name }) => openForm({
+        title: `Reset ${name}`,
+        fields: () => h("p", {}, "The cluster's default applies immediately."),
+        action: "Reset",
+        submit: () => save(name, null),
+    });
+
+    /** @param {Config[]} configs @param {object} permission */
+    const list = (configs, permission) => !configs.length ? empty("No matches") : table(configs, each => each.name, [
+        ["Name", each => each.name, "mono"],
+        ["Value", each => each.isSensitive ? muted("hidden") : [each.value, muted(readable(each))], "mono"],
+        ["Source", each => each.isDefault ? muted("Default") : badge("Overridden", "warn")],
+        ["Actions", each => !each.isReadOnly && [
+            !each.isDefault
+                && button("Reset", () => reset(each), { ...permission, "aria-label": `Reset ${each.name}` }),
+            button("Edit", () => edit(each), { ...permission, "aria-label": `Edit ${each.name}` }),
+        ], "number"],
+    ]);
+
+    return (/** @type {{ operations: string[] }} */ { operations }) => [
+        h("div.row", {}, searchBox("Search settings", text => {
+            search = text.trim().toLowerCase();
+            redraw();
+        })),
+        loaded(poll, ({ configs }) =>
+            list(configs.filter(each => each.name.includes(search)), needs(operations, "AlterConfigs"))),
+    ];
+}
