@@ -24,6 +24,7 @@ internal static class DevBanner
         }
 
         AnsiConsole.Write(table);
+        Console.WriteLine($"Console: http://{http}/");
         AnsiConsole.WriteLine($"Metrics: http://{http}/metrics");
         AnsiConsole.WriteLine($"Health:  http://{http}/health/ready");
         HostAndPort first = brokers[0].Options.Listeners[0].Advertised;

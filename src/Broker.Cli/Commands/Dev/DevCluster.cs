@@ -1,5 +1,6 @@
-using System.Runtime.ExceptionServices;
+using Broker.HttpApi;
 using Broker.Model;
+using Broker.Server;
 using Broker.Server.Http;
 using Broker.Server.Network;
 using Broker.Testing;
@@ -12,7 +13,9 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
 {
     private const int HttpPortOffset = 200;
 
-    /// <summary>Starts the brokers, shows them when they are ready, and runs until stopped or one fails.</summary>
+    private volatile TestBroker? _serving;
+
+    /// <summary>Starts the brokers, shows them when they are ready, and runs until stopped.</summary>
     public async Task RunAsync(Action<TestCluster, HostAndPort> show, CancellationToken stop)
     {
         var options = new TestClusterOptions
@@ -31,14 +34,35 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
         };
         await using TestCluster cluster = await TestCluster.StartAsync(options, stop);
         using IDisposable? otlp = OtlpExport.Start(cluster[1].Options, loggers);
-        await using HttpServer http = await ServeHttpAsync(cluster, stop);
+        await using var load = new DevLoad(cluster.ClientOptions);
+        await using HttpServer http = await ServeHttpAsync(cluster, new DevControls(cluster, load), stop);
         show(cluster, http.BoundAddress);
-        if (await await Task.WhenAny(cluster.Brokers.Select(broker => broker.Exited)).WaitAsync(stop) is { } failure)
-            ExceptionDispatchInfo.Throw(failure);
+        await Task.WhenAll(cluster.Brokers.Select(broker => ReportFailuresAsync(broker, stop)));
+    }
+
+    private static async Task ReportFailuresAsync(TestBroker broker, CancellationToken stop)
+    {
+        while (true)
+        {
+            Task<Exception?> run = broker.Exited;
+            if (await run.WaitAsync(stop) is { } failure)
+                await Console.Error.WriteLineAsync($"broker: broker {broker.Id} stopped: {failure.Message}");
+            while (broker.Exited == run)
+                await Task.Delay(TimeSpan.FromMilliseconds(200), stop);
+        }
+    }
+
+    // Requests stay with one broker for as long as it is usable: one that just rejoined may have an outdated view.
+    private BrokerNode ServingNode(TestCluster cluster)
+    {
+        TestBroker best = cluster.Brokers.MaxBy(
+            broker => (broker.Node.IsReady, !broker.IsIsolated, broker == _serving))!;
+        _serving = best;
+        return best.Node;
     }
 
     // One server is enough: meters belong to the process, and every series is labelled with its broker.
-    private async Task<HttpServer> ServeHttpAsync(TestCluster cluster, CancellationToken stop)
+    private async Task<HttpServer> ServeHttpAsync(TestCluster cluster, DevControls controls, CancellationToken stop)
     {
         try
         {
@@ -49,11 +73,13 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
             return await StartAsync(0);
         }
 
-        Task<HttpServer> StartAsync(int bindPort) => HttpServer.StartAsync(
-            new HostAndPort("127.0.0.1", bindPort),
-            () => cluster.Brokers.All(broker => broker.Node.IsReady),
-            cluster[1].Node,
-            loggers,
+        Task<HttpServer> StartAsync(int bindPort) => HttpApiServer.StartAsync(
+            new HttpApiHost(new HostAndPort("127.0.0.1", bindPort), () => ServingNode(cluster), loggers)
+            {
+                IsReady = () => cluster.Brokers.All(broker => broker.Node.IsReady),
+                MapRoutes = controls.Map,
+                Json = DevJson.Default,
+            },
             stop);
     }
 }

@@ -15,7 +15,7 @@ internal sealed class DevCommand : Command
 
     private readonly Option<ushort?> _httpPort = new("--http-port")
     {
-        Description = "Port for metrics and health checks [default: --port + 200, or a free port if that is in use]",
+        Description = "Port for the console, HTTP API and metrics [default: --port + 200, or else a free port]",
     };
 
     private readonly Option<DirectoryInfo?> _data = new("--data")
