@@ -1,0 +1,51 @@
+using Broker.Browser.Tests;
+using Broker.Client;
+using Microsoft.Playwright;
+using Xunit;
+
+[assembly: AssemblyFixture(typeof(ConsoleFixture))]
+[assembly: CollectionBehavior(CollectionBehavior.CollectionPerAssembly)]
+
+namespace Broker.Browser.Tests;
+
+/// <summary>One browser and one development cluster for all tests, which run one at a time.</summary>
+public sealed class ConsoleFixture : IAsyncLifetime
+{
+    private readonly DevProcess _dev = new();
+    private IPlaywright? _playwright;
+
+    public IBrowser Browser { get; private set; } = null!;
+
+    public string Address { get; private set; } = "";
+
+    public ClientOptions ClientOptions => ClientOptions.For($"127.0.0.1:{_dev.Port}");
+
+    public async ValueTask InitializeAsync()
+    {
+        _playwright = await Playwright.CreateAsync();
+        Browser = await _playwright.Chromium.LaunchAsync(new()
+        {
+            ExecutablePath = FindChromium(),
+            Args =
+            [
+                "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+                "--disable-component-update", "--disable-sync", "--no-proxy-server",
+                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+            ],
+        });
+        Assertions.SetDefaultExpectTimeout(30_000);
+        Address = await _dev.Address;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _dev.Dispose();
+        if (Browser is not null)
+            await Browser.CloseAsync();
+        _playwright?.Dispose();
+    }
+
+    private static string FindChromium() => Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator)
+        .Select(folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists)
+        ?? throw new InvalidOperationException("chromium is not on the PATH. Run scripts/test, which installs it.");
+}

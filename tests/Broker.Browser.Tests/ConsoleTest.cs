@@ -1,0 +1,117 @@
+using System.Collections.Concurrent;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Microsoft.Playwright;
+using Xunit;
+
+namespace Broker.Browser.Tests;
+
+/// <summary>
+/// Gives each test a new tab. A script error, a content security policy violation or a request to another origin
+/// fails the test.
+/// </summary>
+public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
+{
+    protected const string Markup = "<img src=x onerror=alert(1)><b>bold</b>";
+
+    private static readonly HttpClient Http = new();
+
+    protected static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    protected ConsoleFixture Fixture => fixture;
+
+    protected ConcurrentQueue<string> Violations { get; } = [];
+
+    protected string Address { get; set; } = fixture.Address;
+
+    protected IPage Page { get; private set; } = null!;
+
+    protected ILocator Main => Page.Locator("main");
+
+    protected ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
+
+    protected ILocator Rows => Main.Locator("tbody tr");
+
+    protected ILocator Records => Page.GetByTitle("Open record");
+
+    public async ValueTask InitializeAsync()
+    {
+        Page = await fixture.Browser.NewPageAsync(new()
+        {
+            ViewportSize = new() { Width = 1440, Height = 900 },
+            TimezoneId = "Asia/Tokyo",
+            ReducedMotion = ReducedMotion.Reduce,
+        });
+        Page.PageError += (_, error) => Violations.Enqueue(error);
+        Page.Request += (_, request) =>
+        {
+            if (!request.Url.StartsWith(Address, StringComparison.Ordinal))
+                Violations.Enqueue($"Outside request: {request.Url}");
+        };
+        await Page.AddInitScriptAsync(
+            "addEventListener('securitypolicyviolation', e => { throw new Error('CSP: ' + e.violatedDirective); })");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        TestContext.Current.TestOutputHelper?.WriteLine(await Page.Locator("body").InnerTextAsync());
+        await Page.CloseAsync();
+        await UntilAsync(async () => (await PostAsync("dev/heal"))["brokers"]!.AsArray()
+            .All(broker => (string?)broker!["state"] == "running"));
+        Assert.True(Violations.IsEmpty, string.Join('\n', Violations));
+    }
+
+    protected static ILocatorAssertions Expect(ILocator locator) => Assertions.Expect(locator);
+
+    protected static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        for (int attempt = 0; !await condition(); attempt++)
+        {
+            Assert.True(attempt < 600, "Timed out waiting for a condition.");
+            await Task.Delay(100, Token);
+        }
+    }
+
+    protected Task OpenAsync(string route) => Page.GotoAsync($"{Address}#{route}");
+
+    protected ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    protected ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
+
+    protected ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true }).Last;
+
+    protected ILocator Figure(string label) => Page.Locator($"dt:text-is('{label}') + dd");
+
+    protected Task CreateTopicAsync(string name, int partitions = 1) => PostAsync("topics", new { name, partitions });
+
+    protected Task ProduceAsync(string topic, params IEnumerable<object> records) =>
+        PostAsync($"topics/{topic}/records", new { records });
+
+    protected Task<JsonNode> PostAsync(string route, object? body = null) => SendAsync(HttpMethod.Post, route, body);
+
+    /// <summary>Calls the development cluster's API.</summary>
+    protected async Task<JsonNode> SendAsync(HttpMethod method, string route, object? body = null)
+    {
+        using var request = new HttpRequestMessage(method, $"{fixture.Address}api/v1/{route}");
+        request.Content = body is null ? null : JsonContent.Create(body);
+        using HttpResponseMessage response = await Http.SendAsync(request, Token);
+        string text = await response.Content.ReadAsStringAsync(Token);
+        Assert.True(response.IsSuccessStatusCode, text);
+        return text.Length == 0 ? new JsonObject() : JsonNode.Parse(text)!;
+    }
+
+    /// <summary>Saves the page in both themes, if <c>BROKER_SCREENSHOTS</c> names a directory.</summary>
+    protected async Task ScreenshotAsync(string name)
+    {
+        if (Environment.GetEnvironmentVariable("BROKER_SCREENSHOTS") is not { } directory)
+            return;
+
+        await Expect(Page.Locator(".loading")).ToHaveCountAsync(0);
+        foreach (ColorScheme scheme in (ColorScheme[])[ColorScheme.Dark, ColorScheme.Light])
+        {
+            await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
+            await Page.ScreenshotAsync(new() { Path = Path.Combine(directory, $"{name}-{scheme}.png") });
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using Broker.Client;
+using Broker.HttpApi;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Playwright;
+using Xunit;
+
+namespace Broker.Browser.Tests;
+
+public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixture)
+{
+    private const string Password = "viewer-pässword";
+
+    [Fact]
+    public async Task A_read_only_user_signs_in_reads_and_changes_nothing()
+    {
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await PrepareAsync(cluster, admin);
+        await using var server = await HttpApiServer.StartAsync(
+            new(new HostAndPort("127.0.0.1", 0), () => cluster[1].Node, NullLoggerFactory.Instance), Token);
+        Address = $"http://{server.BoundAddress}/";
+
+        await OpenAsync("/topics");
+        await SignInAsync("wrong");
+        await Expect(Page.GetByRole(AriaRole.Alert)).ToBeVisibleAsync();
+        await ScreenshotAsync("sign-in");
+        await SignInAsync(Password);
+        await ExpectRefusalAsync("Create topic", "Name", "mine");
+        await Expect(Page.GetByText("Development cluster")).ToHaveCountAsync(0);
+
+        await OpenAsync("/topics/ledger/configuration");
+        await ExpectRefusalAsync("Edit retention.ms", "Value", "1000");
+        await OpenAsync("/topics/ledger");
+        await ExpectRefusalAsync("Produce record", "Value", "second");
+        await ExpectRefusalAsync("Add partitions", "New total", "2");
+        await ExpectRefusalAsync("Delete topic", "Type its name to confirm", "ledger");
+
+        await Field("Start from").SelectOptionAsync("oldest");
+        await Expect(Records).ToHaveTextAsync(["first"]);
+        Assert.Single(Assert.Single(await admin.Admin.ListTopicsAsync(Token)).Partitions);
+        Assert.Empty(await admin.Admin.DescribeTopicConfigsAsync("ledger", Token));
+        await Button("Sign out").ClickAsync();
+        await Expect(Field("Password")).ToBeVisibleAsync();
+    }
+
+    private static async Task PrepareAsync(TestCluster cluster, BrokerClient admin)
+    {
+        await cluster.CreateTopicAsync("ledger", 1, Token);
+        await admin.Users.SetPasswordAsync("viewer", Password, token: Token);
+        await admin.Acls.CreateAsync(
+            [
+                new("User:viewer", AclOperation.Read, AclResourceType.Topic, "ledger"),
+                new("User:viewer", AclOperation.DescribeConfigs, AclResourceType.Topic, "ledger"),
+            ],
+            Token);
+        await using Producer producer = admin.CreateProducer();
+        await producer.SendAsync(new() { Topic = "ledger", Value = "first"u8.ToArray() }, Token);
+    }
+
+    private async Task SignInAsync(string password)
+    {
+        await Field("User name").FillAsync("viewer");
+        await Field("Password").FillAsync(password);
+        await Field("Password").PressAsync("Enter");
+    }
+
+    // The button is disabled, and the broker refuses the change even if it is enabled.
+    private async Task ExpectRefusalAsync(string button, string field, string value)
+    {
+        await Expect(Button(button)).ToBeDisabledAsync();
+        await Button(button).EvaluateAsync("button => { button.disabled = false; button.click(); }");
+        await Field(field).FillAsync(value);
+        IResponse response = await Page.RunAndWaitForResponseAsync(
+            () => Dialog.Locator("button.primary").PressAsync("Enter"), each => each.Request.Method != "GET");
+        Assert.Equal(403, response.Status);
+        await Expect(Dialog.GetByRole(AriaRole.Alert)).ToBeVisibleAsync();
+        await Page.Keyboard.PressAsync("Escape");
+    }
+}

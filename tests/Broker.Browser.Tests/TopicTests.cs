@@ -1,0 +1,80 @@
+using Broker.HttpApi;
+using Broker.Model;
+using Broker.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Playwright;
+using Xunit;
+
+namespace Broker.Browser.Tests;
+
+[Trait("Tier", "Full")]
+public sealed class TopicTests(ConsoleFixture fixture) : ConsoleTest(fixture)
+{
+    [Fact]
+    public async Task A_topic_is_configured_extended_and_deleted_after_confirmation()
+    {
+        await CreateTopicAsync("invoices");
+        await OpenAsync("/topics/invoices/configuration");
+        ILocator retention = Rows.Filter(new() { Has = Button("Edit retention.ms") });
+        await Button("Edit retention.ms").ClickAsync();
+        await Field("Value").FillAsync("soon");
+        await Button("Save").ClickAsync();
+        await Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("soon");
+        await ScreenshotAsync("invalid");
+        await Field("Value").FillAsync("3600000");
+        await Button("Save").ClickAsync();
+        await Expect(retention).ToContainTextAsync("3600000 (1 h)");
+        await ScreenshotAsync("configuration");
+        await Button("Reset retention.ms").ClickAsync();
+        await Button("Reset").ClickAsync();
+        await Expect(retention).ToContainTextAsync("Default");
+
+        await Button("Add partitions").ClickAsync();
+        await Field("New total").FillAsync("4");
+        await Button("Add").ClickAsync();
+        await Link("Partitions").ClickAsync();
+        await Expect(Rows).ToHaveCountAsync(4);
+        await ScreenshotAsync("partitions");
+
+        await Button("Delete topic").ClickAsync();
+        await Field("Type its name to confirm").FillAsync("invoice");
+        await Expect(Button("Delete")).ToBeDisabledAsync();
+        await Field("Type its name to confirm").FillAsync("invoices");
+        await Button("Delete").ClickAsync();
+        await Expect(Button("Create topic")).ToBeVisibleAsync();
+        await ScreenshotAsync("topics");
+        await OpenAsync("/topics/invoices");
+        await Expect(Main.GetByRole(AriaRole.Alert)).ToContainTextAsync("does not exist");
+    }
+
+    [Fact]
+    public async Task Ten_thousand_partitions_are_paged_searched_and_read()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await cluster.CreateTopicAsync("wide", 10_000, Token);
+        await using var client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer();
+        await producer.SendAsync(new() { Topic = "wide", Partition = 9876, Value = "far"u8.ToArray() }, Token);
+        await using var server = await HttpApiServer.StartAsync(
+            new(new HostAndPort("127.0.0.1", 0), () => cluster[1].Node, NullLoggerFactory.Instance), Token);
+        Address = $"http://{server.BoundAddress}/";
+
+        foreach (string route in (string[])["/topics/wide/partitions", "/raft"])
+        {
+            await OpenAsync(route);
+            await Expect(Main).ToContainTextAsync("1–50 of 10,000");
+            await Button("Next").ClickAsync();
+            await Expect(Link("wide-50")).ToBeVisibleAsync();
+            Assert.InRange(await Page.Locator("*").CountAsync(), 1, 2000);
+        }
+
+        await Field("Search partitions").FillAsync("wide-9876");
+        await Link("wide-9876").ClickAsync();
+        await Expect(Figure("High watermark")).ToHaveTextAsync("1");
+        await Link("Browse messages").ClickAsync();
+        await Expect(Records).ToHaveTextAsync(["far"]);
+        await Link("Overview").ClickAsync();
+        await Expect(Rows).ToContainTextAsync("10,000");
+        await Expect(Field("Health")).ToBeVisibleAsync();
+    }
+}
