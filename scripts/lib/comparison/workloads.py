@@ -17,7 +17,13 @@ from .deployment import UNBATCHED, Deployment
 from .rig import RECORD_BYTES, Figures, child, cpu_seconds, largest_resident_mib
 
 SMALL_BATCHES = "-X batch.size=16384"
-JAVA_DEFAULTS = f"-i {SMALL_BATCHES} -X max.in.flight=5 -X linger.ms=5 -X queue.buffering.max.kbytes=32768"
+JAVA_DEFAULTS = f"-i --spread {SMALL_BATCHES} -X max.in.flight=5 -X linger.ms=5 -X queue.buffering.max.kbytes=32768"
+
+
+def java_like(brokers: Deployment) -> Figures:
+    # Timed from the first acknowledgement: librdkafka waits up to a second or two before it requests a producer id.
+    result = brokers.produce(brokers.topic(12), 150_000, JAVA_DEFAULTS)
+    return {"msgs_s": result["msgs_s_after_first"], "cpu_us": result["cpu_us"]}
 
 
 def read(brokers: Deployment, partitions: int) -> Figures:
@@ -46,7 +52,7 @@ def end_to_end(brokers: Deployment) -> Figures:
     """From each record's scheduled send time to its arrival in each of three groups, after a second of warm-up."""
     rig, rate, partitions = brokers.rig, 1000, 12
     topic, seconds = brokers.topic(partitions, "groups"), 1 + rig.seconds(8)
-    files = [rig.folder / f"group-{group}" for group in range(3)]
+    files = [rig.folder / f"end-to-end-{group}" for group in range(3)]
     options = f"--subscribe -n {rate * seconds} --deadline {rig.timeout} -X enable.auto.commit=true"
     with contextlib.ExitStack() as stack:
         consumers = [stack.enter_context(child(
@@ -170,7 +176,7 @@ WORKLOADS: dict[str, Callable[[Deployment], Figures]] = {
     "bulk-12": lambda brokers: brokers.produce(brokers.topic(12), 800_000),
     "batch-16k": lambda brokers: brokers.produce(brokers.topic(12), 200_000, SMALL_BATCHES),
     "unbatched": lambda brokers: brokers.produce(brokers.topic(12), 60_000, UNBATCHED),
-    "java-like": lambda brokers: brokers.produce(brokers.topic(12), 150_000, JAVA_DEFAULTS),
+    "java-like": java_like,
     "paced-1": lambda brokers: brokers.paced(1, 1000),
     "paced-100": lambda brokers: brokers.paced(100, 2000),
     "read-1": lambda brokers: read(brokers, 1),

@@ -15,7 +15,7 @@ static atomic_long acked, failed;
 static _Atomic double command_at;
 static atomic_bool done;
 static volatile sig_atomic_t hurry;    // SIGUSR1: send the rest as fast as it goes
-static double last_ack, longest_gap, started;
+static double first_ack, last_ack, longest_gap, started;
 static struct { double at, length; } gaps[GAPS];
 static int gap_count;
 static struct latencies latencies;
@@ -43,7 +43,7 @@ void on_delivery(rd_kafka_t *client, const rd_kafka_message_t *message, void *op
         return;
     }
     double t = now();
-    acked++;
+    if (!acked++) first_ack = t;
     if (options.mode == PACED) latencies_add(&latencies, t - (started + id / (double)options.rate));
     note_gap(t);
     note_time(message->partition);
@@ -108,6 +108,7 @@ static void print_result(double seconds, double client_cpu, const double *broker
            options.idempotent ? "true" : "false", options.size, atomic_load(&acked), atomic_load(&failed), seconds,
            acked / seconds,
            acked * options.size / seconds / 1e6, acked ? client_cpu / acked * 1e6 : 0);
+    if (acked) printf(",\"msgs_s_after_first\":%.0f", acked / (started + seconds - first_ack));
     print_broker_cpu(broker_before, acked);
     if (options.mode == PACED) printf(",\"rate\":%ld,\"started\":%.6f", options.rate, started);
     latencies_print(&latencies);
