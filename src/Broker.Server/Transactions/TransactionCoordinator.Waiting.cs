@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Transactions.Rules;
+using Broker.Server.Transactions.Verifying;
 using Given = (Broker.Protocol.ErrorCode Error, Broker.Model.ProducerId Producer, short Epoch);
 
 namespace Broker.Server.Transactions;
@@ -17,6 +18,7 @@ internal sealed partial class TransactionCoordinator
     public static readonly TimeSpan ClientAddTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Settlements _settlements = new();
+    private readonly Dictionary<string, WaitingAdd> _waitingAdds = new(StringComparer.Ordinal);
 
     /// <summary>
     /// Gives a producer the id, and ends what another one had begun. Waits a little for what is being ended.
@@ -47,14 +49,51 @@ internal sealed partial class TransactionCoordinator
         TimeSpan? timeout = null)
     {
         long begun = _resources.Time.GetTimestamp();
-        ErrorCode error;
-        do
+        while (true)
         {
-            error = await DecideAsync(
+            ErrorCode error = await DecideAsync(
                 id, (state, now) => TransactionRules.Add(state, producer, epoch, partitions, now));
+            if (error != ErrorCode.ConcurrentTransactions)
+                return error;
+
+            var add = new WaitingAdd(producer, epoch, partitions);
+            bool isFirst;
+            lock (_gate)
+                isFirst = _waitingAdds.TryAdd(id, add);
+            bool isSettled = await SettlesAsync(id, begun, timeout);
+            lock (_gate)
+            {
+                if (isFirst)
+                    _waitingAdds.Remove(id);
+            }
+
+            if (add.Written is { } written)
+                return await written;
+            if (!isSettled)
+                return error;
         }
-        while (error == ErrorCode.ConcurrentTransactions && await SettlesAsync(id, begun, timeout));
-        return error;
+    }
+
+    // Under the lock, once all markers are written. A record holds the whole state of its id, so one record can
+    // complete a transaction and begin the next, which saves the waiting requests a round of flushes.
+    private Task<ErrorCode> CompleteAndBeginNextAsync(string id)
+    {
+        WaitingAdd? included = null;
+        Task<ErrorCode> written = DecideAsync(id, (state, now) =>
+        {
+            TransactionState next = TransactionRules.Complete(state!, now);
+            foreach (Admission asked in _admissions.Peek(id))
+                next = TransactionRules.Add(next, asked.Producer, asked.Epoch, [asked.Partition], now).Next ?? next;
+            if (_waitingAdds.TryGetValue(id, out WaitingAdd? add) && add.Written is null
+                && TransactionRules.Add(next, add.Producer, add.Epoch, add.Partitions, now).Next is { } begun)
+            {
+                (next, included) = (begun, add);
+            }
+
+            return TransactionDecision.Write(next);
+        });
+        included?.Written = written;
+        return written;
     }
 
     // False: it takes too long.

@@ -343,10 +343,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         {
             bool isDone = _term != term
                 || _table.Find(ended.Id) is not { IsEnding: true } state || state.Number != ended.Number;
-            return isDone
-                ? Task.FromResult(ErrorCode.None)
-                : DecideAsync(
-                    ended.Id, (state, now) => TransactionDecision.Write(TransactionRules.Complete(state!, now)));
+            return isDone ? Task.FromResult(ErrorCode.None) : CompleteAndBeginNextAsync(ended.Id);
         }
     }
 }

@@ -65,6 +65,36 @@ public sealed class TransactionCoordinatorTests : IDisposable
         Assert.Equal(Accounts(1), _bench.State!.Partitions);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task One_record_completes_a_transaction_and_begins_the_waiting_one(bool isImplicit, bool isFenced)
+    {
+        await _bench.InitAsync();
+        (ProducerId producer, short epoch) = await _bench.BeginAsync(partitions: 2);
+        long number = _bench.State!.Number;
+        await _bench.DoneAsync(_bench.Coordinator.EndAsync(Id, producer, epoch, commit: true));
+        await Eventually.HoldsAsync(() => _bench.Markers.Waiting == 1);
+        short used = (short)(isFenced ? epoch - 1 : epoch);
+        Task next = isImplicit
+            ? _bench.Coordinator.AdmitAsync(Id, producer, used, Accounts(1)[0])
+            : _bench.Coordinator.AddAsync(Id, producer, used, Accounts(1));
+
+        _bench.Markers.Answer(EndOutcome.Ended, EndOutcome.Ended);
+        await Eventually.HoldsAsync(() =>
+        {
+            _bench.Commit();
+            return !_bench.State.IsEnding;
+        });
+
+        Assert.Equal(isFenced ? TransactionStatus.CompleteCommit : TransactionStatus.Ongoing, _bench.State.Status);
+        Assert.Equal(Accounts(isFenced ? 0 : 1), _bench.State.Partitions);
+        Assert.Equal(!isFenced, _bench.State.Number > number);
+        await next;
+    }
+
     [Fact]
     public async Task A_client_that_adds_partitions_outlasts_slow_markers()
     {
