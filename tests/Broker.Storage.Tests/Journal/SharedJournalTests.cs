@@ -23,6 +23,15 @@ public sealed class SharedJournalTests
         bench.AssertSurvivesPowerLoss();
     }
 
+    // The seed decides whether the file system persists names in order.
+    [Fact]
+    public void A_new_journal_is_durable_before_its_first_use() => Assert.All(Enumerable.Range(1, 6), seed =>
+    {
+        using var bench = new JournalBench(seed);
+        bench.Round(100);
+        bench.AssertSurvivesPowerLoss();
+    });
+
     [Fact]
     public void Large_appends_bypass_the_journal()
     {
