@@ -108,7 +108,12 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             return NotLeader;
         ErrorCode error = replica.Find(call.Group, create: target.Start is not null, out SharePartition? share);
         if (share is null)
-            return new ShareStateResult(error);
+        {
+            // A deposed leader does not know whether its successor has state to delete.
+            bool isStale = error == ErrorCode.None && call.Replaces
+                && !await replica.Partition.Replica.ReadBarrierAsync(CancellationToken.None);
+            return isStale ? NotLeader : new ShareStateResult(error);
+        }
 
         if (!call.Replaces)
         {

@@ -119,13 +119,14 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         return false;
     }
 
-    private bool NeedsState()
+    public bool NeedsState()
     {
         using (share.Enter(out DeliveryMachine? machine))
             return machine is null && !share.IsClosed;
     }
 
-    private async Task<bool> InitializeAsync()
+    /// <summary>Creates the state from the offset reset config. Returns whether it is committed.</summary>
+    public async Task<bool> InitializeAsync()
     {
         // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
         (Offset stable, Offset end) = (share.Partition.LastStable, share.Partition.HighWatermark);

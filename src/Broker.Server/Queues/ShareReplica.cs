@@ -71,7 +71,9 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     }
 
     /// <summary>The first offset that retention must keep, because it is a pending dead letter.</summary>
-    public Offset? RetainedFrom() => Led().Min(led => led.FirstDeadLetter) is { } first ? new Offset(first) : null;
+    /// <remarks>Call it on the group's loop. A leader that is not ready keeps everything.</remarks>
+    public Offset? RetainedFrom() =>
+        (_term is null ? 0 : Led().Min(led => led.FirstDeadLetter)) is { } first ? new Offset(first) : null;
 
     public void StepDown()
     {

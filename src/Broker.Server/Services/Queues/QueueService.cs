@@ -158,6 +158,10 @@ internal sealed class QueueService(
         parts.ForEach(part => part.Share!.BeginFetch(round.Member, wait));
         try
         {
+            // All at once: with "latest", a partition that the fetch does not reach would skip further records.
+            if (parts.FindAll(static part => part.Share!.Reader.NeedsState()) is { Count: > 0 } added)
+                await Waiting.AllAsync(added.ConvertAll(static part => part.Share!.Reader.InitializeAsync()));
+
             for (bool hasWaited = false; !call.Cancellation.IsCancellationRequested; hasWaited = true)
             {
                 parts.ForEach(part => part.Share!.Partition.Watch(wait));

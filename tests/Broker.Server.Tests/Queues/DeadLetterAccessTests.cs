@@ -1,0 +1,61 @@
+using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Testing;
+using Xunit;
+using Configs = System.Collections.Generic.Dictionary<string, string?>;
+
+namespace Broker.Server.Tests.Queues;
+
+[Trait("Tier", "Default")]
+public sealed class DeadLetterAccessTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact(Timeout = 90_000)]
+    public async Task Dead_letters_wait_until_the_user_who_configured_them_may_read_the_source()
+    {
+        var options = new TestClusterOptions
+        {
+            Brokers = 1,
+            Settings = { ["authorizer.class.name"] = "StandardAuthorizer", ["super.users"] = "User:admin" },
+        };
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, Token);
+        await cluster.CreateTopicAsync("jobs", 1, Token);
+        await cluster.CreateTopicAsync("dead", 1, Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await admin.Users.SetPasswordAsync("alice", "secret", token: Token);
+        await GrantAsync(AclOperation.AlterConfigs, AclResourceType.Group, "workers");
+        await GrantAsync(AclOperation.Write, AclResourceType.Topic, "dead");
+        await using BrokerClient alice = BrokerClient.Create(
+            cluster.ClientOptions with { Sasl = new() { Username = "alice", Password = "secret" } });
+        await ConfigureAsync("errors.deadletterqueue.topic.name", "dead");
+        await ConfigureAsync("share.auto.offset.reset", "earliest");
+        await Assert.ThrowsAnyAsync<RequestException>(() => ConfigureAsync("errors.deadletterqueue.owner", ",admin"));
+
+        await using Producer producer = admin.CreateProducer();
+        await producer.SendAsync(new ProducerRecord { Topic = "jobs" }, Token);
+        await using var worker = admin.CreateQueueConsumer(new() { GroupId = "workers" });
+        worker.Subscribe("jobs", "dead");
+        await (await worker.ReceiveAsync(1, TimeSpan.FromMinutes(1), Token))[0].RejectAsync(Token);
+        while (!(await admin.Queues.ListOffsetsAsync("workers", Token)).Any(
+            progress => progress.DeadLetterError?.StartsWith("User:alice", StringComparison.Ordinal) == true))
+        {
+            await Task.Delay(20, Token);
+        }
+
+        await GrantAsync(AclOperation.Read, AclResourceType.Topic, "jobs");
+        var letter = (await worker.ReceiveAsync(1, TimeSpan.FromMinutes(1), Token))[0];
+        Assert.Equal("dead", letter.Partition.Topic);
+
+        // A record of the dead-letter topic is not copied into it again, so the backlog ends.
+        await letter.RejectAsync(Token);
+        while ((await admin.Queues.ListOffsetsAsync("workers", Token)).Any(progress => progress.Backlog != 0))
+            await Task.Delay(20, Token);
+
+        Task GrantAsync(AclOperation operation, AclResourceType type, string name) =>
+            admin.Acls.CreateAsync([new("User:alice", operation, type, name)], Token);
+
+        Task ConfigureAsync(string name, string value) =>
+            alice.Queues.ConfigureAsync("workers", new Configs { [name] = value }, Token);
+    }
+}
