@@ -31,6 +31,26 @@ public sealed class CommitTests
     }
 
     [Fact]
+    public void A_commit_sends_no_message_and_is_piggybacked_on_the_next_append()
+    {
+        var group = new Group(3);
+        Node leader = group.Elect(1);
+        for (int i = 0; i < 3; i++)
+        {
+            LogIndex committed = leader.Core.CommitIndex;
+            group.Delivered.Clear();
+            group.Propose(1);
+            group.Settle();
+
+            Assert.Equal(committed + 1, leader.Core.CommitIndex);
+            Assert.Equal(committed, group[2].Core.CommitIndex);
+            Assert.Equal(
+                [MessageKind.Append, MessageKind.Append, MessageKind.AppendReply, MessageKind.AppendReply],
+                group.Delivered.Select(message => message.Kind).Order());
+        }
+    }
+
+    [Fact]
     public void Section_6_4_A_leader_starts_its_term_with_an_entry_without_meaning()
     {
         var group = new Group(3);
