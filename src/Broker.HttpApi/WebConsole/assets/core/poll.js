@@ -39,6 +39,9 @@ export class Poll {
         Object.assign(this, result);
         redraw();
 
+        // Repeating rejected credentials would only fill the audit log.
+        if (statusOf(this.error) === 401) return;
+
         // A slow request is repeated less often, to limit the load on a large or struggling cluster.
         this.#repeat(signal, Math.max(this.#interval, Math.min(performance.now() - started, 5000)));
     }

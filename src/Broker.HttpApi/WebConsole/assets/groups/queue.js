@@ -2,40 +2,26 @@
 /** @import { Member } from "./members.js" */
 import { get, path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { compact, count, plural } from "../core/format.js";
+import { compact, count, duration } from "../core/format.js";
 import { historyOf, remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
-import { messageBrowser } from "../messages/browser.js";
 import { chart } from "../ui/chart.js";
 import { configEditor } from "../ui/configs.js";
-import { openForm } from "../ui/dialog.js";
-import { numberInput, optionalNumber } from "../ui/forms.js";
+import { confirmDeletion } from "../ui/dialog.js";
 import { LocalPages } from "../ui/paging.js";
-import { empty, loaded } from "../ui/states.js";
+import { empty, failure, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
-import { button, figures, heading, link, muted, needs, tabs, toast } from "../ui/widgets.js";
+import { button, figures, heading, link, muted, needs, tabs } from "../ui/widgets.js";
+import { deadLetters, redrive } from "./dead-letters.js";
 import { memberList, stateBadge } from "./members.js";
 
 /**
  * @typedef {{ state: string, backlog: ?number, deadLetterTopic: ?string, operations: string[], members: Member[],
- *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number }[] }} Queue
+ *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
+ *         delayed: ?number, oldestAgeMs: ?number, pendingDeadLetters: number, error: ?string }[] }} Queue
  */
 
 const TABS = { backlog: "Backlog", "dead-letters": "Dead letters", configuration: "Configuration" };
-
-/** @param {string} route */
-const redrive = route => openForm({
-    title: "Redrive dead letters",
-    fields: () => [
-        h("p", {}, "Sends the dead letters that were not redriven before back to their original topics."),
-        numberInput("Maximum records", "limit", { min: 1, value: 1000, required: true }),
-    ],
-    action: "Redrive",
-    submit: async ({ limit }) => {
-        const { redriven } = await send("POST", `${route}/redrive`, { limit: optionalNumber(limit) });
-        toast(`Redrove ${plural(redriven, "record")}`);
-    },
-});
 
 /** @param {string} route */
 function backlog(route) {
@@ -52,19 +38,12 @@ function backlog(route) {
                 numeric("Partition", each => each.partition),
                 numeric("Start offset", each => each.startOffset),
                 numeric("Backlog", each => each.backlog),
+                numeric("In flight", each => each.inFlight),
+                numeric("Delayed", each => each.delayed),
+                numeric("Pending dead letters", each => each.pendingDeadLetters),
+                ["Oldest", each => duration(each.oldestAgeMs), "number"],
             ])),
     ];
-}
-
-/** @param {AbortSignal} lifetime @param {string} route */
-function deadLetters(lifetime, route) {
-    /** @type {{ topic: string, view: () => Content } | undefined} */
-    let browser;
-    return (/** @type {Queue} */ { deadLetterTopic: topic }) => {
-        if (!topic) return empty("No dead-letter topic", link(`${route}/configuration`, "Configure one"));
-        if (browser?.topic !== topic) browser = { topic, view: messageBrowser(lifetime, topic) };
-        return browser.view();
-    };
 }
 
 /** @param {AbortSignal} lifetime @param {string} id @param {string} tab @returns {(queue: Queue) => Content} */
@@ -72,7 +51,7 @@ function openTab(lifetime, id, tab) {
     switch (tab) {
         case "backlog": return backlog(path`/queues/${id}`);
         case "dead-letters": return deadLetters(lifetime, path`/queues/${id}`);
-        case "configuration": return configEditor(lifetime, path`/groups/${id}/configs`);
+        case "configuration": return configEditor(lifetime, path`/groups/${id}/configs`, /^(share|errors)\./);
         default: return () => empty("Page not found");
     }
 }
@@ -87,20 +66,26 @@ export function queuePage(lifetime, id, tab = "backlog") {
         return queue;
     });
     const content = openTab(lifetime, id, tab);
+    const remove = () => confirmDeletion("queue", id, "Its delivery state is deleted.", async () => {
+        await send("DELETE", route);
+        location.hash = "/queues";
+    });
 
     return () => [
-        heading(id,
-            poll.data?.deadLetterTopic
+        heading(id, poll.data && [
+            poll.data.deadLetterTopic
                 && button("Redrive dead letters", () => redrive(route), needs(poll.data.operations, "Read")),
-            link("/queues", "Queues")),
+            button("Delete queue", remove, { class: "danger", ...needs(poll.data.operations, "Delete") }),
+        ], link("/queues", "Queues")),
         loaded(poll, queue => [
+            failure(queue.partitions.find(each => each.error)?.error),
             figures({
                 State: stateBadge(queue.state),
                 Backlog: count(queue.backlog),
                 Members: count(queue.members.length),
                 "Dead-letter topic": queue.deadLetterTopic
                     ? link(path`/topics/${queue.deadLetterTopic}`, queue.deadLetterTopic)
-                    : muted("None"),
+                    : muted("–"),
             }),
             tabs(route, TABS, tab),
             h("div.stack", {}, content(queue)),

@@ -1,4 +1,5 @@
 /** @import { Topic } from "../topics/topic.js" */
+/** @import { Column } from "../ui/table.js" */
 /** @import { Message } from "./record.js" */
 import { h, redraw } from "../core/dom.js";
 import { bytes, count, dateTime, plural } from "../core/format.js";
@@ -13,21 +14,21 @@ import { Search } from "./search.js";
 
 const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time", live: "Live tail" };
 
-/** @param {Message[]} messages */
-const messageTable = messages => table(messages, each => `${each.partition} ${each.offset}`, [
+/** @param {Message[]} messages @param {Column<Message>[]} extraColumns */
+const messageTable = (messages, extraColumns) => table(messages, each => `${each.partition} ${each.offset}`, [
     ["Time", each => dateTime(each.timestamp), "nowrap muted"],
     numeric("Partition", each => each.partition),
     numeric("Offset", each => each.offset),
     ["Key", each => preview(each.key), "mono clip key"],
     ["Value", each => h("button.cell", { title: "Open record", onclick: () => showMessage(each) }, preview(each.value)),
         "mono clip value"],
+    ...extraColumns,
     numeric("Headers", each => each.headers.length || null),
     ["Size", each => bytes(sizeOf(each)), "number muted"],
 ]);
 
 /** @param {Search} search */
-function results({ messages, state, error, filter, criteria }) {
-    if (messages.length > 0) return messageTable(messages);
+function placeholder({ state, error, filter, criteria }) {
     if (error) return null;
     if (state === "reading" || state === "connecting") return loading();
     if (state === "live") return empty("Waiting for records", "New records appear here as they are committed.");
@@ -45,8 +46,8 @@ const progress = search => h("div.row", {},
         ? button("Continue", () => search.resume())
         : search.state !== "done" && button("Pause", () => search.pause()));
 
-/** @param {AbortSignal} lifetime @param {string} name The topic. */
-export function messageBrowser(lifetime, name) {
+/** @param {AbortSignal} lifetime @param {string} name The topic. @param {Column<Message>[]} extraColumns */
+export function messageBrowser(lifetime, name, extraColumns = []) {
     let start = "newest";
     let search = new Search(lifetime, name, { start });
 
@@ -84,6 +85,6 @@ export function messageBrowser(lifetime, name) {
                 { class: "primary", ...needs(topic.operations, "Write") })),
         failure(search.error),
         progress(search),
-        results(search),
+        search.messages.length > 0 ? messageTable(search.messages, extraColumns) : placeholder(search),
     ];
 }

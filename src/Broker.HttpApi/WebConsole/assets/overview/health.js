@@ -18,7 +18,7 @@ const TONES = /** @type {const} */ ({
 /** @param {Problem} problem */
 const problemView = ({ severity, cause, remedy, topic, partition }) => h("li", {},
     badge(sentence(severity), TONES[severity]),
-    h("div", {}, h("p", {}, cause), h("p.muted", {}, remedy)),
+    h("div", {}, h("strong", {}, topic ? cause : sentence(cause)), remedy && h("p.muted", {}, `Remedy: ${remedy}`)),
     topic !== null && partition !== null && link(path`/raft/${topic}/${partition}`, "Raft group"));
 
 /** @param {Health} health */

@@ -12,7 +12,7 @@ export function timeline({ elections, time: now }, limit = elections.length) {
         key: term,
         title: `Term ${term}: broker ${leader}, elected at ${clock(time)}`,
         style: { ...brokerColor(leader), "flex-grow": Math.max(1, (elections[index - 1]?.time ?? now) - time) },
-    }, leader)).reverse());
+    }, h("span", {}, "Broker "), leader)).reverse());
 }
 
 /** @param {RaftGroup} group */

@@ -24,6 +24,11 @@ export const roleBadge = ({ role }) => badge(words(role), ROLE_TONES[role]);
 /** @param {RaftGroup} group */
 export function groupStatus({ leader, replicas, hibernating }) {
     if (leader === null) return badge("Unavailable", "bad");
+
+    // A hibernating leader may not notice that its followers are gone.
+    const voters = replicas.filter(({ role }) => role !== "learner" && role !== "observer");
+    const unreachable = voters.filter(({ role }) => role === "unreachable");
+    if (hibernating && 2 * unreachable.length >= voters.length) return badge("No quorum", "bad");
     if (replicas.some(replica => !replica.inSync)) return badge("Degraded", "warn");
     return hibernating ? badge("Hibernating") : badge("In sync", "good");
 }

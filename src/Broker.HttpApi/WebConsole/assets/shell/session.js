@@ -5,6 +5,7 @@ import { h } from "../core/dom.js";
 import { Poll } from "../core/poll.js";
 import { formView, openForm } from "../ui/dialog.js";
 import { input, select } from "../ui/forms.js";
+import { button } from "../ui/widgets.js";
 
 /** @typedef {{ principal: string, authenticated: boolean, broker: number, canCreateTopics: boolean }} Session */
 
@@ -44,4 +45,5 @@ export const signInPage = () => h("main.card.sign-in", {},
     h("p.muted", {}, hasCredentials()
         ? "Your credentials are no longer accepted. Sign in again."
         : "Use the same credentials as a Kafka client."),
-    inlineForm());
+    inlineForm(),
+    hasCredentials() && button("Forget credentials", signOut));

@@ -10,7 +10,10 @@ const THEME = "broker.theme";
 const { dataset } = document.documentElement;
 dataset.theme = localStorage.getItem(THEME) ?? "";
 
-const isDark = () => dataset.theme ? dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+const systemDark = matchMedia("(prefers-color-scheme: dark)");
+systemDark.onchange = redraw;
+
+const isDark = () => dataset.theme ? dataset.theme === "dark" : systemDark.matches;
 
 function switchTheme() {
     dataset.theme = isDark() ? "light" : "dark";

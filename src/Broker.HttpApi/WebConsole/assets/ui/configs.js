@@ -20,8 +20,8 @@ function readable({ name, value }) {
     return name.endsWith(".ms") ? ` (${duration(amount)})` : null;
 }
 
-/** The configuration of a topic or queue. @param {AbortSignal} lifetime @param {string} route */
-export function configEditor(lifetime, route) {
+/** @param {AbortSignal} lifetime @param {string} route @param {RegExp} names The settings to show. */
+export function configEditor(lifetime, route, names = /./) {
     /** @type {Poll<{ configs: Config[] }>} */
     const poll = new Poll(lifetime, 3000, signal => get(route, signal));
     let search = "";
@@ -66,7 +66,8 @@ export function configEditor(lifetime, route) {
             search = text.trim().toLowerCase();
             redraw();
         })),
-        loaded(poll, ({ configs }) =>
-            list(configs.filter(each => each.name.includes(search)), needs(operations, "AlterConfigs"))),
+        loaded(poll, ({ configs }) => list(
+            configs.filter(({ name }) => names.test(name) && name.includes(search)),
+            needs(operations, "AlterConfigs"))),
     ];
 }
