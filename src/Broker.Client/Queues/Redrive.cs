@@ -92,9 +92,8 @@ internal sealed class Redrive(
     private static bool IsOriginal(KeyValuePair<string, byte[]?> header) =>
         !header.Key.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal);
 
-    /// <summary>Written with <c>errors.deadletterqueue.copy.record.enable=false</c>.</summary>
     private static bool IsOriginOnly(ConsumedRecord<byte[], byte[]> record) =>
-        record is { HasKey: false, IsTombstone: true } && !record.Headers.Any(IsOriginal);
+        record.Headers.Any(header => header.Key == QueueHeaders.DeadLetterOmitted);
 
     private async Task AddAsync(ConsumedRecord<byte[], byte[]> record, DeadLetter origin, CancellationToken token)
     {

@@ -124,9 +124,11 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
         // Disabled renewal has no error code of its own.
         ErrorCode.InvalidRecordState when message?.Contains("enable", StringComparison.Ordinal) == true =>
             AckResult.Refused,
-        ErrorCode.InvalidRecordState => AckResult.LockLost,
-        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.InvalidRequest
-            or ErrorCode.UnsupportedVersion => AckResult.Refused,
+
+        // A new leader finds offsets that it has not delivered yet invalid.
+        ErrorCode.InvalidRecordState or ErrorCode.InvalidRequest => AckResult.LockLost,
+        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.UnsupportedVersion =>
+            AckResult.Refused,
         _ => AckResult.Unknown,
     };
 
@@ -134,9 +136,11 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     {
         record.Complete(result);
 
-        // A fetch just before this acknowledgement may have acquired the offset again. That lock is gone too.
+        // A fetch just before this acknowledgement may have acquired the offset again. If the record is finished, that
+        // lock is gone too. After a release it may be good: a long poll can acquire what a later request releases.
+        bool isFinished = result == AckResult.Confirmed && record.Type != AckType.Release;
         if (_held.TryGetValue(record.First, out RecordLock? current)
-            && (current == record || (result == AckResult.Confirmed && !current.IsSent)))
+            && (current == record || (isFinished && !current.IsSent)))
         {
             _held.Remove(record.First);
             current.Complete(AckResult.LockLost);

@@ -1,6 +1,5 @@
 using Broker.Client.Connections;
 using Broker.Client.Metadata;
-using Broker.Client.Telemetry;
 using Broker.Model;
 using Broker.Protocol;
 
@@ -134,8 +133,11 @@ internal sealed class ShareFetcher(
             try
             {
                 ClusterSnapshot cluster = await metadata.RefreshAsync(topics, default).ConfigureAwait(false);
-                foreach (string topic in topics.Where(cluster.Errors.ContainsKey))
-                    options.CreateLogger().WaitingForTopic(topic, ErrorText.MessageFor(cluster.Errors[topic]));
+                lock (state.Lock)
+                {
+                    foreach (string topic in topics.Where(cluster.Errors.ContainsKey))
+                        state.Warn($"finding topic '{topic}'", ErrorText.MessageFor(cluster.Errors[topic]));
+                }
             }
             catch (Exception e) when (e is UnreachableException or RequestException or ObjectDisposedException)
             {

@@ -53,7 +53,13 @@ internal sealed class ShareSession(
         foreach (Call call in _calls.Where(call => call.Result is null))
         {
             call.Result = call.Start();
-            call.Result.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(state.Signal.Set);
+            _ = SignalAsync(call.Result);
+        }
+
+        async Task SignalAsync(Task result)
+        {
+            await result.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            state.Signal.Set();
         }
     }
 
@@ -213,6 +219,8 @@ internal sealed class ShareSession(
                 partition.Add(record);
             }
 
+            if (metadata.Current.AddressOfLeader(partition.Name) is { } leader && leader != address)
+                partition.LoseLocks();
             if (corruption is not null)
                 state.Fail(corruption);
             if (data.ErrorCode == ErrorCode.None)
