@@ -11,6 +11,7 @@ public sealed class PerfCommandTests(CliFixture cli)
 
     [Theory]
     [InlineData("perf-groups")]
+    [InlineData("perf-queues --queue")]
     public async Task Every_group_receives_every_record(string target)
     {
         JsonNode run = await RunAsync($"end-to-end {target} -p 2 -n 900 -s 100 --groups 2 --compression lz4 --keys 9");

@@ -1,0 +1,35 @@
+using System.Text.Json.Nodes;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Queues;
+
+[Trait("Tier", "Default")]
+public sealed class QueueCommandTests(CliFixture cli)
+{
+    [Fact]
+    public async Task A_rejected_record_is_redriven_and_the_group_commands_handle_the_queue()
+    {
+        (string jobs, string dead) = (await cli.NewTopicAsync(), await cli.NewTopicAsync());
+        (await cli.PipeAsync("a\nb\nc\n", "produce", jobs)).Success();
+        await RunAsync($"queue configure q -c errors.deadletterqueue.topic.name={dead}");
+
+        Assert.Equal("a\n", await RunAsync($"queue consume {jobs} -g q --from earliest -n 1 --ack reject"));
+        Assert.Equal("a\n", await RunAsync($"consume {dead} --from earliest -n 1"));
+        Assert.Equal(2, (int)(await JsonAsync("group describe q"))["backlog"]!);
+        Assert.Equal(1, (int)(await JsonAsync("queue redrive q"))["redriven"]!);
+        Assert.Equal("b\nc\na\n", await RunAsync($"queue consume {jobs} -g q --until-empty"));
+        Assert.Matches($@"q\s+Empty\s+0\s+0\s+0\s+0\s+-\s+{jobs}", await RunAsync("queue list"));
+
+        await RunAsync($"group reset q -t {jobs} --to 1");
+        JsonNode again = await JsonAsync($"queue consume {jobs} -g q -n 1");
+        Assert.Equal(("b", 1), ((string?)again["value"], (int)again["deliveryCount"]!));
+        await RunAsync("queue delete q");
+        CliResult gone = await cli.RunAsync("queue", "describe", "q");
+        Assert.Contains("GROUP_ID_NOT_FOUND", gone.Error);
+        Assert.Equal(1, gone.Code);
+    }
+
+    private async Task<string> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Success();
+
+    private async Task<JsonNode> JsonAsync(string line) => JsonNode.Parse(await RunAsync($"{line} --format json"))!;
+}

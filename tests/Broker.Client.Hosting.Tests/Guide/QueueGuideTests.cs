@@ -1,0 +1,110 @@
+using System.Text;
+using Broker.Client.Queues;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+using static Broker.Client.Hosting.Tests.Scenario;
+
+namespace Broker.Client.Hosting.Tests.Guide;
+
+[Trait("Tier", "Default")]
+public sealed class QueueGuideTests
+{
+    [Fact]
+    public async Task The_guide_rejects_a_job_and_handles_it_after_a_redrive()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.Cluster.CreateTopicAsync("jobs", 1, Token);
+        await test.Cluster.CreateTopicAsync("done", 1, Token);
+        Dictionary<string, string?> configs = new()
+        {
+            ["share.auto.offset.reset"] = "earliest",
+            ["errors.deadletterqueue.topic.name"] = "dead",
+        };
+        await test.Client.Queues.ConfigureAsync("workers", configs, Token);
+        await using var producer = test.Client.CreateProducer<string, string>();
+        await ScheduleAsync(producer, Token);
+        await producer.SendAsync("jobs", null, "resize", Token);
+
+        using CancellationTokenSource stop = new();
+        Task working = WorkAsync(test.Client, _ => throw new FormatException(), stop.Token);
+        await Until(async () => await test.DeadLettersAsync() is [_]);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);
+        Assert.Equal(1, await RedriveAsync(test.Client, (await test.DeadLettersAsync())[0], Token));
+
+        using IHost host = BuildHost(test.Cluster.BootstrapServers);
+        await host.StartAsync(Token);
+        await using var done = test.Client.CreateConsumer<string, string>(new() { GroupId = "check" });
+        done.Subscribe("done");
+        Assert.Equal("resize", (await done.ReadAsync(Token).FirstAsync(Token)).Value);
+        await host.StopAsync(Token);
+        Assert.Equal(1, (await test.Client.Queues.ListOffsetsAsync("workers", Token)).Single().Delayed);
+    }
+
+    private static async Task WorkAsync(BrokerClient client, Func<string, Task> process, CancellationToken token)
+    {
+        // <snippet>
+        await using var queue = client.CreateQueueConsumer<string, string>(new() { GroupId = "workers" });
+        queue.Subscribe("jobs");
+        await foreach (var job in queue.ReadAsync(token))
+        {
+            try
+            {
+                await process(job.Value);
+                job.Accept();
+            }
+            catch (Exception error) when (error is FormatException or RecordDeserializationException)
+            {
+                job.Reject();
+            }
+            catch (IOException)
+            {
+                job.Release();
+            }
+        }
+        // </snippet>
+    }
+
+    private static IHost BuildHost(string servers)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        string json = GuideTests.Blocks("queues.md", "json").Single()
+            .Replace("localhost:9092", servers, StringComparison.Ordinal);
+        builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(json)));
+        // <snippet>
+        builder.Services.AddBroker(builder.Configuration.GetSection("Broker"))
+            .AddProducer<string, string>()
+            .AddQueueHandler<string, string, JobHandler>(topic: "jobs", group: "workers");
+        // </snippet>
+        return builder.Build();
+    }
+
+    // <snippet>
+    public sealed class JobHandler(IBrokerProducer<string, string> results) : IQueueHandler<string, string>
+    {
+        public Task HandleAsync(QueueRecord<string, string> record, CancellationToken token) =>
+            results.SendAsync("done", record.Key, record.Value, token);
+    }
+    // </snippet>
+
+    private static async Task ScheduleAsync(IBrokerProducer<string, string> producer, CancellationToken token)
+    {
+        // <snippet>
+        ProducerRecord<string, string> job = new("jobs", "alice", "send a reminder");
+        await producer.SendAsync(job.WithDelay(TimeSpan.FromHours(1)).WithTimeToLive(TimeSpan.FromDays(1)), token);
+        // </snippet>
+    }
+
+    private static async Task<long> RedriveAsync(
+        BrokerClient client, ConsumedRecord<string, byte[]> record, CancellationToken token)
+    {
+        // <snippet>
+        if (DeadLetter.From(record.Headers) is { } origin)
+            Console.WriteLine($"{origin.Partition} at {origin.Offset}: {origin.Reason}");
+
+        RedriveResult result = await client.Queues.RedriveAsync("workers", new() { MaxRecords = 100 }, token);
+        // </snippet>
+        return result.Redriven;
+    }
+}
