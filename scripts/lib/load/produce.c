@@ -73,7 +73,7 @@ static void sleep_until(double at) {
     while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &t, NULL) == EINTR && !hurry) {}
 }
 
-static void submit(rd_kafka_topic_t *topic, int partitions, long id, char *body) {
+static void submit(rd_kafka_t *client, rd_kafka_topic_t *topic, int partitions, long id, char *body) {
     char key[17];
     size_t key_length = 0;
     write_content(id, body);
@@ -84,6 +84,7 @@ static void submit(rd_kafka_topic_t *topic, int partitions, long id, char *body)
         rd_kafka_resp_err_t code = rd_kafka_last_error();
         if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL) fail("record %ld: %s", id, rd_kafka_err2str(code));
         sleep_until(now() + 0.002);
+        if (options.transaction) rd_kafka_poll(client, 0);
         run_command();
         if (now() - started > options.deadline)
             fail("timed out after %ld s: %ld acknowledged", options.deadline, atomic_load(&acked));
@@ -135,13 +136,14 @@ int produce(void) {
     take_broker_cpu(before);
     started = now();
     signal(SIGUSR1, on_hurry);
-    pthread_t answers;
-    if (pthread_create(&answers, NULL, take_answers, client)) fail("no thread");
+    // A commit polls for its own delivery reports, and would sleep for 10 ms if another thread took them.
+    pthread_t answers = 0;
+    if (!options.transaction && pthread_create(&answers, NULL, take_answers, client)) fail("no thread");
     for (long id = 0; id < options.records; id++) {
         if (options.mode == PACED && !hurry) sleep_until(started + id / (double)options.rate);
         run_command();
         turn_transaction(client, id);
-        submit(topic, partitions, id, body);
+        submit(client, topic, partitions, id, body);
     }
     turn_transaction(client, options.records);
     while (acked + failed < options.records && now() - started < options.deadline) {
@@ -150,7 +152,7 @@ int produce(void) {
     }
     double seconds = now() - started;
     done = true;
-    pthread_join(answers, NULL);
+    if (!options.transaction) pthread_join(answers, NULL);
     print_result(seconds, own_cpu() - cpu, before);
     if (acked_file) fclose(acked_file);
     long unknown = options.records - acked - failed;
