@@ -1,8 +1,10 @@
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Broker.Client.Queues;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.Queues;
 using Broker.HttpApi.Records;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
@@ -46,6 +48,12 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(NewPassword))]
 [JsonSerializable(typeof(Page<Acl>))]
 [JsonSerializable(typeof(AclList))]
+[JsonSerializable(typeof(QueueInfo))]
+[JsonSerializable(typeof(ReceiveRequest))]
+[JsonSerializable(typeof(ReceiveResult))]
+[JsonSerializable(typeof(AcknowledgeRequest))]
+[JsonSerializable(typeof(RedriveRequest))]
+[JsonSerializable(typeof(RedriveResult))]
 internal sealed partial class ApiJson : JsonSerializerContext
 {
     /// <summary>With the server's options, which do not escape quotes and non-ASCII letters.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Broker.HttpApi.Endpoints;
+using Broker.HttpApi.Queues;
 using Broker.HttpApi.RaftState;
 using Broker.HttpApi.Records;
 using Broker.HttpApi.Statistics;
@@ -34,6 +35,7 @@ internal static class ApiRoutes
         ReadEndpoints.Map(api);
         ConfigEndpoints.Map(api);
         GroupEndpoints.Map(api);
+        QueueEndpoints.Map(api);
         ReassignmentEndpoints.Map(api);
         UserEndpoints.Map(api);
         AclEndpoints.Map(api);

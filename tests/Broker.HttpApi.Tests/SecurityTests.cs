@@ -89,7 +89,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         foreach ((string line, string? body) in await RoutesAsync())
         {
             Reply reply = await nobody.SendAsync(line.Replace("walk", "secret"), body);
-            Assert.True(reply.Status == 403 || !(line.Contains("walk") || reply.Text.Contains("secret")), line + reply);
+            Assert.True(reply.Status == 403 || !(line.Contains("walk") || reply.Text.Contains("secret")), line);
         }
     }
 

@@ -11,10 +11,13 @@ internal static class KafkaErrors
     public const string UnavailableRemedy =
         "See /api/v1/health, or use another broker. Before repeating a change, check whether it took effect.";
 
-    public static ProblemException Of(ErrorCode code, string? detail)
+    public static ProblemException Of(ErrorCode code, string? detail, IReadOnlyList<ItemResult>? results = null)
     {
         (int status, string remedy) = Classify(code);
-        return new ProblemException(status, ErrorText.NameOf(code), detail ?? ErrorText.MessageFor(code), remedy);
+        return new ProblemException(status, ErrorText.NameOf(code), detail ?? ErrorText.MessageFor(code), remedy)
+        {
+            Results = results,
+        };
     }
 
     private static (int Status, string Remedy) Classify(ErrorCode code) => code switch

@@ -84,7 +84,8 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
             int values = json.Count((byte)',');
             if (!hasRecords || values > MaxValues)
                 values = CountValues(json, hasRecords);
-            call.Reserve((long)values * BytesPerValue);
+            call.ReleaseMemory();
+            call.Reserve(((long)MemoryFactor * json.Length) + ((long)values * BytesPerValue));
             return JsonSerializer.Deserialize(json, type) ?? throw new JsonException(null, "$", 0, 0);
         }
         catch (JsonException failure)

@@ -5,7 +5,7 @@ using Broker.Protocol.Records;
 namespace Broker.HttpApi.Records;
 
 /// <summary>A record in a response.</summary>
-internal sealed record RecordInfo(int Partition, long Offset, long Timestamp)
+internal record RecordInfo(int Partition, long Offset, long Timestamp)
 {
     private const int ObjectBytes = 96;
 
@@ -19,9 +19,14 @@ internal sealed record RecordInfo(int Partition, long Offset, long Timestamp)
 
     public required IReadOnlyList<HeaderInfo> Headers { get; init; }
 
-    /// <summary>The memory of the decoded record.</summary>
-    public static long SizeOf(in RecordView view) =>
-        view.Key.Length + view.Value.Length + view.HeaderBytes.Length + ((view.HeaderCount + 1L) * ObjectBytes);
+    /// <summary>Reserves memory for a copy of the record and its JSON, and returns its approximate size.</summary>
+    public static long Reserve(ApiCall call, in RecordView view)
+    {
+        long size = ((view.HeaderCount + 1L) * ObjectBytes) + view.HeaderBytes.Length;
+        size += view.Key.Length + view.Value.Length;
+        call.Reserve(3 * size);
+        return size;
+    }
 
     /// <summary>The JSON encoding applies to values only.</summary>
     public static RecordInfo Of(int partition, in FetchedRecord record, PayloadEncoding encoding)

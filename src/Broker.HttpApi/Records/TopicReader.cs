@@ -132,10 +132,7 @@ internal sealed class TopicReader(
                     return;
                 }
 
-                // The copy, and its JSON in the response buffer.
-                long size = RecordInfo.SizeOf(record.View);
-                call.Reserve(3 * size);
-                _bytes += size;
+                _bytes += RecordInfo.Reserve(call, record.View);
                 _records.Add(RecordInfo.Of(partition, record, encoding));
             }
 

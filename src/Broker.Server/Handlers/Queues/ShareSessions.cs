@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Security;
+using Broker.Server.Services;
 using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Handlers.Queues;
@@ -28,6 +29,11 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
         session = null;
         if (Check(call, group, member) is { } refusal)
             return refusal;
+        if (call.Listener == BrokerAddresses.TunnelListener)
+        {
+            session = new Session((group!, member!), call.Principal, []) { IsTransient = true };
+            return default;
+        }
 
         lock (_gate)
         {
@@ -65,6 +71,8 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
     /// <summary>Returns the partitions to fetch, or null after closing a session that grew too large.</summary>
     public PartitionId[]? Update(Session session, IEnumerable<PartitionId> added, IEnumerable<PartitionId> forgotten)
     {
+        if (session.IsTransient)
+            return [.. added];
         lock (_gate)
         {
             if (!IsOpen(session))
@@ -84,6 +92,8 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
     /// <summary>Notes where the member holds records. Returns false, and releases them, if it has left.</summary>
     public bool Delivered(Session session, ShareRound round)
     {
+        if (session.IsTransient)
+            return true;
         PartitionId[] partitions = [.. round.Parts.Where(part => part.Delivery.Ranges.Count > 0)
             .Select(part => new PartitionId(part.Wanted.Id, part.Index))];
         lock (_gate)
@@ -125,6 +135,9 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
         public (string Group, string Member) Key => key;
 
         public Principal Principal => principal;
+
+        /// <summary>Lasts one request: an HTTP caller's locks outlive its connection, until they time out.</summary>
+        public bool IsTransient { get; init; }
 
         public SortedSet<PartitionId> Partitions { get; } = [];
 

@@ -1,0 +1,142 @@
+using System.ComponentModel;
+using Broker.Client.Queues;
+using Broker.HttpApi.Endpoints;
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.Records;
+using Broker.Model.Acls;
+using Broker.Model.Quotas;
+using Broker.Protocol;
+using Broker.Server.Security;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Routing;
+
+namespace Broker.HttpApi.Queues;
+
+/// <summary>Work queues, which are share groups.</summary>
+internal static class QueueEndpoints
+{
+    private const int MaxRecords = 1000;
+
+    /// <summary>A redrive's fetched records, its current transaction, and their copy in the producer.</summary>
+    private const int RedriveBytes = 32 << 20;
+
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        RouteGroupBuilder queues = api.MapGroup("").WithTags("Queues");
+        queues.MapGet("/queues", ListAsync).WithName("listQueues").WithSummary("List share groups");
+        queues.MapGet("/queues/{group}", DescribeAsync).WithName("getQueue").WithSummary("Describe the backlog");
+        queues.MapDelete("/queues/{group}", DeleteAsync)
+            .WithName("deleteQueue").WithSummary("Delete a share group without members, and its delivery state");
+        queues.MapPost("/queues/{group}/receive", ReceiveAsync).Accepts<ReceiveRequest>(JsonBody.MediaType)
+            .WithName("receive").WithSummary("Lock and return records, optionally waiting for them");
+        queues.MapPost("/queues/{group}/acknowledge", AcknowledgeAsync).Accepts<AcknowledgeRequest>(JsonBody.MediaType)
+            .WithName("acknowledge").WithSummary("Accept, release or reject records, or renew their locks");
+        queues.MapPost("/queues/{group}/redrive", RedriveAsync).Accepts<RedriveRequest>(JsonBody.MediaType)
+            .WithName("redrive").WithSummary("Send dead letters back to their topics");
+    }
+
+    internal static Task<GroupPage> ListAsync(ApiCall call, string? search, string? after, int? limit) =>
+        GroupEndpoints.ListAsync(call, isShare: true, search, after, limit);
+
+    internal static async Task<QueueInfo> DescribeAsync(ApiCall call, string group)
+    {
+        QueueDescription queue = await call.Client.Queues.DescribeAsync(group, call.Token);
+        string[] operations = call.OperationsOn(Resource.Group(group));
+        string? deadLetters = operations.Contains(nameof(AclOperation.DescribeConfigs))
+            ? call.Services.Options.Groups.Share.For(group, call.Services.Cluster.Image).DeadLetterTopic
+            : null;
+        bool isKnown = queue.Partitions.All(each => each.Error is null);
+        return new QueueInfo(
+            queue.Id, queue.State, isKnown ? queue.Partitions.Sum(each => each.Backlog) : null, deadLetters, operations,
+            [.. queue.Members.Select(GroupMemberInfo.Of)], [.. queue.Partitions.Select(QueuePartition.Of)]);
+    }
+
+    internal static async Task<NoContent> DeleteAsync(ApiCall call, string group)
+    {
+        call.Require(AclOperation.Delete, Resource.Group(group));
+        await call.Client.Queues.DeleteAsync(group, call.Token);
+        return TypedResults.NoContent();
+    }
+
+    internal static async Task<ReceiveResult> ReceiveAsync(ApiCall call, string group)
+    {
+        call.Require(AclOperation.Read, Resource.Group(group));
+        call.RequireQuota(ClientQuota.ConsumerByteRate);
+        ReceiveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.ReceiveRequest);
+        int waitMs = Inputs.InRange("waitMs", request.WaitMs, 0, ReadEndpoints.MaxWaitMs);
+        var receiver = new QueueReceiver(
+            call, group, request.Topic, Inputs.InRange("limit", request.Limit, 1, MaxRecords),
+            Inputs.Choice<PayloadEncoding>("encoding", request.Encoding)!.Value);
+        await call.RequireTopicAsync(request.Topic, AclOperation.Read);
+        (ErrorCode code, string? message) =
+            await call.Services.ShareGroupService.RegisterAsync(call.Context, group, request.Topic);
+        return code == ErrorCode.None
+            ? await receiver.ReceiveAsync(TimeSpan.FromMilliseconds(waitMs))
+            : throw KafkaErrors.Of(code, message);
+    }
+
+    internal static async Task<NoContent> AcknowledgeAsync(ApiCall call, string group)
+    {
+        call.Require(AclOperation.Read, Resource.Group(group));
+        AcknowledgeRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.AcknowledgeRequest);
+        await new QueueAcknowledger(call, group, Inputs.Choice<Outcome>("outcome", request.Outcome)!.Value)
+            .AcknowledgeAsync([.. Inputs.Items("receipts", request.Receipts, MaxRecords).Select(Receipt.Parse)]);
+        return TypedResults.NoContent();
+    }
+
+    internal static async Task<RedriveResult> RedriveAsync(ApiCall call, string group)
+    {
+        if (string.IsNullOrWhiteSpace(group))
+            throw Inputs.Invalid("a queue", group, "a name that is not blank");
+        RedriveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.RedriveRequest);
+        if (!request.DryRun)
+            call.Require(AclOperation.Write, Resource.TransactionalId($"{group}.redrive"));
+        var options = new RedriveOptions
+        {
+            MaxRecords = request.Limit is { } limit ? Inputs.InRange("limit", limit, 1, long.MaxValue) : null,
+            TargetTopic = request.TargetTopic,
+            DryRun = request.DryRun,
+        };
+        call.ReleaseMemory();
+        call.Reserve(RedriveBytes);
+
+        // Before it runs, because a redrive that fails or is cancelled may have moved records.
+        if (!request.DryRun)
+            call.Services.Audit.Changed(call.Context, "StartRedrive", $"{Resource.Group(group)}");
+        return await call.Client.Queues.RedriveAsync(group, options, call.Token);
+    }
+}
+
+internal sealed record ReceiveRequest(
+    string Topic, [property: Description("1 to 1000.")] int Limit = 1,
+    [property: Description("0 to 60000.")] int WaitMs = 0,
+    [property: Description("text, json or base64.")] string Encoding = "text");
+
+internal sealed record AcknowledgeRequest(
+    IReadOnlyList<string> Receipts,
+    [property: Description("accept, release, reject or renew.")] string Outcome = "accept");
+
+internal sealed record RedriveRequest(long? Limit = null, string? TargetTopic = null, bool DryRun = false);
+
+internal sealed record QueueInfo(
+    string Id, string State, long? Backlog, string? DeadLetterTopic, IReadOnlyList<string> Operations,
+    IReadOnlyList<GroupMemberInfo> Members, IReadOnlyList<QueuePartition> Partitions);
+
+internal sealed record QueuePartition(
+    string Topic, int Partition, long? StartOffset, long? Backlog, long? InFlight, long? Delayed, long? OldestAgeMs)
+{
+    public required long PendingDeadLetters { get; init; }
+
+    public required string? Error { get; init; }
+
+    public static QueuePartition Of(QueueProgress each) => new(
+        each.Partition.Topic, each.Partition.Partition, each.StartOffset?.Value, each.Backlog, each.InFlight,
+        each.Delayed, (long?)each.OldestAge?.TotalMilliseconds)
+    {
+        PendingDeadLetters = each.PendingDeadLetters,
+        Error = each.Error ?? each.DeadLetterError,
+    };
+}

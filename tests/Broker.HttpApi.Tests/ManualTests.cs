@@ -1,0 +1,62 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+
+namespace Broker.HttpApi.Tests;
+
+/// <summary>Runs the shell examples of docs/http-api.md. A line that starts with "# " is expected output.</summary>
+[Trait("Tier", "Default")]
+public sealed class ManualTests
+{
+    private const string DevAddress = "http://127.0.0.1:9292/api/v1";
+    private const string SecureAddress = "https://broker1:8080/api/v1";
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_curl_examples_print_what_the_page_shows(bool isSecure)
+    {
+        await using ApiCluster cluster = isSecure ? new SecureApiCluster() : new ApiCluster();
+        await cluster.InitializeAsync();
+        string page = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "http-api.md"), Token);
+        string script = string.Concat(Regex.Matches(page, "(?s)```sh\n(.*?)```").Select(block => block.Groups[1].Value)
+            .Where(block => block.Contains(SecureAddress) == isSecure));
+        string address = isSecure ? SecureAddress : DevAddress;
+        Assert.Equal([address], Regex.Matches(script, @"https?://\S+").Select(url => url.Value));
+        script = script.Replace(address, $"{cluster.Api.Http.BaseAddress}".TrimEnd('/'))
+            .Replace("ca.crt", cluster.Cluster.Security?.Authority.CertificateFile);
+
+        string output = await RunAsync(script, cluster.Cluster.Security?.Admin.Password);
+
+        Assert.Equal(Regex.Count(script, "\"remedy\""), Regex.Count(output, "\"remedy\""));
+        IEnumerable<string> shown =
+            Regex.Matches(script, "(?m)^# (.*)").SelectMany(m => m.Groups[1].Value.Split("..."));
+        foreach (string text in shown)
+        {
+            Assert.True(output.Contains(text), $"Expected {text} in {output}");
+            output = output[(output.IndexOf(text, StringComparison.Ordinal) + text.Length)..];
+        }
+    }
+
+    private static async Task<string> RunAsync(string script, string? password)
+    {
+        // The live tail never ends by itself, so it is closed after its first event.
+        const string Curl = """
+            curl() {
+                [ "$1" = -N ] || { command curl -sS -m 90 "$@"; return; }
+                exec 3< <(exec curl -sS -m 90 "$@")
+                head -n 3 <&3
+                kill $!
+            }
+
+            """;
+        using Process shell = Process.Start(new ProcessStartInfo("bash", ["-euc", Curl + script])
+        {
+            RedirectStandardOutput = true,
+            Environment = { ["ADMIN_PASSWORD"] = password, ["no_proxy"] = "127.0.0.1" },
+        })!;
+        string output = await shell.StandardOutput.ReadToEndAsync(Token);
+        await shell.WaitForExitAsync(Token);
+        Assert.True(shell.ExitCode == 0, output);
+        return output;
+    }
+}

@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+
+namespace Broker.HttpApi.Tests;
+
+[Collection(nameof(SharedCluster))]
+public sealed class QueueTests(ApiCluster cluster)
+{
+    private ApiClient Api => cluster.Api;
+
+    [Fact]
+    public async Task Workers_get_each_record_once_and_acknowledge_through_another_broker()
+    {
+        await CreateAsync("jobs", 3);
+        ApiClient other = await cluster.ConnectAsync(2);
+        ConcurrentBag<string> done = [];
+        Task workers = Task.WhenAll(Enumerable.Range(1, 4).Select(async limit =>
+        {
+            for (long deadline = Environment.TickCount64 + 60_000; done.Count < 30;)
+            {
+                Assert.True(Environment.TickCount64 < deadline);
+                JsonArray records = await ReceiveAsync("jobs", limit, waitMs: 100);
+                Assert.InRange(records.Count, 0, limit);
+                Assert.All(Column(records, "deliveryCount"), count => Assert.Equal("1", count));
+                if (records.Count > 0)
+                    await other.OkAsync("POST queues/jobs/acknowledge", Acknowledgement(records, "accept"));
+                Array.ForEach(Column(records, "value"), done.Add);
+            }
+        }));
+
+        await Api.ProduceAsync("jobs", Enumerable.Range(10, 30).Select(i => $"{{'value':{i},'partition':{i % 3}}}"));
+        await workers;
+
+        Assert.Equal(Enumerable.Range(10, 30).Select(i => $"{i}"), done.Order());
+        Assert.Equal(0, (int)(await Api.OkAsync("GET queues/jobs"))["backlog"]!);
+        Assert.Contains("jobs", Column((await Api.OkAsync("GET queues"))["items"], "id"));
+        Assert.DoesNotContain("jobs", Column((await Api.OkAsync("GET groups"))["items"], "id"));
+        await Api.OkAsync("DELETE queues/jobs");
+        (await Api.SendAsync("GET queues/jobs")).Problem(404);
+    }
+
+    [Fact]
+    public async Task A_record_is_released_rejected_and_redriven()
+    {
+        const string Acknowledge = "POST queues/mail/acknowledge";
+        await Api.CreateAsync("mail.dead");
+        await CreateAsync("mail", 1, ",'errors.deadletterqueue.topic.name':'mail.dead'");
+        await Api.ProduceAsync("mail", "{'value':'hello'}");
+
+        JsonArray first = await ReceiveAsync("mail");
+        await Api.OkAsync(Acknowledge, Acknowledgement(first, "renew"));
+        Assert.Empty(await ReceiveAsync("mail", waitMs: 0));
+        await Api.OkAsync(Acknowledge, Acknowledgement(first, "release"));
+        JsonArray second = await ReceiveAsync("mail");
+        Reply stale = await Api.SendAsync(Acknowledge, Acknowledgement(first, "accept"));
+        await Api.OkAsync(Acknowledge, Acknowledgement(second, "reject"));
+
+        Assert.Equal(["2"], Column(second, "deliveryCount"));
+        Assert.Equal(["failed"], Column(stale.Problem(409, "INVALID_RECORD_STATE")["results"], "status"));
+        (await Api.SendAsync(Acknowledge, "{'receipts':['x']}")).Problem(400, "receipt");
+        Assert.Equal("mail.dead", $"{(await Api.OkAsync("GET queues/mail"))["deadLetterTopic"]}");
+        Assert.Contains("rejected", (await Api.SendAsync("GET topics/mail.dead/records?waitMs=60000")).Text);
+        Assert.Equal(1, (int)(await Api.OkAsync("POST queues/mail/redrive", "{}"))["redriven"]!);
+        Assert.Equal(["hello"], Column(await ReceiveAsync("mail"), "value"));
+    }
+
+    private static string Acknowledgement(JsonArray records, string outcome) =>
+        $"{{'receipts':['{string.Join("','", Column(records, "receipt"))}'],'outcome':'{outcome}'}}";
+
+    private async Task CreateAsync(string name, int partitions, string configs = "")
+    {
+        await Api.OkAsync(
+            $"PATCH groups/{name}/configs", $"{{'configs':{{'share.auto.offset.reset':'earliest'{configs}}}}}");
+        await Api.CreateAsync(name, partitions);
+    }
+
+    private async Task<JsonArray> ReceiveAsync(string name, int limit = 1, int waitMs = 60_000)
+    {
+        string body = $"{{'topic':'{name}','limit':{limit},'waitMs':{waitMs}}}";
+        return (await Api.OkAsync($"POST queues/{name}/receive", body))["records"]!.AsArray();
+    }
+}
