@@ -48,6 +48,7 @@ public sealed class MonitoringTests : IDisposable
         await RunClientsAsync(cluster);
 
         await CheckValuesAsync(prometheus, admin);
+        await CheckQueueAsync(prometheus, cluster);
         await CheckQueriesAsync(prometheus);
         await CheckDocumentationAsync(prometheus);
         await CheckLogsAsync(cluster);
@@ -171,6 +172,21 @@ public sealed class MonitoringTests : IDisposable
         await prometheus.UntilAsync("broker_group_lag{topic='orders'} == 13");
         await prometheus.UntilAsync("absent({topic='single'})");
         await prometheus.UntilAsync("broker_transaction_oldest_age_seconds > 0 and broker_transactions_open == 1");
+    }
+
+    private static async Task CheckQueueAsync(Prometheus prometheus, ProcessCluster cluster)
+    {
+        await using var client = Client.BrokerClient.Create(Client.ClientOptions.For(cluster.Bootstrap));
+        var earliest = new Dictionary<string, string?> { ["share.auto.offset.reset"] = "earliest" };
+        await client.Queues.ConfigureAsync("workers", earliest, Token);
+        await using var worker = client.CreateQueueConsumer(new() { GroupId = "workers" });
+        worker.Subscribe("orders");
+        await (await worker.ReceiveAsync(1, Limit, Token))[0].AcceptAsync(Token);
+        await worker.ReceiveAsync(1, Limit, Token);
+
+        await prometheus.UntilAsync("sum(broker_queue_accepted_total{group='workers',topic='orders'}) == 1");
+        await prometheus.UntilAsync("broker_queue_backlog >= broker_queue_in_flight > 0");
+        await prometheus.UntilAsync("broker_queue_oldest_age_seconds > 0");
     }
 
     private static async Task CheckQueriesAsync(Prometheus prometheus)

@@ -83,6 +83,18 @@ public sealed class DeliveryMachineTests
     }
 
     [Theory]
+    [InlineData(400, 2_000, 600)]
+    [InlineData(900, 2_000, 0)]
+    [InlineData(900, 10, 10)]
+    [InlineData(1_500, 10, 0)]
+    public void A_prefetching_member_leaves_locks_for_one_that_waits(int held, int maxRecords, int expected)
+    {
+        var bench = new MachineBench(new()) { End = 10_000 };
+        bench.Fetch("a", held);
+        Assert.Equal(expected, bench.Fetch("a", maxRecords, fetching: ["a", "b"]).Count);
+    }
+
+    [Theory]
     [InlineData(false, 60, 60)]
     [InlineData(true, 60, 100)]
     [InlineData(true, 100, 100)]

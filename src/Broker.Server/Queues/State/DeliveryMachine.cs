@@ -127,7 +127,10 @@ internal sealed class DeliveryMachine
                     break;
             }
 
-            long locks = Math.Max(1, Config.MaxRecordLocks / members) - _locks.HeldBy(into.Member);
+            (long share, long held) = (Math.Max(1, Config.MaxRecordLocks / members), _locks.HeldBy(into.Member));
+
+            // A member that still holds half its share waits, or prefetching would decay into many tiny fetches.
+            long locks = held > share / 2 && share - held < maxRecords ? 0 : share - held;
             ceiling = Math.Min(ceiling, Math.Min(locks, (ready + rivals) / (rivals + 1)));
         }
 

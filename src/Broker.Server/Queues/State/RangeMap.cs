@@ -16,6 +16,10 @@ internal sealed class RangeMap<T>(int chunkSize = 128)
     // No chunk is empty.
     private readonly List<List<OffsetRun<T>>> _chunks = [];
 
+    // Where the last search ended. Most operations move through the offsets in order.
+    private int _lastChunk;
+    private int _lastIndex;
+
     /// <summary>The number of runs.</summary>
     public int Count { get; private set; }
 
@@ -117,24 +121,42 @@ internal sealed class RangeMap<T>(int chunkSize = 128)
     /// <summary>Finds the first run that ends after an offset.</summary>
     private bool Locate(long offset, out int chunk, out int index)
     {
-        (chunk, index) = (0, 0);
+        (chunk, index) = (FindChunk(offset), 0);
+        if (chunk == _chunks.Count)
+            return false;
+
+        List<OffsetRun<T>> runs = _chunks[chunk];
+        int high = runs.Count - 1;
+        if (_lastIndex > 0 && _lastIndex <= high && runs[_lastIndex - 1].End <= offset)
+            index = _lastIndex;
+        if (index < high && runs[index + 1].End > offset)
+            high = index + 1;
+        while (index < high)
+        {
+            int middle = (index + high) / 2;
+            (index, high) = runs[middle].End > offset ? (index, middle) : (middle + 1, high);
+        }
+
+        _lastIndex = index;
+        return true;
+    }
+
+    private int FindChunk(long offset)
+    {
+        if (_lastChunk < _chunks.Count && _chunks[_lastChunk][^1].End > offset
+            && (_lastChunk == 0 || _chunks[_lastChunk - 1][^1].End <= offset))
+        {
+            return _lastChunk;
+        }
+
+        int chunk = 0;
         for (int high = _chunks.Count; chunk < high;)
         {
             int middle = (chunk + high) / 2;
             (chunk, high) = _chunks[middle][^1].End > offset ? (chunk, middle) : (middle + 1, high);
         }
 
-        if (chunk == _chunks.Count)
-            return false;
-
-        List<OffsetRun<T>> runs = _chunks[chunk];
-        for (int high = runs.Count - 1; index < high;)
-        {
-            int middle = (index + high) / 2;
-            (index, high) = runs[middle].End > offset ? (index, middle) : (middle + 1, high);
-        }
-
-        return true;
+        return _lastChunk = chunk;
     }
 
     public struct Cursor(RangeMap<T> map, long first, long end)
