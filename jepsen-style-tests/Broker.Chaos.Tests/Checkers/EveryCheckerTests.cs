@@ -13,7 +13,8 @@ public sealed class EveryCheckerTests
 {
     private static readonly Promises Promised = new(Unavailability: TimeSpan.FromSeconds(20));
 
-    private static readonly Flaw[] Flaws = [.. LogFlaws.All, .. TransactionFlaws.All, .. ClusterFlaws.All];
+    private static readonly Flaw[] Flaws =
+        [.. LogFlaws.All, .. TransactionFlaws.All, .. ClusterFlaws.All, .. QueueFlaws.All];
 
     public static TheoryData<int, string> Numbered => [.. Flaws.Select((flaw, number) => (number, flaw.Name))];
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Broker.Chaos.Checkers.Cluster;
 using Broker.Chaos.Checkers.Groups;
 using Broker.Chaos.Checkers.Logs;
+using Broker.Chaos.Checkers.Queues;
 using Broker.Chaos.Checkers.Transactions;
 using Broker.Chaos.Histories;
 
@@ -27,6 +28,7 @@ public static class Judge
         new G0(), new G0Realtime(), new G1a(), new G1b(), new G1c(),
         new PrecommittedRead(), new TornTransaction(), new ConsumedTwice(), new BankTotal(),
         new ConsumerStuck(), new NonmonotonicCommit(), new GroupSkip(),
+        new UnfinishedJob(), new ReturnedJob(), new DoubleLock(), new EarlyJob(),
         new Nonlinearizable(), new LostTopic(), new UndeadTopic(),
         new DifferentReplicas(), new BrokerEnded(), new Unhealed(), new NoProgress(), new FaultNotFired(),
         new Unavailable(promises.Unavailability),

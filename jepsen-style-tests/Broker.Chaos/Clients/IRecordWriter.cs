@@ -9,4 +9,8 @@ public interface IRecordWriter : IMortal
     /// <exception cref="RefusedException">It was certainly not written.</exception>
     /// <exception cref="InDoubtException">It may have been written, or be written yet.</exception>
     Task<long?> SendAsync(TopicPartition partition, long value);
+
+    /// <inheritdoc cref="SendAsync(TopicPartition, long)"/>
+    Task<long?> SendAsync(TopicPartition partition, long value, KeyValuePair<string, byte[]?>[] headers) =>
+        headers.Length == 0 ? SendAsync(partition, value) : throw new NotSupportedException("headers");
 }

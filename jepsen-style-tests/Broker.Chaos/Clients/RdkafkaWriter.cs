@@ -8,13 +8,17 @@ internal sealed class RdkafkaWriter(ProducerConfig settings) : IRecordWriter
     private readonly IProducer<Null, byte[]> _producer = new ProducerBuilder<Null, byte[]>(settings)
         .SetLogHandler(RdkafkaLog.Ignore).Build();
 
-    public async Task<long?> SendAsync(TopicPartition partition, long value)
+    public Task<long?> SendAsync(TopicPartition partition, long value) => SendAsync(partition, value, []);
+
+    public async Task<long?> SendAsync(TopicPartition partition, long value, KeyValuePair<string, byte[]?>[] headers)
     {
         Confluent.Kafka.TopicPartition to = new(partition.Topic, partition.Partition);
+        Headers all = [];
+        Array.ForEach(headers, header => all.Add(header.Key, header.Value));
         try
         {
             DeliveryResult<Null, byte[]> done = await _producer.ProduceAsync(
-                to, new Message<Null, byte[]> { Value = RecordValue.Write(value) });
+                to, new Message<Null, byte[]> { Value = RecordValue.Write(value), Headers = all });
             return done.Offset.Value < 0 ? null : done.Offset.Value;
         }
         catch (ProduceException<Null, byte[]> refused) when (IsRefusal(refused.Error.Code))

@@ -6,13 +6,16 @@ namespace Broker.Chaos.Clients;
 
 internal sealed class SdkWriter(BrokerClient client, Producer producer) : IRecordWriter
 {
-    public async Task<long?> SendAsync(TopicPartition partition, long value)
+    public Task<long?> SendAsync(TopicPartition partition, long value) => SendAsync(partition, value, []);
+
+    public async Task<long?> SendAsync(TopicPartition partition, long value, KeyValuePair<string, byte[]?>[] headers)
     {
         ProducerRecord record = new()
         {
             Topic = partition.Topic,
             Partition = partition.Partition,
             Value = RecordValue.Write(value),
+            Headers = headers,
         };
         try
         {

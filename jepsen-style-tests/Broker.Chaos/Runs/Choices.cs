@@ -4,6 +4,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Network;
 using Broker.Chaos.Workloads;
 using Broker.Chaos.Workloads.Metadata;
+using Broker.Chaos.Workloads.Queues;
 using Broker.Chaos.Workloads.Transactions;
 using Broker.Client;
 
@@ -20,6 +21,7 @@ public static class Choices
         ("bank", () => new Bank()),
         ("register", () => new Registers()),
         ("topics", () => new Topics()),
+        ("share", () => new Share()),
     ];
 
     private static readonly (string Name, Func<string, TimeSpan, IClientLibrary> Make)[] ClientTable =

@@ -14,6 +14,8 @@ internal sealed class QueueClient(Stage stage, ValueCounter values, KnownOffsets
     private readonly KeyReader _reader = new(stage, known);
     private IRecordWriter? _writer;
 
+    public Func<long, IEnumerable<KeyValuePair<string, byte[]?>>> HeadersOf { get; init; } = _ => [];
+
     public bool IsAssigned => _reader.IsAssigned;
 
     /// <inheritdoc cref="KeyReader.AssignAsync"/>
@@ -30,7 +32,7 @@ internal sealed class QueueClient(Stage stage, ValueCounter values, KnownOffsets
         async () =>
         {
             _writer ??= await stage.Library.CreateWriterAsync();
-            long? offset = await _writer.SendAsync(stage.Keys[key], value);
+            long? offset = await _writer.SendAsync(stage.Keys[key], value, [.. HeadersOf(value)]);
             if (offset is { } at)
             {
                 known.Note(key, at);

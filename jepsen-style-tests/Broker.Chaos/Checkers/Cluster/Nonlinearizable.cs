@@ -15,7 +15,7 @@ internal sealed class Nonlinearizable : IChecker
     public IEnumerable<Anomaly> Check(History history)
     {
         var registers = history.Operations
-            .Where(operation => operation.Value is Register)
+            .Where(operation => operation.Value is Register && !Jobs.IsOperation(operation.Function))
             .GroupBy(operation => ((Register)operation.Value).Key);
         return registers.Select(register => Check(register.Key, [.. register], history)).OfType<Anomaly>();
     }

@@ -63,6 +63,9 @@ public sealed class MortalLibrary(IClientLibrary library) : IClientLibrary
         public Task<long?> SendAsync(TopicPartition partition, long value) =>
             life.CallAsync(() => writer.SendAsync(partition, value));
 
+        public Task<long?> SendAsync(TopicPartition partition, long value, KeyValuePair<string, byte[]?>[] headers) =>
+            life.CallAsync(() => writer.SendAsync(partition, value, headers));
+
         public ValueTask DisposeAsync() => life.DisposeAsync();
     }
 

@@ -190,7 +190,7 @@ public static class JsonHistory
             JsonValueKind.Object when function == Functions.Leaders =>
                 new Leaders(MapOf(value, each => each.GetInt32())),
             JsonValueKind.Object => new Offsets(MapOf(value, each => each.GetInt64())),
-            _ when function is Functions.Read or Functions.Write =>
+            _ when function is Functions.Read or Functions.Write || Jobs.IsOperation(function) =>
                 new Register(value[0].GetInt32(), NumberOf(value[1])),
             _ when function is Functions.Send or Functions.Poll or Functions.Txn =>
                 new Steps([.. value.EnumerateArray().Select(StepOf)]),

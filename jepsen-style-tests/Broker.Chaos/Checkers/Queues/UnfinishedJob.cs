@@ -1,0 +1,32 @@
+using Broker.Chaos.Histories;
+
+namespace Broker.Chaos.Checkers.Queues;
+
+/// <summary>Every written job ends accepted, expired or dead-lettered. An accept in doubt may have counted.</summary>
+internal sealed class UnfinishedJob : IChecker
+{
+    public string Name => "unfinished-job";
+
+    public IEnumerable<Anomaly> Check(History history)
+    {
+        HashSet<int> keys =
+            [.. history.Operations.Where(each => each.Function == Jobs.Queue).SelectMany(e => ((Keys)e.Value).All)];
+        var byJob = history.Completions.Where(each => Jobs.IsOperation(each.Function)).ToLookup(each => each.Value);
+        return from sent in history.Completions
+               from send in sent.Sends()
+               where keys.Contains(send.Key)
+               let later = byJob[new Register(send.Key, send.Value)]
+               where (sent.Type == OperationType.Ok || later.Any()) && !later.Any(each => Finishes(each, send.Value))
+               select new Anomaly(
+                   Name,
+                   $"key {send.Key}: job {send.Value} was never accepted, expired or dead-lettered",
+                   [sent, .. later.TakeLast(4)]);
+    }
+
+    private static bool Finishes(Operation operation, long value) => operation.Function switch
+    {
+        Jobs.Accept => operation.Type != OperationType.Fail,
+        Jobs.Expired => Jobs.TimeToLiveOf(value) is not null,
+        _ => operation.Function == Jobs.DeadLetter,
+    };
+}
