@@ -21,6 +21,7 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
             await consumer.CommitAsync(Token);
 
             await OpenAsync("/groups");
+            await Expect(Rows.Filter(new() { Has = Link(Group) }).Locator(".number")).ToHaveTextAsync(["1", "4"]);
             await ScreenshotAsync("groups");
             await Link(Group).ClickAsync();
             await Expect(Figure("Total lag")).ToHaveTextAsync("4");
@@ -46,5 +47,41 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Delete").ClickAsync();
         await Field("Search groups").FillAsync("billing");
         await Expect(Main).ToContainTextAsync("No matches");
+    }
+
+    [Fact]
+    public async Task A_queue_shows_its_backlog_and_dead_letters_and_redrives_them()
+    {
+        await CreateTopicAsync("mail");
+        await CreateTopicAsync("mail-dead");
+        await ProduceAsync("mail", new { value = Markup });
+        Dictionary<string, string> configs = new() { ["share.auto.offset.reset"] = "earliest" };
+        await SendAsync(HttpMethod.Patch, "groups/mailers/configs", new { configs });
+        var received = await PostAsync("queues/mailers/receive", new { topic = "mail", waitMs = 30_000 });
+
+        await OpenAsync("/queues");
+        await ScreenshotAsync("queues");
+        await Link("mailers").ClickAsync();
+        await Expect(Figure("Backlog")).ToHaveTextAsync("1");
+        await ScreenshotAsync("queue");
+        await Link("Configuration").ClickAsync();
+        await Button("Edit errors.deadletterqueue.topic.name").ClickAsync();
+        await Field("Value").FillAsync("mail-dead");
+        await Button("Save").ClickAsync();
+        await Expect(Figure("Dead-letter topic")).ToHaveTextAsync("mail-dead");
+
+        string[] receipts = [(string)received["records"]![0]!["receipt"]!];
+        await PostAsync("queues/mailers/acknowledge", new { receipts, outcome = "reject" });
+        await SendAsync(HttpMethod.Get, "topics/mail-dead/records?waitMs=30000");
+        await Link("Dead letters").ClickAsync();
+        await Expect(Rows.Locator("td")).ToContainTextAsync([Markup, "mail", "rejected"]);
+        await Expect(Figure("Backlog")).ToHaveTextAsync("0");
+        await ScreenshotAsync("dead-letters");
+
+        await Button("Redrive dead letters").ClickAsync();
+        await Button("Redrive").ClickAsync();
+        await Expect(Page.GetByText("1 record redriven, 0 skipped")).ToBeVisibleAsync();
+        await OpenAsync("/topics/mail");
+        await Expect(Records).ToHaveTextAsync([Markup, Markup]);
     }
 }

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Server.Monitoring;
 using Broker.Server.Services;
 
@@ -8,7 +9,8 @@ namespace Broker.HttpApi.RaftState;
 internal static class MetadataGroup
 {
     /// <param name="elections">As seen by all reachable brokers.</param>
-    public static RaftGroup Describe(QuorumDescription quorum, IEnumerable<MetadataElection> elections, long now)
+    public static RaftGroup Describe(
+        ClusterId cluster, QuorumDescription quorum, IEnumerable<MetadataElection> elections, long now)
     {
         QuorumMember? leader = quorum.Members
             .FirstOrDefault(member => member.Broker == quorum.Leadership.Leader && member.LogEnd >= 0);
@@ -22,6 +24,7 @@ internal static class MetadataGroup
             : quorum.Leadership.Term;
         return new RaftGroup(ClusterService.MetadataTopic, 0, now, leader?.Broker.Value, term)
         {
+            Id = $"{cluster}",
             LastIndex = lastIndex,
             CommitIndex = quorum.Applied,
             Replicas = [.. quorum.Members.Select(DescribeMember)],

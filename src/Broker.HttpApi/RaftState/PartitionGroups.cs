@@ -9,8 +9,10 @@ internal static class PartitionGroups
 {
     private const int MaxElections = 20;
 
-    public static RaftGroup Describe(TopicPartition id, PartitionImage image, ReplicaSurvey survey, long now)
+    public static RaftGroup Describe(TopicImage topic, int index, ReplicaSurvey survey, long now)
     {
+        var id = new TopicPartition(topic.Name, index);
+        PartitionImage image = topic.Partitions[index];
         IReadOnlyList<ReplicaDescription> reports = survey.Of(id);
         int term = reports.Select(report => report.Term.Value).DefaultIfEmpty(image.Term.Value).Max();
 
@@ -18,6 +20,7 @@ internal static class PartitionGroups
         ReplicaDescription? leader = reports.FirstOrDefault(report => report.IsLeader && report.Term.Value == term);
         return new RaftGroup(id.Topic, id.Partition, now, leader?.Broker.Value, term)
         {
+            Id = $"{new PartitionId(topic.Id, index)}",
             LastIndex = leader?.LastIndex.Value ?? reports.Max(report => (long?)report.LastIndex.Value),
             CommitIndex = leader?.CommitIndex.Value ?? reports.Max(report => (long?)report.CommitIndex.Value),
             HighWatermark = leader?.HighWatermark,

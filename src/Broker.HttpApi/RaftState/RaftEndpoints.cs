@@ -40,7 +40,8 @@ internal static class RaftEndpoints
 
         MetadataElection[]?[] elections = await Task.WhenAll(quorum.Members.Where(member => member.LogEnd >= 0)
             .Select(member => call.Node.Reports!.ElectionsAsync(member.Broker, call.Token)));
-        return MetadataGroup.Describe(quorum, elections.SelectMany(each => each ?? []), Now(call));
+        return MetadataGroup.Describe(
+            call.Services.Cluster.Image.ClusterId, quorum, elections.SelectMany(each => each ?? []), Now(call));
     }
 
     internal static async Task<RaftGroup> GetAsync(ApiCall call, string topic, int partition)
@@ -48,7 +49,7 @@ internal static class RaftEndpoints
         call.RequireCluster(AclOperation.Describe);
         TopicImage image = await call.RequireTopicAsync(topic, AclOperation.Describe);
         var group = new Group(image, Inputs.Partition(image, partition));
-        return PartitionGroups.Describe(group.Id, group.Image, await SurveyAsync(call, [group]), Now(call));
+        return PartitionGroups.Describe(group.Topic, group.Index, await SurveyAsync(call, [group]), Now(call));
     }
 
     internal static async Task<Page<RaftGroup>> ListAsync(
@@ -68,7 +69,7 @@ internal static class RaftEndpoints
 
         Page<Group> page = Paging.Of(groups, group => Paging.KeyOf(group.Topic.Name, group.Index), after, limit);
         ReplicaSurvey survey = await SurveyAsync(call, page.Items);
-        return page.Select(group => PartitionGroups.Describe(group.Id, group.Image, survey, Now(call)));
+        return page.Select(group => PartitionGroups.Describe(group.Topic, group.Index, survey, Now(call)));
     }
 
     private static long Now(ApiCall call) => call.Services.Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -5,6 +5,9 @@ namespace Broker.HttpApi.RaftState;
 /// <summary>A Raft group as its reachable replicas report it. Times are Unix milliseconds.</summary>
 internal sealed record RaftGroup(string Topic, int Partition, long Time, int? Leader, long Term)
 {
+    /// <summary>Differs after the topic or the cluster is created again.</summary>
+    public required string Id { get; init; }
+
     public long? LastIndex { get; init; }
 
     public long? CommitIndex { get; init; }

@@ -51,9 +51,24 @@ async function request(route, init) {
     return response;
 }
 
+let reads = new AbortController();
+
+/** Repeats the reads in flight and breaks open streams, whose broker may no longer be able to serve them. */
+export function restartReads() {
+    reads.abort(new Error("Switching to another broker."));
+    reads = new AbortController();
+}
+
 /** @param {string} route @param {AbortSignal} signal @returns {Promise<any>} */
 export async function get(route, signal) {
-    return (await request(route, { signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]) })).json();
+    const restarted = reads.signal;
+    try {
+        const limit = AbortSignal.any([signal, restarted, AbortSignal.timeout(TIMEOUT_MS)]);
+        return await (await request(route, { signal: limit })).json();
+    } catch (error) {
+        if (restarted.aborted) return get(route, signal);
+        throw error;
+    }
 }
 
 /** @param {"POST" | "PATCH" | "DELETE"} method @param {string} route @param {object} [body] @returns {Promise<any>} */
@@ -84,7 +99,7 @@ async function* chunks(response) {
  */
 export async function* events(route, signal) {
     let pending = "";
-    for await (const value of chunks(await request(route, { signal }))) {
+    for await (const value of chunks(await request(route, { signal: AbortSignal.any([signal, reads.signal]) }))) {
         const blocks = (pending + value).split("\n\n");
         pending = blocks.pop() ?? "";
         for (const lines of blocks.map(block => block.split("\n"))) {

@@ -39,8 +39,8 @@ export class Poll {
         Object.assign(this, result);
         redraw();
 
-        // Repeating rejected credentials would only fill the audit log.
-        if (statusOf(this.error) === 401) return;
+        // Repeating a denied request would only fill the audit log.
+        if ([401, 403].includes(statusOf(this.error) ?? 0)) return;
 
         // A slow request is repeated less often, to limit the load on a large or struggling cluster.
         this.#repeat(signal, Math.max(this.#interval, Math.min(performance.now() - started, 5000)));

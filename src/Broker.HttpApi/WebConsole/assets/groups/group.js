@@ -37,7 +37,7 @@ export function groupPage(lifetime, id) {
         return group;
     });
     /** @type {PagedList<Position>} */
-    const offsets = new PagedList(lifetime, `${route}/offsets`);
+    const offsets = new PagedList(lifetime, `${route}/offsets`, {}, 2000);
     const members = memberList();
 
     const reset = () => resetOffsets(id, offsets.poll.data?.items.map(each => each.topic) ?? [], () => {

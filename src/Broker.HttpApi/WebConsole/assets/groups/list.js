@@ -1,8 +1,9 @@
-import { path } from "../core/api.js";
-import { h } from "../core/dom.js";
+import { get, path } from "../core/api.js";
+import { h, redraw } from "../core/dom.js";
+import { Poll } from "../core/poll.js";
 import { PagedList } from "../ui/paging.js";
 import { empty, failure } from "../ui/states.js";
-import { table } from "../ui/table.js";
+import { numeric, table } from "../ui/table.js";
 import { brokerName, heading, link } from "../ui/widgets.js";
 import { stateBadge } from "./members.js";
 
@@ -15,10 +16,33 @@ const TEXTS = {
 const incomplete = (brokers = []) =>
     brokers.length > 0 && failure(`This list may be incomplete: no response from broker ${brokers.join(", ")}.`);
 
+const SUMMARY_MAX_AGE_MS = 5000;
+
+/**
+ * Describes the visible groups one at a time, so that a slow one does not hold up the list.
+ * @param {AbortSignal} lifetime @param {string} kind @param {() => { id: string }[]} visible
+ */
+function loadSummaries(lifetime, kind, visible) {
+    /** @type {Map<string, { time: number, members?: number, lag?: number }>} */
+    const summaries = new Map();
+    new Poll(lifetime, 300, async signal => {
+        for (const { id } of visible()) {
+            if (Date.now() - (summaries.get(id)?.time ?? 0) < SUMMARY_MAX_AGE_MS) continue;
+
+            // The row shows dashes after a failure, and the group's own page explains it.
+            const group = await get(path`/${kind}/${id}`, signal).catch(() => ({}));
+            summaries.set(id, { time: Date.now(), members: group.members?.length, lag: group.lag ?? group.backlog });
+            redraw();
+        }
+    });
+    return summaries;
+}
+
 /** @param {AbortSignal} lifetime @param {"groups" | "queues"} kind */
 export function groupListPage(lifetime, kind) {
     /** @type {PagedList<{ id: string, type: string, state: string, coordinator: number }>} */
     const list = new PagedList(lifetime, `/${kind}`);
+    const summaries = loadSummaries(lifetime, kind, () => list.poll.data?.items ?? []);
     return () => [
         heading(TEXTS[kind].title),
         h("div.row", {}, list.search(`Search ${kind}`)),
@@ -28,6 +52,8 @@ export function groupListPage(lifetime, kind) {
             ["State", group => stateBadge(group.state)],
             ["Type", group => group.type],
             ["Coordinator", group => brokerName(group.coordinator)],
+            numeric("Members", ({ id }) => summaries.get(id)?.members),
+            numeric(kind === "groups" ? "Lag" : "Backlog", ({ id }) => summaries.get(id)?.lag),
         ]), empty(`No ${kind} yet`, TEXTS[kind].hint)),
     ];
 }

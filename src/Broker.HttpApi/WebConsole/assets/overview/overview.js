@@ -38,6 +38,13 @@ function rememberSamples(statistics) {
     return statistics;
 }
 
+/** @type {Poll<Statistics> | undefined} */
+let collector;
+
+/** Keeps sampling while other pages are open, so that the charts have no gaps. */
+export const collectStatistics = () =>
+    collector ??= new Poll(new AbortController().signal, 2000, signal => get("/stats", signal).then(rememberSamples));
+
 /** @param {Statistics} statistics */
 const charts = ({ brokers, time }) => h("div.columns", {}, [...TRAFFIC, DISK].map(({ field, title, format }) => chart(
     title,
@@ -62,10 +69,10 @@ const brokerTable = ({ brokers, metadataLeader }) => table(brokers, broker => br
 export function overviewPage(lifetime) {
     /** @type {Poll<Health>} */
     const health = new Poll(lifetime, 3000, signal => get("/health", signal));
-    const statistics = new Poll(lifetime, 2000, signal => get("/stats", signal).then(rememberSamples));
+    if (collector?.error) collector.refresh();
     return () => [
         heading("Overview"),
         loaded(health, healthView),
-        loaded(statistics, data => [brokerTable(data), charts(data)]),
+        loaded(collectStatistics(), data => [brokerTable(data), charts(data)]),
     ];
 }

@@ -6,7 +6,7 @@ import { Poll } from "../core/poll.js";
 import { loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { badge, brokerColor, brokerName, figures, heading, link } from "../ui/widgets.js";
-import { electionHistory } from "./elections.js";
+import { electionHistory, withEarlierElections } from "./elections.js";
 import { diagram, groupStatus, progress, roleBadge, words } from "./replicas.js";
 
 /** @param {RaftGroup} group */
@@ -24,14 +24,14 @@ const replicaTable = group => table(group.replicas, replica => replica.broker, [
 export function raftGroupPage(lifetime, topic, partition) {
     const route = partition ? path`/raft/partitions/${topic}/${partition}` : "/raft/metadata";
     /** @type {Poll<RaftGroup>} */
-    const poll = new Poll(lifetime, 500, signal => get(route, signal));
+    const poll = new Poll(lifetime, 500, signal => get(route, signal).then(withEarlierElections));
     return () => [
         heading(partition ? `${topic}-${partition}` : "Metadata",
             partition && link(path`/topics/${topic}`, "Browse messages"), link("/raft", "Raft")),
         loaded(poll, group => [
             figures({
                 Status: groupStatus(group),
-                Leader: h("span", { "aria-live": "polite" }, brokerName(group.leader)),
+                Leader: h("span.row", { "aria-live": "polite" }, brokerName(group.leader)),
                 Term: count(group.term),
                 "Commit index": count(group.commitIndex),
                 ...partition ? { "High watermark": count(group.highWatermark) } : {},

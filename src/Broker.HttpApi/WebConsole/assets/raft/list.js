@@ -7,20 +7,20 @@ import { PagedList } from "../ui/paging.js";
 import { empty, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { heading, link, muted } from "../ui/widgets.js";
-import { timeline } from "./elections.js";
+import { timeline, withEarlierElections } from "./elections.js";
 import { groupStatus, replicaStrip } from "./replicas.js";
 
 const REFRESH_MS = 1000;
 const TERMS_SHOWN = 6;
 
 /** @param {RaftGroup[]} groups @param {(group: RaftGroup) => Content} name */
-const groupTable = (groups, name) => h("div.raft-table", {}, table(groups, each => `${each.topic} ${each.partition}`, [
+const groupTable = (groups, name) => h("div.raft-table", {}, table(groups, group => group.id, [
     ["Group", name],
     ["Status", groupStatus],
     numeric("Term", group => group.term),
     numeric("Commit", group => group.commitIndex),
     ["Replicas", replicaStrip],
-    ["Leaders over time", group => timeline(group, TERMS_SHOWN)],
+    ["Leaders over time", group => timeline(withEarlierElections(group), TERMS_SHOWN)],
 ]));
 
 /** @param {RaftGroup} group */

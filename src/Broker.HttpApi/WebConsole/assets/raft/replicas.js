@@ -9,7 +9,7 @@ import { badge, brokerColor, meter } from "../ui/widgets.js";
  * @typedef {{ term: number, leader: number, time: number, reason: ?string }} Election
  * @typedef {{ topic: string, partition: number, time: number, leader: ?number, term: number, lastIndex: ?number,
  *     commitIndex: ?number, highWatermark: ?number, hibernating: boolean, replicas: Replica[],
- *     elections: Election[] }} RaftGroup
+ *     elections: Election[], id: string }} RaftGroup
  */
 
 /** @type {Record<string, Tone>} */

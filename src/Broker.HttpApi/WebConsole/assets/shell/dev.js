@@ -1,4 +1,4 @@
-import { get, send, statusOf } from "../core/api.js";
+import { get, restartReads, send, statusOf } from "../core/api.js";
 import { h, redraw } from "../core/dom.js";
 import { count, duration, sentence } from "../core/format.js";
 import { Poll } from "../core/poll.js";
@@ -39,11 +39,20 @@ const loadControls = (load, command) => h("div.dev-load", {},
             ? command("Stop load", "load/stop", { class: "primary" })
             : command("Start load", "load/start", { class: "primary" })));
 
+let faulty = "";
+
+/** Another broker takes over when the serving one fails. @param {{ brokers: Broker[], load: Load }} status */
+function followFaults(status) {
+    const now = status.brokers.filter(each => each.isolated || each.state === "stopped").map(each => each.id).join();
+    if (now !== faulty) restartReads();
+    faulty = now;
+    return status;
+}
+
 /** The fault controls of `broker dev`. Other brokers have no such routes, and show nothing. */
 export function devPanel() {
     const lifetime = new AbortController();
-    /** @type {Poll<{ brokers: Broker[], load: Load }>} */
-    const poll = new Poll(lifetime.signal, 500, signal => get("/dev", signal).catch(caught => {
+    const poll = new Poll(lifetime.signal, 500, signal => get("/dev", signal).then(followFaults, caught => {
         if ([401, 404].includes(statusOf(caught) ?? 0)) lifetime.abort();
         throw caught;
     }));

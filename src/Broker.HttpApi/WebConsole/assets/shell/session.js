@@ -3,14 +3,22 @@ import { checkCredentials, get, hasCredentials, setCredentials } from "../core/a
 import { fromText, toBase64 } from "../core/bytes.js";
 import { h } from "../core/dom.js";
 import { Poll } from "../core/poll.js";
+import { collectStatistics } from "../overview/overview.js";
 import { formView, openForm } from "../ui/dialog.js";
 import { input, select } from "../ui/forms.js";
 import { button } from "../ui/widgets.js";
 
-/** @typedef {{ principal: string, authenticated: boolean, broker: number, canCreateTopics: boolean }} Session */
+/**
+ * @typedef {{ principal: string, authenticated: boolean, broker: number, operations: string[],
+ *     canCreateTopics: boolean }} Session
+ */
 
-/** @type {Poll<Session>} */
-export const session = new Poll(new AbortController().signal, 3000, signal => get("/session", signal));
+export const session = new Poll(new AbortController().signal, 3000, async signal => {
+    /** @type {Session} */
+    const current = await get("/session", signal);
+    if (current.operations.includes("Describe")) collectStatistics();
+    return current;
+});
 
 /** Reloading drops everything that the previous user could see. @param {string | null} authorization */
 function switchUser(authorization) {
