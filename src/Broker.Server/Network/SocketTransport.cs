@@ -10,9 +10,14 @@ namespace Broker.Server.Network;
 /// </summary>
 public sealed class SocketTransport : IClientTransport
 {
+    private const int BulkBytes = 256 << 10;
+
     private readonly Socket _socket;
     private readonly PolledSocket _polled;
     private volatile bool _isLast;
+
+    /// <summary>Approximates the size of the current response, which TLS sends in small parts.</summary>
+    private long _sentSinceReceive;
 
     public SocketTransport(Socket socket)
     {
@@ -27,6 +32,7 @@ public sealed class SocketTransport : IClientTransport
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {
+        Volatile.Write(ref _sentSinceReceive, 0);
         try
         {
             return await _polled.ReceiveAsync(into);
@@ -39,6 +45,14 @@ public sealed class SocketTransport : IClientTransport
 
     public async ValueTask SendAsync(List<ArraySegment<byte>> segments)
     {
+        long bytes = 0;
+        foreach (ArraySegment<byte> segment in segments)
+            bytes += segment.Count;
+
+        // Sending a large fetch response takes milliseconds, and producers would wait that long for the I/O thread.
+        if (Interlocked.Add(ref _sentSinceReceive, bytes) >= BulkBytes && !Thread.CurrentThread.IsThreadPoolThread)
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
         try
         {
             await _polled.SendAsync(segments);
