@@ -20,11 +20,15 @@ public sealed partial record BrokerEnvironment
         SharedBuffer.LimitPool(limits.BufferPoolBytes);
         SharedBuffer.TrimPoolPeriodically(time);
         HeapGuard.Limit = limits.HeapBytes;
+
+        // More loops than the cores can run only make rounds, sends and flushes smaller.
+        int loops = Math.Max(1, Environment.ProcessorCount / 2);
         return new BrokerEnvironment
         {
             Time = time,
             Limits = limits,
             Scheduler = new ThreadScheduler(),
+            Replicas = ReplicaHostOptions.Default with { OwnerLoops = loops, DiskLoops = Math.Min(loops, 2) },
             Files = files,
             BootId = PosixFileSystem.ReadBootId(),
             PeerNetwork = new TcpPeerNetwork(),

@@ -5,13 +5,13 @@ namespace Broker.Replication;
 /// <summary>
 /// The work that the current thread has made runnable. The thread runs it itself, in order, instead of waking another
 /// thread, so one wake-up carries a request from the socket through Raft to the next socket. Work that is left after a
-/// turn of two milliseconds, or that waits behind a blocked item, moves to the thread pool.
+/// turn of five milliseconds, or that waits behind a blocked item, moves to the thread pool.
 /// </summary>
 internal sealed class RunQueue
 {
     private const int MaxRetainedItems = 4096;
 
-    private static readonly long TurnLength = Stopwatch.Frequency / 500;
+    private static readonly long TurnLength = Stopwatch.Frequency / 200;
 
     [ThreadStatic]
     private static RunQueue? _ofThread;

@@ -23,6 +23,8 @@ internal sealed class EntryBatch
     public bool TryTake(in ReceivedFrame frame, in RaftMessage message)
     {
         int at = frame.PayloadStart;
+        long claimed = message.LastIndex.Value - message.PrevIndex.Value;
+        _entries.EnsureCapacity((int)Math.Clamp(claimed, 0, (frame.Length - at) / EntryFrame.HeaderSize));
         for (long index = message.PrevIndex.Value + 1; index <= message.LastIndex.Value; index++)
         {
             if (EntryFrame.TryRead(frame.Buffer, at, frame.Length - at, out LogEntry entry) != FrameStatus.Ok
