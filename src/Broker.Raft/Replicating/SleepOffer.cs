@@ -27,8 +27,9 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
     /// <summary>True once everybody sleeps.</summary>
     public bool Advance(bool mayStand)
     {
+        // Waiting for a follower counts as idle time, so that a restarted broker's groups sleep as they catch up.
         if (!mayStand || !IsEverybodyLevel())
-            Withdraw();
+            Stands = false;
         else if (!Stands && core.Now - _idleSince >= core.Options.SleepTicks)
             Make();
 

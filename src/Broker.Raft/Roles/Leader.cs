@@ -79,13 +79,20 @@ internal sealed partial class Leader : RoleState
 
         if (_followers.Leaving.Length > 0 && Core.ConfigurationIndex <= Core.CommitIndex)
             LetLeave();
-        if (++_heartbeatTicks >= Core.Options.HeartbeatTicks)
-        {
-            SendHeartbeats();
-            foreach (FollowerProgress follower in _followers.All)
-                follower.ProbeAgain();
+        if (++_heartbeatTicks < Core.Options.HeartbeatTicks)
+            return;
 
-            _mustSend = true;
+        _heartbeatTicks = 0;
+        _mustSend = true;
+        foreach (FollowerProgress follower in _followers.All)
+        {
+            // A silent follower gets no probes and fewer heartbeats: its broker may be opening thousands of logs.
+            if (Core.Now - follower.HeardAt <= 2 * Core.Options.ElectionTicks)
+                follower.ProbeAgain();
+            else if (Core.Now % (Core.Options.ElectionTicks / 2) >= Core.Options.HeartbeatTicks)
+                continue;
+            SendHeartbeat(follower);
+            FinishTransfer(follower);
         }
     }
 

@@ -286,7 +286,9 @@ internal sealed class WriteLane : IDisposable
 
     private void RunJobs()
     {
-        while (true)
+        // Bounded, so that open logs are written while thousands of others wait to be opened.
+        const int JobsPerRound = 128;
+        for (int i = 0; i < JobsPerRound; i++)
         {
             (Action Run, Action<Exception> Refuse) job;
             lock (_gate)
@@ -297,6 +299,8 @@ internal sealed class WriteLane : IDisposable
 
             job.Run();
         }
+
+        _loop.Signal();
     }
 
     private static void Complete<T>(Func<T> job, TaskCompletionSource<T> done)

@@ -22,6 +22,31 @@ public sealed class SleepOfferTests
     }
 
     [Fact]
+    public void An_absent_follower_gets_few_messages_and_its_idle_group_sleeps_once_it_has_caught_up()
+    {
+        var group = new Group(3);
+        foreach (Node node in group.Nodes)
+            node.MaySleep = true;
+        List<MessageKind> lost = [];
+        group.Cut(message =>
+        {
+            if (message.To.Value == 3)
+                lost.Add(message.Kind);
+            return message.To.Value == 3 || message.From.Value == 3;
+        });
+        group.Elect(1);
+        group.Tick(4 * Election);
+        lost.Clear();
+        group.Tick(Election);
+        Assert.Equal([MessageKind.Heartbeat, MessageKind.Heartbeat], lost);
+
+        group.Mend();
+        group.Tick(RaftOptions.Default.SleepTicks / 2);
+        Assert.True(AllSleep(group));
+        Assert.Equal(group[1].Log.LastIndex, group[3].Core.CommitIndex);
+    }
+
+    [Fact]
     public void A_proposal_wakes_everybody_and_is_committed()
     {
         Group group = Asleep();
