@@ -31,8 +31,11 @@ public static class ClusterHealthCheck
         DiskSurvey disks = partitions.Any(each => each.Partition.Offline.Count > 0)
             ? await client.Disks.SurveyAsync(brokers, token).ConfigureAwait(false)
             : DiskSurvey.Nothing;
+
+        // A voter that does not respond at all must not be reported as having lost its log.
+        BrokerDescription[] responding = [.. brokers.Where(broker => !survey.Silent.ContainsKey(broker.Id))];
         (QuorumDescription? quorum, string? quorumSilent) =
-            await VotersAsync(client, brokers, token).ConfigureAwait(false);
+            await VotersAsync(client, responding, token).ConfigureAwait(false);
         IReadOnlyList<QuorumReplica> voters = quorum?.Voters ?? [];
         return new ClusterHealthReport
         {
@@ -43,7 +46,7 @@ public static class ClusterHealthCheck
             ],
             Down = NotAmong(brokers, partitions.SelectMany(each => each.Partition.Replicas)),
             VotersDown = NotAmong(brokers, voters.Select(voter => voter.Broker)),
-            VotesLost = Voteless(brokers, voters),
+            VotesLost = Voteless(responding, voters),
             QuorumSilent = quorumSilent,
             QuorumLost = QuorumLoss(voters),
             MetadataMismatch = quorum?.Diverged ?? [],
