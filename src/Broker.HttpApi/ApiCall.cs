@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.Client;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
@@ -19,6 +20,8 @@ namespace Broker.HttpApi;
 public sealed class ApiCall
 {
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MemoryTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MemoryRetry = TimeSpan.FromMilliseconds(10);
 
     private readonly Lazy<CallerClient> _lease;
     private long _reserved;
@@ -93,13 +96,24 @@ public sealed class ApiCall
         return TypedResults.NoContent();
     }
 
-    /// <summary>Counts memory until the request ends or <see cref="ReleaseMemory"/> is called.</summary>
+    /// <summary>Replaces the request's reservation. It holds none while it waits, so it cannot deadlock.</summary>
+    internal async ValueTask ReserveAsync(long bytes)
+    {
+        ReleaseMemory();
+        for (long start = Stopwatch.GetTimestamp(); !Limits.Memory.TryReserve(bytes);)
+        {
+            if (Stopwatch.GetElapsedTime(start) >= MemoryTimeout)
+                throw ProblemException.Overloaded("Other HTTP requests are using all memory of the API.");
+            await Task.Delay(MemoryRetry, Token);
+        }
+
+        _reserved = bytes;
+    }
+
+    /// <summary>Adds to the reservation of a request that <see cref="ReserveAsync"/> has admitted.</summary>
     internal void Reserve(long bytes)
     {
-        if (_reserved > 0)
-            Limits.Memory.Reserve(bytes);
-        else if (!Limits.Memory.TryReserve(bytes))
-            throw ProblemException.Overloaded("Other HTTP requests are using all memory of the API.");
+        Limits.Memory.Reserve(bytes);
         _reserved += bytes;
     }
 

@@ -7,12 +7,19 @@ namespace Broker.HttpApi.Tests;
 public sealed class FailoverTests
 {
     [Fact]
-    public async Task Records_are_written_once_and_in_order_while_leaders_fail()
+    public Task Records_are_written_once_and_in_order_when_the_leader_is_killed() => RunAsync("kill");
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task Records_are_written_once_and_in_order_when_leaders_are_isolated_or_stop() =>
+        RunAsync("isolate", "stop");
+
+    private static async Task RunAsync(params string[] faults)
     {
         await using var cluster = new ApiCluster();
         await cluster.InitializeAsync();
         await cluster.Api.CreateAsync("orders");
-        foreach (string fault in (string[])["kill", "isolate", "stop"])
+        foreach (string fault in faults)
         {
             await cluster.Cluster.HealAsync(Token);
             TestBroker leader = await cluster.Cluster.WaitForLeaderAsync("orders", 0, Token);

@@ -29,6 +29,23 @@ public sealed class SettingTests
     }
 
     [Fact]
+    public async Task A_small_heap_lowers_the_body_limit_and_makes_a_burst_take_turns()
+    {
+        await using var cluster = new ApiCluster
+        {
+            Options = new() { Brokers = 1, ConfigureEnvironment = (_, e) => e with { Limits = new(128 << 20, 4096) } },
+        };
+        await cluster.InitializeAsync();
+        await cluster.Api.CreateAsync("t");
+        string[] batch = [.. Enumerable.Repeat($"{{'value':'{new string('x', 100_000)}'}}", 15)];
+
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => cluster.Api.ProduceAsync("t", batch)));
+
+        Assert.Equal(90, (await cluster.Api.ReadAllAsync("t")).Count);
+        (await cluster.Api.SendAsync("POST topics/t/records", new string(' ', 3 << 20))).Problem(413, "2097152");
+    }
+
+    [Fact]
     public async Task One_authenticated_listener_closes_the_API_to_anonymous_callers()
     {
         await using ApiCluster cluster = await StartAsync(1, new()

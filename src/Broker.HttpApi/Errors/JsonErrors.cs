@@ -57,8 +57,8 @@ internal static class JsonErrors
         _ => Type.GetTypeCode(Nullable.GetUnderlyingType(type.Type) ?? type.Type) switch
         {
             TypeCode.Boolean => "true or false",
-            TypeCode.Int32 => "a 32-bit integer",
-            TypeCode.Int64 => "a 64-bit integer",
+            TypeCode.Int32 => "a 32-bit integer, without quotes or a decimal point",
+            TypeCode.Int64 => "a 64-bit integer, without quotes or a decimal point",
             _ => "a string of valid Unicode",
         },
     };

@@ -16,6 +16,7 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
 
     private const int MaxValues = 250_000;
     private const int BytesPerValue = 128;
+    private const int FirstBytes = 64 << 10;
     private const int MaxAdminBytes = 1 << 20;
 
     /// <summary>The pooled buffer, which may be twice as large, and two copies on the way to the leader.</summary>
@@ -56,7 +57,7 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
             for (int read = -1; read != 0 && Bytes.Length <= maxBytes;)
             {
                 if (Bytes.Length == _buffer.Length)
-                    Grow(Math.Min(capacity, Math.Max(64 << 10, 4 * Bytes.Length)));
+                    await GrowAsync(Bytes.IsEmpty ? Math.Min(capacity, FirstBytes) : capacity);
                 read = await request.Body.ReadAsync(_buffer.AsMemory(Bytes.Length), timeout.Token);
                 Bytes = _buffer.AsMemory(0, Bytes.Length + read);
             }
@@ -84,8 +85,9 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
             int values = json.Count((byte)',');
             if (!hasRecords || values > MaxValues)
                 values = CountValues(json, hasRecords);
-            call.ReleaseMemory();
-            call.Reserve(((long)MemoryFactor * json.Length) + ((long)values * BytesPerValue));
+            if (call.Limits.Memory.Used > 2 * call.Limits.Memory.Capacity)
+                throw ProblemException.Overloaded("Other HTTP requests are using all memory of the API.");
+            call.Reserve((long)values * BytesPerValue);
             return JsonSerializer.Deserialize(json, type) ?? throw new JsonException(null, "$", 0, 0);
         }
         catch (JsonException failure)
@@ -127,11 +129,10 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
         return count;
     }
 
-    // Memory is counted as bytes arrive, so that a stalled upload holds little.
-    private void Grow(int size)
+    // In two steps, so that a body that is only announced, or is small and chunked, holds little.
+    private async ValueTask GrowAsync(int size)
     {
-        call.ReleaseMemory();
-        call.Reserve((long)MemoryFactor * size);
+        await call.ReserveAsync((long)MemoryFactor * size);
         byte[] larger = ArrayPool<byte>.Shared.Rent(size);
         Bytes.CopyTo(larger);
         ArrayPool<byte>.Shared.Return(_buffer);

@@ -100,8 +100,7 @@ internal static class QueueEndpoints
             TargetTopic = request.TargetTopic,
             DryRun = request.DryRun,
         };
-        call.ReleaseMemory();
-        call.Reserve(RedriveBytes);
+        await call.ReserveAsync(RedriveBytes);
 
         // Before it runs, because a redrive that fails or is cancelled may have moved records.
         if (!request.DryRun)

@@ -40,7 +40,6 @@ internal sealed class QueueReceiver(ApiCall call, string group, string topic, in
     public async Task<ReceiveResult> ReceiveAsync(TimeSpan wait)
     {
         long start = Stopwatch.GetTimestamp();
-        call.Reserve(limit);
         while (_records.Count == 0)
         {
             bool isComplete = await PollAsync(wait - Stopwatch.GetElapsedTime(start));
@@ -67,6 +66,9 @@ internal sealed class QueueReceiver(ApiCall call, string group, string topic, in
             throw ApiPipeline.NotReady();
         TopicImage image = await call.RequireTopicAsync(topic, AclOperation.Read);
         await call.Lease.TrackAsync(image, call.Token);
+
+        // Before acquiring: a refusal afterwards would leave records locked.
+        await call.ReserveAsync(0);
         _topicId = image.Id;
         _reached.Clear();
         IGrouping<HostAndPort, int>[] leaders = _leaders.ByLeader(Enumerable.Range(0, image.Partitions.Count));

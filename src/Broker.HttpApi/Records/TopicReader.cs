@@ -63,6 +63,8 @@ internal sealed class TopicReader(
             await _leaders.PollAsync(leaders, led => CreateRequest(led, wait, PageBytes / leaders.Length), wait);
         var fetched = responses.SelectMany(response => response.Responses).SelectMany(each => each.Partitions)
             .ToDictionary(each => each.PartitionIndex);
+        if (fetched.Values.Sum(each => (long)each.Records.Length) is > 0 and long bytes)
+            await call.ReserveAsync(bytes);
         _unavailable.Clear();
         (_isCaughtUp, _hasAdvanced) = (true, false);
         foreach (int partition in partitions)

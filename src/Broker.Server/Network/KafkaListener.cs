@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Server.Network.Tunnels;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Network;
@@ -38,7 +39,8 @@ public sealed class KafkaListener : IDisposable
     /// </summary>
     public async Task RunAsync(TimeSpan grace, CancellationToken token)
     {
-        NetworkLog.Listening(_logger, _name, BoundAddress);
+        if (_listener is not ClientTunnels)
+            NetworkLog.Listening(_logger, _name, BoundAddress);
         using (_resources.Time.CreateTimer(_ => Shed(), null, ShedInterval, ShedInterval))
         using (token.Register(_listener.Dispose))
         {
