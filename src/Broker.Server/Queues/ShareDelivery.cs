@@ -7,7 +7,7 @@ namespace Broker.Server.Queues;
 /// <summary>The records that a fetch acquired in one partition. Owns their buffers until it is cleared.</summary>
 internal sealed class ShareDelivery(string member, MemoryBudget budget)
 {
-    private List<LogSlices>? _reads;
+    private List<SharedRead>? _reads;
     private List<SharedBuffer>? _copies;
 
     public Acquisition Acquisition { get; } = new(member);
@@ -19,13 +19,15 @@ internal sealed class ShareDelivery(string member, MemoryBudget budget)
 
     public int Bytes { get; private set; }
 
+    public bool HasSpareMemory => budget.Used < budget.Capacity / 4;
+
     public LogSlices NewRead() => new() { Budget = budget };
 
-    /// <summary>Adds a whole batch without copying, and takes ownership of the read that holds it.</summary>
-    public void Add(ReadOnlyMemory<byte> batch, LogSlices read)
+    /// <summary>Adds a whole batch without copying, and retains the read that holds it.</summary>
+    public void Add(ReadOnlyMemory<byte> batch, SharedRead read)
     {
-        if (!Owns(read))
-            (_reads ??= []).Add(read);
+        if (_reads?[^1] != read)
+            (_reads ??= []).Add(read.Retain());
         Add(batch);
     }
 
@@ -38,11 +40,9 @@ internal sealed class ShareDelivery(string member, MemoryBudget budget)
         Add(copy.Memory);
     }
 
-    public bool Owns(LogSlices read) => _reads?[^1] == read;
-
     public void Clear()
     {
-        _reads?.ForEach(static read => read.Dispose());
+        _reads?.ForEach(static read => read.Release());
         foreach (SharedBuffer copy in CollectionsMarshal.AsSpan(_copies))
         {
             budget.Release(copy.Capacity);

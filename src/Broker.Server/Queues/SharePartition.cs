@@ -224,10 +224,10 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    public void RefreshSoon()
+    public void RefreshSoon(int withinMs = 0)
     {
         lock (_gate)
-            Arm(0);
+            Arm(withinMs);
     }
 
     /// <summary>Closes this share-partition if it has no state, in memory or in the log.</summary>
@@ -247,6 +247,7 @@ internal sealed class SharePartition : Deadline
         {
             _isClosed = true;
             _nextWrite?.Abandon();
+            Reader.DropLeftover();
             _resources.Deadlines.Remove(this);
             WakeAll();
         }
@@ -257,6 +258,7 @@ internal sealed class SharePartition : Deadline
         using (Enter(out _))
         {
             _timerDue = long.MaxValue;
+            Reader.DropLeftover();
             WakeAll();
             if (!Partition.IsAttached)
             {

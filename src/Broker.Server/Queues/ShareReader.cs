@@ -24,6 +24,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private const int InlineInflatedBytes = 2 << 20;
     private const int MaxRunsPerScan = 1 << 16;
     private const int RetainedRuns = 1 << 10;
+    private const int LeftoverMs = 1_000;
 
     private static readonly Term AnyEpoch = new(-1);
     private static readonly TimeSpan ConfigTimeout = TimeSpan.FromSeconds(2);
@@ -31,6 +32,9 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
     private readonly Turns _turns = new(1);
     private volatile Oldest _oldest = new(-1, -1);
+
+    // The read that the last fetch did not finish. Without it, each member would read a large batch again.
+    private SharedRead? _leftover;
 
     // These belong to the fetch whose turn it is.
     private readonly List<ScheduledRun> _runs = [];
@@ -107,6 +111,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             : new Oldest(start, StoredBatches.TimestampOf(header, 0));
     }
 
+    public void DropLeftover() => Interlocked.Exchange(ref _leftover, null)?.Release();
+
     private static bool IsAborted(in RecordBatchHeader header, IReadOnlyList<AbortedTransaction> aborted)
     {
         for (int i = 0; header.Attributes.IsTransactional && i < aborted.Count; i++)
@@ -157,38 +163,61 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             // Reads grow while they yield too little, as in a long stretch of delayed records.
             long offsets = (long)(acquisition.Target - acquisition.Count) << Math.Min(reads, 16);
             long bytes = Math.Min(Math.Min(offsets, ready.Length), MaxReadBytes) * _bytesPerOffset;
-            LogSlices read = turn.Delivery.NewRead();
+            bool committedOnly = share.Config.ReadCommitted;
+            SharedRead read = TakeLeftover(ready.First, committedOnly)
+                ?? new SharedRead(turn.Delivery.NewRead(), ready.First, committedOnly);
             try
             {
-                FetchOutcome outcome = await ReadAsync(ready.First, bytes, read, share.Config.ReadCommitted);
+                FetchOutcome outcome = read.Outcome ??= await ReadAsync(ready.First, bytes, read.Slices, committedOnly);
                 if (outcome.Fault is PartitionFault.OffsetOutOfRange or PartitionFault.LeaderNotReady)
                     return PartitionFault.Busy;
                 if (outcome.Fault != PartitionFault.None)
                     return outcome.Fault;
-                if (read.NextOffset.Value <= ready.First)
+                if (!read.Covers(ready.First, committedOnly))
                     return PartitionFault.Busy;
 
                 turn.Position = ready.First;
-                total += read.Bytes;
+                total += read.Slices.Bytes;
                 await OfferAsync(turn, read, outcome.Aborted);
+                if (turn.IsOver && turn.Delivery is { HasSpareMemory: true, Ranges: [.., var last] }
+                    && read.Covers(last.Last + 1, committedOnly))
+                {
+                    KeepLeftover(read);
+                }
             }
             finally
             {
-                if (!turn.Delivery.Owns(read))
-                    read.Dispose();
+                read.Release();
             }
         }
 
         return PartitionFault.None;
     }
 
-    private async ValueTask OfferAsync(Turn turn, LogSlices read, IReadOnlyList<AbortedTransaction> aborted)
+    private SharedRead? TakeLeftover(long offset, bool committedOnly)
+    {
+        SharedRead? read = Interlocked.Exchange(ref _leftover, null);
+        if (read is null || read.Covers(offset, committedOnly))
+            return read;
+        read.Release();
+        return null;
+    }
+
+    private void KeepLeftover(SharedRead read)
+    {
+        Interlocked.Exchange(ref _leftover, read.Retain())?.Release();
+        share.RefreshSoon(LeftoverMs);
+        if (share.IsClosed)
+            DropLeftover();
+    }
+
+    private async ValueTask OfferAsync(Turn turn, SharedRead read, IReadOnlyList<AbortedTransaction> aborted)
     {
         ShareDelivery delivery = turn.Delivery;
-        foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read))
+        foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read.Slices))
         {
             RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
-            if (header.Attributes.IsControl || IsAborted(header, aborted))
+            if (header.LastOffset.Value < turn.Position || header.Attributes.IsControl || IsAborted(header, aborted))
                 continue;
 
             SkipTo(turn, header.BaseOffset.Value);
@@ -215,7 +244,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                 delivery.Add(batch, read);
         }
 
-        SkipTo(turn, read.NextOffset.Value);
+        SkipTo(turn, read.Slices.NextOffset.Value);
     }
 
     private bool TryFindReady(Turn turn, long limit, out OffsetRun<bool> ready)

@@ -34,6 +34,18 @@ public sealed class ShareFetchTests(ShareFetchTests.OneBroker broker) : IClassFi
     }
 
     [Fact]
+    public async Task Fetches_that_split_batches_return_each_record_once()
+    {
+        TestQueue queue = await CreateAsync("split");
+        string[] values = [.. Enumerable.Range(0, 63).Select(i => $"v{i}")];
+        foreach ((int index, string[] batch) in values.Chunk(7).Index())
+            await queue.ProduceAsync((CompressionType)(index % 2), batch);
+        using ShareWorker worker = await queue.JoinAsync();
+        foreach (string[] expected in values.Chunk(3))
+            Assert.Equal(expected, (await worker.ReceiveAsync(3)).Select(record => record.Value));
+    }
+
+    [Fact]
     public async Task An_expired_lock_wakes_another_member_and_cannot_be_acknowledged()
     {
         TestQueue queue = await CreateAsync("expiry", "share.record.lock.duration.ms=100");
