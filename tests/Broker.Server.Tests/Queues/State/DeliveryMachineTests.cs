@@ -3,7 +3,7 @@ using Broker.Protocol.Records;
 using Broker.Server.Queues.State;
 using Xunit;
 
-namespace Broker.Server.Tests.Queues;
+namespace Broker.Server.Tests.Queues.State;
 
 public sealed class DeliveryMachineTests
 {

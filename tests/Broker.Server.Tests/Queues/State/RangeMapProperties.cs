@@ -2,7 +2,7 @@ using Broker.Server.Queues.State;
 using FsCheck.Xunit;
 using Xunit;
 
-namespace Broker.Server.Tests.Queues;
+namespace Broker.Server.Tests.Queues.State;
 
 public sealed class RangeMapProperties
 {
