@@ -246,7 +246,10 @@ internal sealed class LogFiles
     public void RewriteIndex(Segment segment, SegmentIndex index, bool flush)
     {
         using FileLease lease = _open.Lease(segment.IndexPath, FileMode.OpenOrCreate);
-        lease.File.SetLength(0);
+
+        // ext4 writes a truncated file back as soon as it is closed, even one that was empty.
+        if (lease.File.Length > 0)
+            lease.File.SetLength(0);
         SegmentIndexFile.Append(lease.File, segment, index, 0, index.Count);
         if (flush)
             lease.File.FlushWithMetadata();

@@ -94,7 +94,7 @@ internal sealed class LogRecovery
     /// </summary>
     private void DropLeftovers()
     {
-        foreach (string name in _resources.FileSystem.ListFiles(_files.Directory))
+        foreach (string name in _chain.FileNames)
         {
             if (name.EndsWith(Segment.LogSuffix + CompactedSegment.Unfinished, StringComparison.Ordinal)
                 || name.EndsWith(StagedSegments.Suffix, StringComparison.Ordinal))

@@ -14,6 +14,9 @@ internal sealed class SegmentChain(
     /// <summary>Whether the last reading left out files at the end of the log.</summary>
     public bool EndsEarly { get; private set; }
 
+    /// <summary>All files that were in the directory when the chain was read.</summary>
+    public IReadOnlyList<string> FileNames { get; private set; } = [];
+
     /// <summary>
     /// The segments from the log's beginning on that follow on each other. What a later header says of a segment is put
     /// into it; the last one's end is unknown yet.
@@ -24,7 +27,8 @@ internal sealed class SegmentChain(
     public List<Segment> Read(LogIndex logStart, out string? broken, out IReadOnlyList<string> beyond)
     {
         List<Link> links = [];
-        foreach (string name in resources.FileSystem.ListFiles(directory))
+        FileNames = resources.FileSystem.ListFiles(directory);
+        foreach (string name in FileNames)
         {
             if (Segment.TryParseName(name, out LogIndex firstIndex, out int generation))
                 links.Add(ReadLink(name, firstIndex, generation));
