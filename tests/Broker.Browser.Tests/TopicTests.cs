@@ -24,6 +24,7 @@ public sealed class TopicTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Field("Value").FillAsync("3600000");
         await Button("Save").ClickAsync();
         await Expect(retention).ToContainTextAsync("3600000 (1 h)");
+        await Expect(Rows.GetByText("Overridden")).ToHaveCountAsync(1);
         await ScreenshotAsync("configuration");
         await Button("Reset retention.ms").ClickAsync();
         await Button("Reset").ClickAsync();

@@ -42,7 +42,10 @@ public sealed class ConfigClient
         return
         [
             .. result.Configs.OrderBy(each => each.Name, StringComparer.Ordinal).Select(each => new ConfigEntry(
-                each.Name, each.Value, each.ConfigSource == DefaultSource, each.ReadOnly, each.IsSensitive)),
+                each.Name, each.Value, each.ConfigSource == DefaultSource, each.ReadOnly, each.IsSensitive)
+            {
+                IsOverridden = each.ConfigSource == OwnSource(type, name),
+            }),
         ];
     }
 
@@ -98,4 +101,13 @@ public sealed class ConfigClient
         BrokerConnection connection = await _pool.GetAsync(broker.Address, token).ConfigureAwait(false);
         return await connection.SendAsync(request, _options.RequestTimeout, token).ConfigureAwait(false);
     }
+
+    // Kafka's ConfigSource for a dynamic value of the resource itself. An empty broker name is the cluster default.
+    private static int OwnSource(ConfigResourceType type, string name) => type switch
+    {
+        ConfigResourceType.Topic => 1,
+        ConfigResourceType.Broker => name.Length > 0 ? 2 : 3,
+        ConfigResourceType.Group => 8,
+        _ => 6,
+    };
 }

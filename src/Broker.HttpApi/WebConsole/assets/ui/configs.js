@@ -9,7 +9,8 @@ import { table } from "./table.js";
 import { badge, button, muted, needs, toast } from "./widgets.js";
 
 /**
- * @typedef {{ name: string, value: ?string, isDefault: boolean, isReadOnly: boolean, isSensitive: boolean }} Config
+ * @typedef {{ name: string, value: ?string, isDefault: boolean, isOverridden: boolean, isReadOnly: boolean,
+ *     isSensitive: boolean }} Config
  */
 
 /** @param {Config} config */
@@ -53,9 +54,10 @@ export function configEditor(lifetime, route, names = /./) {
     const list = (configs, permission) => !configs.length ? empty("No matches") : table(configs, each => each.name, [
         ["Name", each => each.name, "mono"],
         ["Value", each => each.isSensitive ? muted("hidden") : [each.value, muted(readable(each))], "mono"],
-        ["Source", each => each.isDefault ? muted("Default") : badge("Overridden", "warn")],
+        ["Source", each =>
+            each.isOverridden ? badge("Overridden", "warn") : muted(each.isDefault ? "Default" : "Broker setting")],
         ["Actions", each => !each.isReadOnly && [
-            !each.isDefault
+            each.isOverridden
                 && button("Reset", () => reset(each), { ...permission, "aria-label": `Reset ${each.name}` }),
             button("Edit", () => edit(each), { ...permission, "aria-label": `Edit ${each.name}` }),
         ], "number"],
