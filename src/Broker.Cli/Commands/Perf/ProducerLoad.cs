@@ -9,6 +9,7 @@ namespace Broker.Cli.Commands.Perf;
 /// <summary>Sends generated records and measures each acknowledgement. The first failure ends the run.</summary>
 internal sealed class ProducerLoad(ClientOptions connection, string topic, ProducePlan plan)
 {
+    private const int MaxRunLength = 64;
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private long _sent;
@@ -72,6 +73,12 @@ internal sealed class ProducerLoad(ClientOptions connection, string topic, Produ
     {
         byte[] value = new byte[plan.RecordBytes], key = new byte[10];
         ProducerRecord record = new() { Topic = topic, Key = plan.Keys > 0 ? key : null, Value = value };
+
+        // At full speed, neighbouring records without keys share a batch, so one callback can measure a run of them.
+        int runLength = plan is { Rate: null, Keys: 0 }
+            ? Math.Clamp(plan.Options.BatchBytes / (plan.RecordBytes + 1) / 8, 1, MaxRunLength)
+            : 1;
+        List<(Task Ack, long Due)> run = [];
         while (Volatile.Read(ref _error) is null
             && schedule.TryNext(Stopwatch.GetTimestamp(), out long sequence, out long due))
         {
@@ -82,18 +89,32 @@ internal sealed class ProducerLoad(ClientOptions connection, string topic, Produ
                 (sequence % plan.Keys).TryFormat(key, out _, "D10", CultureInfo.InvariantCulture);
             Payloads.Fill(value, sequence, due);
             ValueTask<Task<RecordPosition>> buffered = producer.EnqueueAsync(record, token);
-            Task ack = buffered.IsCompleted ? buffered.Result : buffered.AsTask().GetAwaiter().GetResult();
-            Interlocked.Increment(ref _sent);
-            _ = MeasureAsync(ack, due);
+            if (!buffered.IsCompleted)
+                Measure();
+            run.Add((buffered.IsCompleted ? buffered.Result : buffered.AsTask().GetAwaiter().GetResult(), due));
+            if (run.Count == runLength)
+                Measure();
+        }
+
+        Measure();
+
+        void Measure()
+        {
+            Interlocked.Add(ref _sent, run.Count);
+            _ = MeasureAsync([.. run]);
+            run.Clear();
         }
     }
 
-    private async Task MeasureAsync(Task ack, long due)
+    private async Task MeasureAsync((Task Ack, long Due)[] run)
     {
-        await ack.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (ack.IsCompletedSuccessfully)
-            Acknowledged.Add(plan.RecordBytes, due, Stopwatch.GetTimestamp());
-        else
-            _error ??= ack.Exception?.InnerException;
+        foreach ((Task ack, long due) in run)
+        {
+            await ack.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (ack.IsCompletedSuccessfully)
+                Acknowledged.Add(plan.RecordBytes, due, Stopwatch.GetTimestamp());
+            else
+                _error ??= ack.Exception?.InnerException;
+        }
     }
 }
