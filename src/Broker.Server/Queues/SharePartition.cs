@@ -81,6 +81,16 @@ internal sealed class SharePartition : Deadline
     /// <summary>The end of the log at the group's isolation level.</summary>
     public long Limit => (Config.ReadCommitted ? Partition.LastStable : Partition.HighWatermark).Value;
 
+    /// <summary>Whether an earlier leader may have used a newer group config than this broker has.</summary>
+    public bool MayHaveStaleConfig
+    {
+        get
+        {
+            lock (_gate)
+                return _machine?.Ledger.ConfigIndex > _resources.Cluster.Image.Index;
+        }
+    }
+
     public long? FirstDeadLetter
     {
         get
@@ -152,6 +162,9 @@ internal sealed class SharePartition : Deadline
             if (!_isClosed && (_machine is null || !onlyIfMissing))
             {
                 _machine = start is { } offset ? new(new ShareLedger(offset), Counts, _resources.MaxEntries) : null;
+
+                // Only a fetch has confirmed that this broker's metadata is current.
+                _machine?.Ledger.ConfigIndex = onlyIfMissing ? _resources.Cluster.Image.Index : long.MaxValue;
                 _isReplaced = true;
                 WakeAll();
             }
@@ -272,7 +285,10 @@ internal sealed class SharePartition : Deadline
 
     private void Advance(DeliveryMachine machine)
     {
-        machine.Config = Config;
+        ShareGroupConfig config = Config;
+        if (config != machine.Config)
+            machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
+        machine.Config = config;
         machine.Advance(_resources.Now, (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds);
         if (machine.MoveLogStart(Partition.Replica.LogStart.Value) is > 0 and long removed)
             QueueLog.RecordsRemoved(_resources.Logger, Partition.Id, removed, Group);
@@ -287,7 +303,7 @@ internal sealed class SharePartition : Deadline
         {
             byte[] changes = _isReplaced || _machine is null
                 ? LedgerCodec.Replace(Group, _machine?.Ledger)
-                : LedgerCodec.Update(Group, _machine.Ledger.Start, _machine.Changes);
+                : LedgerCodec.Update(Group, _machine.Ledger, _machine.Changes);
             _machine?.Changes.Clear();
             (_nextWrite, _isProposed, _isReplaced) = (null, false, false);
             return changes;

@@ -56,6 +56,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     {
         if (NeedsState() && !await InitializeAsync())
             return PartitionFault.NotLeader;
+        if (share.MayHaveStaleConfig && !await RefreshConfigAsync())
+            return PartitionFault.NotLeader;
 
         await _turns.EnterAsync(CancellationToken.None);
         try
@@ -136,7 +138,9 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     {
         // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
         (Offset stable, Offset end) = (share.Partition.LastStable, share.Partition.HighWatermark);
-        await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None);
+        if (!await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
+            return false;
+
         ShareGroupConfig config = share.Config;
         long start = config.OffsetReset == ShareOffsetReset.Earliest ? 0 : (config.ReadCommitted ? stable : end).Value;
         if (config.OffsetReset == ShareOffsetReset.ByDuration)
@@ -150,6 +154,16 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
         Task<bool> stored = share.Replace(Math.Max(start, share.Partition.Replica.LogStart.Value), onlyIfMissing: true);
         return await stored.WithinAsync(CommitTimeout, resources.Deadlines.Time, default) && await stored;
+    }
+
+    private async Task<bool> RefreshConfigAsync()
+    {
+        if (!await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
+            return false;
+
+        // This lowers the index after an offset reset, or a recovery that shortened the metadata log.
+        share.Update(machine => machine.Ledger.ConfigIndex = resources.Cluster.Image.Index);
+        return true;
     }
 
     private async ValueTask<PartitionFault> FillAsync(Turn turn)

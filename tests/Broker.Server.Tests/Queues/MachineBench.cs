@@ -67,7 +67,7 @@ internal sealed class MachineBench
     {
         if (Machine.Changes.Count == 0)
             return;
-        byte[] entry = LedgerCodec.Update(Group, Machine.Ledger.Start, Machine.Changes);
+        byte[] entry = LedgerCodec.Update(Group, Machine.Ledger, Machine.Changes);
         Machine.Changes.Clear();
         LedgerCodec.Apply(entry, _follower);
         WrittenBytes += entry.Length;

@@ -4,8 +4,8 @@ namespace Broker.Server.Queues.State;
 
 /// <summary>
 /// The stored form of a change to a ledger, in log entries and checkpoints: an operation byte, the group, the start
-/// offset, the number of runs, and for each run its distance from the previous one, its length and its state. Numbers
-/// are unsigned varints. A deletion ends after the group.
+/// offset, the config index, the number of runs, and for each run its distance from the previous one, its length and
+/// its state. Numbers are unsigned varints. A deletion ends after the group.
 /// </summary>
 internal static class LedgerCodec
 {
@@ -13,12 +13,12 @@ internal static class LedgerCodec
     private const byte ReplaceCode = 2;
     private const byte DeleteCode = 3;
 
-    public static byte[] Update(string group, long start, RangeMap<RecordState> changes) =>
-        Encode(UpdateCode, group, start, changes);
+    public static byte[] Update(string group, ShareLedger ledger, RangeMap<RecordState> changes) =>
+        Encode(UpdateCode, group, ledger, changes);
 
     /// <param name="ledger">Null deletes the group's state.</param>
     public static byte[] Replace(string group, ShareLedger? ledger) =>
-        Encode(ledger is null ? DeleteCode : ReplaceCode, group, ledger?.Start ?? 0, ledger?.Runs);
+        Encode(ledger is null ? DeleteCode : ReplaceCode, group, ledger, ledger?.Runs);
 
     public static void Apply(byte[] change, IDictionary<string, ShareLedger> ledgers)
     {
@@ -38,6 +38,7 @@ internal static class LedgerCodec
         long start = reader.Read7BitEncodedInt64();
         if (operation == ReplaceCode || !ledgers.TryGetValue(group, out ShareLedger? ledger))
             ledgers[group] = ledger = new ShareLedger(start);
+        ledger.ConfigIndex = reader.Read7BitEncodedInt64();
 
         long end = 0;
         for (int left = reader.Read7BitEncodedInt(); left > 0; left--)
@@ -50,16 +51,17 @@ internal static class LedgerCodec
         ledger.Set(0, start, RecordState.Finished);
     }
 
-    private static byte[] Encode(byte operation, string group, long start, RangeMap<RecordState>? runs)
+    private static byte[] Encode(byte operation, string group, ShareLedger? ledger, RangeMap<RecordState>? runs)
     {
         var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
         writer.Write(operation);
         writer.Write(group);
-        if (runs is null)
+        if (ledger is null || runs is null)
             return bytes.ToArray();
 
-        writer.Write7BitEncodedInt64(start);
+        writer.Write7BitEncodedInt64(ledger.Start);
+        writer.Write7BitEncodedInt64(ledger.ConfigIndex);
         writer.Write7BitEncodedInt(runs.Count);
         long end = 0;
         foreach (OffsetRun<RecordState> run in runs)

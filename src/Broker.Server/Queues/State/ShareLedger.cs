@@ -12,6 +12,9 @@ internal sealed class ShareLedger(long start)
     /// <summary>The number of finished offsets after <see cref="Start"/>.</summary>
     public long Finished { get; private set; }
 
+    /// <summary>A metadata index that includes the newest group config used for this state.</summary>
+    public long ConfigIndex { get; set; }
+
     public RangeMap<RecordState> Runs { get; private init; } = new();
 
     public void Set(long first, long end, RecordState state)
@@ -41,5 +44,5 @@ internal sealed class ShareLedger(long start)
         : run.First > offset ? new(offset, run.First, default)
         : run;
 
-    public ShareLedger Clone() => new(Start) { Finished = Finished, Runs = Runs.Clone() };
+    public ShareLedger Clone() => new(Start) { Finished = Finished, ConfigIndex = ConfigIndex, Runs = Runs.Clone() };
 }

@@ -206,6 +206,10 @@ internal sealed class QueueService(
             part.Error = fault == PartitionFault.Busy ? ErrorCode.None : FaultCode.OfRead(fault);
             records -= part.Delivery.Acquisition.Count;
             bytes -= part.Delivery.Bytes;
+
+            // Without a metadata quorum, each further partition could wait for its own timeout.
+            if (fault == PartitionFault.NotLeader)
+                break;
         }
 
         return isBusy;

@@ -21,7 +21,9 @@ public sealed class QueueTests
     public void Queues_keep_their_guarantees_under_faults()
     {
         (int accepted, int deadLettered) = (0, 0);
-        for (int seed = 1; seed <= (Tier.IsFull ? 20 : 2); seed++)
+
+        // In seed 64, a broker that has missed the group's config becomes the leader.
+        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 20 : 1).Append(64))
         {
             var world = new ClusterWorld(seed, WorldOptions.Queueing);
             string? violation = world.Run();
