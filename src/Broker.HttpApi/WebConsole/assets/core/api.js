@@ -9,7 +9,9 @@ export class ApiError extends Error {
     constructor(problem) {
         super(problem.detail ?? problem.title ?? `The request failed with status ${problem.status}.`);
         this.status = problem.status;
-        this.remedy = problem.remedy;
+
+        // Advice on how to write a request does not help someone who fills in a form.
+        this.remedy = problem.status === 401 || problem.remedy?.includes("openapi.json") ? undefined : problem.remedy;
     }
 }
 

@@ -39,5 +39,5 @@ export function dateTime(ms) {
 /** @param {number} ms */
 export const clock = ms => dateTime(ms).slice(11, 19);
 
-/** @param {string} text */
-export const sentence = text => text.charAt(0).toUpperCase() + text.slice(1);
+/** Capitalizes the first word, unless it is a name such as orders-0. @param {string} text */
+export const sentence = text => text.replace(/^[a-z](?=[a-z]*( |$))/, letter => letter.toUpperCase());

@@ -11,8 +11,9 @@ import { badge, muted } from "../ui/widgets.js";
 
 const ASSIGNMENT_SHOWN = 8;
 
-/** @param {string} state */
-export const stateBadge = state => badge(state, state === "Stable" ? "good" : state === "Empty" ? "plain" : "warn");
+/** Kafka's "Empty" would suggest a queue without records. @param {string} state */
+export const stateBadge = state =>
+    state === "Empty" ? badge("No members") : badge(state, state === "Stable" ? "good" : "warn");
 
 /** @param {Member} member */
 const assignmentOf = ({ assignment }) => h("div.row", {},

@@ -17,7 +17,7 @@ const createTopic = () => openForm({
         h("div.pair", {},
             numberInput("Partitions", "partitions", { min: 1, placeholder: "Cluster default" }),
             numberInput("Replication factor", "replicas", { min: 1, placeholder: "Cluster default" })),
-        textArea("Configuration, one setting per line", "configs", { placeholder: "cleanup.policy=compact" }),
+        textArea("Configuration, one setting per line", "configs", { placeholder: "name=value" }),
     ],
     action: "Create",
     submit: async values => {

@@ -11,7 +11,7 @@ const MINUTE_MS = 60_000;
 /** Points further apart than this are not connected. */
 const GAP_MS = 7000;
 
-/** @type {number | null} The pointer's position from 0 to 1, shared so that all charts show the same moment. */
+/** @type {number | null} The pointer's position from 0 to 1, shared by all charts. */
 let pointer = null;
 
 /** @param {PointerEvent} event */
