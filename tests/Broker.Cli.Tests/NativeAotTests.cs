@@ -48,9 +48,34 @@ public sealed class NativeAotTests
             if (metadata.GetMemberReference(handle).Parent.Kind != HandleKind.TypeReference)
                 continue;
             MemberInfo member = assembly.ManifestModule.ResolveMember(MetadataTokens.GetToken(handle))!;
-            if (IsUnsafe(member) || IsUnsafe(member.DeclaringType!))
+            if ((IsUnsafe(member) || IsUnsafe(member.DeclaringType!)) && !IsOnlyInGeneratedRoutes(file, handle))
                 yield return $"{assembly.GetName().Name}: {member.DeclaringType!.Name}.{member.Name}";
         }
+    }
+
+    /// <summary>
+    /// ASP.NET Core's route generator for Native AOT emits a JSON fallback that uses the registered serializer
+    /// contexts. The same call from any other method is still reported.
+    /// </summary>
+    private static bool IsOnlyInGeneratedRoutes(PEReader file, EntityHandle member)
+    {
+        MetadataReader metadata = file.GetMetadataReader();
+        byte[][] tokens =
+        [
+            .. Enumerable.Range(1, metadata.GetTableRowCount(TableIndex.MethodSpec))
+                .Select(MetadataTokens.MethodSpecificationHandle)
+                .Where(generic => metadata.GetMethodSpecification(generic).Method == member)
+                .Select(generic => (EntityHandle)generic).Append(member)
+                .Select(handle => BitConverter.GetBytes(MetadataTokens.GetToken(handle))),
+        ];
+        IEnumerable<string> callers =
+            from method in metadata.MethodDefinitions.Select(handle => metadata.GetMethodDefinition(handle))
+            where method.RelativeVirtualAddress != 0
+            let code = file.GetMethodBody(method.RelativeVirtualAddress).GetILBytes()
+            where tokens.Any(token => code.AsSpan().IndexOf(token) >= 0)
+            let type = metadata.GetTypeDefinition(method.GetDeclaringType())
+            select $"{metadata.GetString(type.Namespace)} {metadata.GetString(method.Name)}";
+        return callers.ToArray() is ["Microsoft.AspNetCore.Http.Generated WriteJsonResponseAsync"];
     }
 
     private static bool IsUnsafe(MemberInfo member) =>
