@@ -9,21 +9,20 @@ namespace Broker.Server.Tests.Queues;
 [Trait("Tier", "Default")]
 public sealed class DeadLetterAccessTests
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Fact(Timeout = 90_000)]
     public async Task Dead_letters_wait_until_the_user_who_configured_them_may_read_the_source()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         var options = new TestClusterOptions
         {
             Brokers = 1,
             Settings = { ["authorizer.class.name"] = "StandardAuthorizer", ["super.users"] = "User:admin" },
         };
-        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, Token);
-        await cluster.CreateTopicAsync("jobs", 1, Token);
-        await cluster.CreateTopicAsync("dead", 1, Token);
-        await using BrokerClient admin = await cluster.ConnectAsync(Token);
-        await admin.Users.SetPasswordAsync("alice", "secret", token: Token);
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, token);
+        await cluster.CreateTopicAsync("jobs", 1, token);
+        await cluster.CreateTopicAsync("dead", 1, token);
+        await using BrokerClient admin = await cluster.ConnectAsync(token);
+        await admin.Users.SetPasswordAsync("alice", "secret", token: token);
         await GrantAsync(AclOperation.AlterConfigs, AclResourceType.Group, "workers");
         await GrantAsync(AclOperation.Write, AclResourceType.Topic, "dead");
         await using BrokerClient alice = BrokerClient.Create(
@@ -33,29 +32,29 @@ public sealed class DeadLetterAccessTests
         await Assert.ThrowsAnyAsync<RequestException>(() => ConfigureAsync("errors.deadletterqueue.owner", ",admin"));
 
         await using Producer producer = admin.CreateProducer();
-        await producer.SendAsync(new ProducerRecord { Topic = "jobs" }, Token);
+        await producer.SendAsync(new ProducerRecord { Topic = "jobs" }, token);
         await using var worker = admin.CreateQueueConsumer(new() { GroupId = "workers" });
         worker.Subscribe("jobs", "dead");
-        await (await worker.ReceiveAsync(1, TimeSpan.FromMinutes(1), Token))[0].RejectAsync(Token);
-        while (!(await admin.Queues.ListOffsetsAsync("workers", Token)).Any(
+        await (await worker.ReceiveAsync(1, TimeSpan.FromMinutes(1), token))[0].RejectAsync(token);
+        while (!(await admin.Queues.ListOffsetsAsync("workers", token)).Any(
             progress => progress.DeadLetterError?.StartsWith("User:alice", StringComparison.Ordinal) == true))
         {
-            await Task.Delay(20, Token);
+            await Task.Delay(20, token);
         }
 
         await GrantAsync(AclOperation.Read, AclResourceType.Topic, "jobs");
-        var letter = (await worker.ReceiveAsync(1, TimeSpan.FromMinutes(1), Token))[0];
+        var letter = (await worker.ReceiveAsync(1, TimeSpan.FromMinutes(1), token))[0];
         Assert.Equal("dead", letter.Partition.Topic);
 
         // A record of the dead-letter topic is not copied into it again, so the backlog ends.
-        await letter.RejectAsync(Token);
-        while ((await admin.Queues.ListOffsetsAsync("workers", Token)).Any(progress => progress.Backlog != 0))
-            await Task.Delay(20, Token);
+        await letter.RejectAsync(token);
+        while ((await admin.Queues.ListOffsetsAsync("workers", token)).Any(progress => progress.Backlog != 0))
+            await Task.Delay(20, token);
 
         Task GrantAsync(AclOperation operation, AclResourceType type, string name) =>
-            admin.Acls.CreateAsync([new("User:alice", operation, type, name)], Token);
+            admin.Acls.CreateAsync([new("User:alice", operation, type, name)], token);
 
         Task ConfigureAsync(string name, string value) =>
-            alice.Queues.ConfigureAsync("workers", new Configs { [name] = value }, Token);
+            alice.Queues.ConfigureAsync("workers", new Configs { [name] = value }, token);
     }
 }

@@ -23,6 +23,7 @@ public sealed class QueueCleanupTests
     [Fact(Timeout = 90_000)]
     public async Task Compaction_keeps_the_state_and_its_gaps_are_skipped()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         await using TestCluster cluster = await StartAsync(1);
         TestQueue queue = await TestQueue.CreateAsync(
             cluster, "jobs", SmallSegments, "cleanup.policy=compact", "min.cleanable.dirty.ratio=0");
@@ -37,9 +38,9 @@ public sealed class QueueCleanupTests
         await queue.ProduceAsync(default, "a", "c");
         await FillAsync(queue);
         while (RecordBatchHeader.Read((await ReadAsync(queue)).Records.Memory.Span).RecordCount == 5)
-            await Task.Delay(20, Token);
+            await Task.Delay(20, token);
         await cluster[1].KillAsync();
-        await cluster.HealAsync(Token);
+        await cluster.HealAsync(token);
 
         using ShareWorker worker = await queue.JoinAsync();
         Assert.Equal([2, 4, 6, 7], (await worker.ReceiveAsync(4)).Select(record => record.Offset));
@@ -48,12 +49,13 @@ public sealed class QueueCleanupTests
     [Fact(Timeout = 90_000)]
     public async Task Retention_keeps_a_pending_dead_letter_until_it_is_written()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         await using TestCluster cluster = await StartAsync(1);
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await cluster.CreateTopicAsync("dead", 1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
+        await cluster.CreateTopicAsync("dead", 1, token);
         TestQueue queue = await TestQueue.CreateAsync(
             cluster, "jobs", SmallSegments, "errors.deadletterqueue.topic.name=dead");
-        await client.Admin.DeleteTopicAsync("dead", Token);
+        await client.Admin.DeleteTopicAsync("dead", token);
         await FillAsync(queue);
         await queue.ProduceAsync(default, "poison");
         await FillAsync(queue);
@@ -62,7 +64,7 @@ public sealed class QueueCleanupTests
         await worker.AcknowledgeAsync(poison, poison, Reject);
 
         var retention = new Dictionary<string, string?> { ["retention.ms"] = "1" };
-        await client.Admin.AlterTopicConfigsAsync("jobs", retention, [], token: Token);
+        await client.Admin.AlterTopicConfigsAsync("jobs", retention, [], token: token);
         await UntilDeletedAsync(queue, 0);
         using ShareWorker reader = await (await TestQueue.CreateAsync(cluster, "dead")).JoinAsync();
         Assert.Equal("poison", (await reader.ReceiveAsync(1))[0].Value);
@@ -72,8 +74,9 @@ public sealed class QueueCleanupTests
     [Fact(Timeout = 90_000)]
     public async Task A_reassigned_partition_takes_its_state_along_and_the_old_leader_names_the_new_one()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         await using TestCluster cluster = await StartAsync(2);
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
         TestQueue queue = await TestQueue.CreateAsync(cluster, "jobs", SmallSegments, "min.insync.replicas=1");
         await MoveAsync(1);
         await FillAsync(queue);
@@ -83,7 +86,7 @@ public sealed class QueueCleanupTests
         Assert.Equal(ErrorCode.None, await before.AcknowledgeAsync(4, 5, Release, Accept));
 
         // The new replica cannot replay the deleted prefix, so it installs a snapshot.
-        await client.Admin.DeleteRecordsAsync(new TopicPartition("jobs", 0), new Offset(4), Token);
+        await client.Admin.DeleteRecordsAsync(new TopicPartition("jobs", 0), new Offset(4), token);
         await MoveAsync(2);
         using ShareWorker after = await queue.JoinAsync();
         Assert.Equal([("v0", 2), ("v2", 1)], (await after.ReceiveAsync(2)).Select(each => (each.Value, each.Count)));
@@ -96,9 +99,9 @@ public sealed class QueueCleanupTests
 
         async Task MoveAsync(int broker)
         {
-            await client.Admin.ReassignAsync("jobs", 0, [new BrokerId(broker)], Token);
-            while ((await client.Admin.ListReassignmentsAsync(Token)).Count > 0)
-                await Task.Delay(20, Token);
+            await client.Admin.ReassignAsync("jobs", 0, [new BrokerId(broker)], token);
+            while ((await client.Admin.ListReassignmentsAsync(token)).Count > 0)
+                await Task.Delay(20, token);
         }
     }
 
