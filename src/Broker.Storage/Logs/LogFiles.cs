@@ -116,11 +116,11 @@ internal sealed class LogFiles
     public (Segment Segment, FileLease Lease) Create(SegmentHeader header)
     {
         var segment = new Segment(Directory, header) { Index = new SegmentIndex() };
+
+        // A reader may have reopened an earlier file of this name just before it was deleted.
+        Forget([segment]);
         if (_fileSystem.FileExists(segment.IndexPath))
-        {
-            _open.Forget(segment.IndexPath);
             _fileSystem.DeleteFile(segment.IndexPath);
-        }
 
         FileLease lease = _open.Lease(segment.Path, FileMode.OpenOrCreate);
         try

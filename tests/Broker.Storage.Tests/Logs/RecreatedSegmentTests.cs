@@ -1,0 +1,27 @@
+using Broker.Model;
+using Broker.Storage.Tests.Journal;
+using Xunit;
+
+namespace Broker.Storage.Tests.Logs;
+
+public sealed class RecreatedSegmentTests
+{
+    [Fact]
+    public void A_read_during_deletion_does_not_send_later_writes_to_the_deleted_file()
+    {
+        using var bench = new JournalBench();
+        using var slices = new LogSlices();
+
+        // The log has dropped its handles, and the files are about to be deleted.
+        bench.Disk.BeforeOperation = (_, _) =>
+        {
+            bench.Disk.BeforeOperation = null;
+            bench.Logs[0].ReadBatches(Offset.Zero, new Offset(1), 1000, atLeastOne: true, slices);
+        };
+        bench.Recreate(0);
+        Assert.Equal(1, slices.Entries);
+        bench.Round(100);
+
+        bench.AssertSurvivesPowerLoss();
+    }
+}
