@@ -51,8 +51,9 @@ internal struct ScheduleHeaders
             return $"Headers '{QueueHeaders.Delay}' and '{QueueHeaders.TimeToLive}' need a record timestamp.";
 
         // A time in the past delays nothing, so that old records can be mirrored or replayed.
+        // Retention counts from the append while the timestamp is missing or in the future.
         long due = WindowAt(timestamp).DeliverAt;
-        long delay = due - (timestamp < 0 ? rules.Now : timestamp);
+        long delay = due - (timestamp < 0 ? rules.Now : Math.Min(timestamp, rules.Now));
         return rules.RetentionMs >= 0 && due > rules.Now && delay >= rules.RetentionMs
             ? $"The record is delayed by {delay} ms, but the topic's retention.ms is {rules.RetentionMs}. "
                 + "Shorten the delay or raise retention.ms."
