@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Broker.Client.Administration;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 using static Broker.Client.Hosting.Tests.Scenario;
@@ -40,6 +41,24 @@ public sealed class FailedRecordTests
 
         IEnumerable<string> Headers(string name) => letters.SelectMany(letter => letter.Headers)
             .Where(header => header.Key == name).Select(header => Encoding.UTF8.GetString(header.Value!));
+    }
+
+    [Fact]
+    public async Task A_delay_beyond_the_dead_letter_topics_retention_does_not_block_the_partition()
+    {
+        await using Scenario test = await CreateAsync();
+        Dictionary<string, string?> configs = new() { ["retention.ms"] = "3600000" };
+        await test.Client.Configs.AlterAsync(ConfigResourceType.Topic, "dead", configs, token: Token);
+        await using var producer = test.Client.CreateProducer<string, int>();
+        ProducerRecord<string, int> job = new("in", "k", 0);
+        await producer.SendAsync(job.WithDelay(TimeSpan.FromDays(1)).WithTimeToLive(TimeSpan.FromDays(2)), Token);
+
+        await test.StartAsync(new() { MaxAttempts = 1, DeadLetterTopic = "dead" }, (_, _) => throw new IOException());
+        await test.UntilCommitted(1);
+
+        Assert.Equal(
+            ["broker-dlq-original-broker-delay-ms", "broker-dlq-original-broker-ttl-ms"],
+            Assert.Single(await test.DeadLettersAsync()).Headers.Take(2).Select(header => header.Key));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Broker.Protocol.Records;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -60,6 +61,12 @@ internal sealed class RecordProcessor(
     private static KeyValuePair<string, byte[]?> Header(string name, string value) =>
         new(HeaderPrefix + name, Encoding.UTF8.GetBytes(value[..Math.Min(value.Length, MaxHeaderLength)]));
 
+    // The dead-letter topic would refuse a delay beyond its own retention, which would block the partition.
+    private static KeyValuePair<string, byte[]?> Unscheduled(KeyValuePair<string, byte[]?> header) =>
+        header.Key is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.ExpiresAt or QueueHeaders.TimeToLive
+            ? new(QueueHeaders.DeadLetterOriginalPrefix + header.Key, header.Value)
+            : header;
+
     private async Task<Failure?> AttemptAsync(PendingRecord record)
     {
         // Outside the try block: a disposed container is not the record's fault.
@@ -106,7 +113,8 @@ internal sealed class RecordProcessor(
         {
             Headers =
             [
-                .. raw.Headers.Where(header => !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal)),
+                .. raw.Headers.Where(header => !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal))
+                    .Select(Unscheduled),
                 Header("topic", raw.Partition.Topic),
                 Header("partition", $"{raw.Partition.Partition}"),
                 Header("offset", $"{raw.Offset.Value}"),
