@@ -8,6 +8,7 @@ using Broker.Server.Services;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.HttpApi.Pipeline;
@@ -72,11 +73,13 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
             http.RequestAborted);
         var call = new ApiCall(http, node, context, _limits, _clients);
         http.Features.Set(call);
+        ConnectionUse connection = http.Features.GetRequiredFeature<ConnectionUse>();
         int limit = _limits.MaxConcurrentRequests(image.Brokers.Count);
         try
         {
             if (Interlocked.Increment(ref _active) > limit)
                 throw ProblemException.Overloaded($"This broker is at its limit of {limit} concurrent HTTP requests.");
+            connection.IsBusy = true;
             await next(http);
         }
         catch (Exception failure) when (call.HasLease && Problem.From(failure) is not { Status: < 500 })
@@ -86,6 +89,7 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         }
         finally
         {
+            connection.IsBusy = false;
             call.ReleaseMemory();
             if (call.HasLease)
                 _clients.Return(call.Lease, limit);

@@ -5,7 +5,7 @@ namespace Broker.Server.Http;
 
 /// <summary>
 /// Limits HTTP connections by closing the oldest before the next is accepted. Kestrel's own limit rejects the newest,
-/// which would let idle connections fail health probes.
+/// which would let idle connections fail health probes. Connections with an API request in progress are closed last.
 /// </summary>
 internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets, int maxConnections)
     : IConnectionListenerFactory
@@ -17,7 +17,7 @@ internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets,
     private sealed class Listener(IConnectionListener inner, int maxConnections) : IConnectionListener
     {
         // Oldest first. Only Kestrel's accept loop uses it.
-        private readonly List<ConnectionContext> _open = [];
+        private readonly List<(ConnectionContext Connection, ConnectionUse Use)> _open = [];
 
         public EndPoint EndPoint => inner.EndPoint;
 
@@ -26,14 +26,17 @@ internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets,
             if (await inner.AcceptAsync(cancellationToken) is not { } connection)
                 return null;
 
-            _open.RemoveAll(static open => open.ConnectionClosed.IsCancellationRequested);
+            _open.RemoveAll(static open => open.Connection.ConnectionClosed.IsCancellationRequested);
             if (_open.Count >= maxConnections)
             {
-                _open[0].Abort(new ConnectionAbortedException("Too many HTTP connections are open."));
-                _open.RemoveAt(0);
+                int oldest = Math.Max(0, _open.FindIndex(static open => !open.Use.IsBusy));
+                _open[oldest].Connection.Abort(new ConnectionAbortedException("Too many HTTP connections are open."));
+                _open.RemoveAt(oldest);
             }
 
-            _open.Add(connection);
+            var use = new ConnectionUse();
+            connection.Features.Set(use);
+            _open.Add((connection, use));
             return connection;
         }
 
