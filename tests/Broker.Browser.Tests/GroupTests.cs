@@ -81,6 +81,10 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Redrive dead letters").ClickAsync();
         await Button("Redrive").ClickAsync();
         await Expect(Page.GetByText("1 record redriven, 0 skipped")).ToBeVisibleAsync();
+        await Button("Reset offsets").ClickAsync();
+        await Button("Preview").ClickAsync();
+        await Button("Apply").ClickAsync();
+        await Expect(Page.GetByText("Reset 1 partition")).ToBeVisibleAsync();
         await OpenAsync("/topics/mail");
         await Expect(Records).ToHaveTextAsync([Markup, Markup]);
     }

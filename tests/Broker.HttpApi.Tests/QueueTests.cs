@@ -64,6 +64,22 @@ public sealed class QueueTests(ApiCluster cluster)
         Assert.Equal(["hello"], Column(await ReceiveAsync("mail"), "value"));
     }
 
+    [Fact]
+    public async Task A_reset_delivers_accepted_records_again()
+    {
+        const string Reset = "POST queues/replay/offsets/reset";
+        await CreateAsync("replay", 1);
+        await Api.ProduceAsync("replay", "{'value':'a'}");
+        await Api.OkAsync("POST queues/replay/acknowledge", Acknowledgement(await ReceiveAsync("replay"), "accept"));
+
+        JsonNode preview = await Api.OkAsync(Reset, "{'topic':'replay','to':'earliest','dryRun':true}");
+        Assert.Equal(["1"], Column(preview["offsets"], "from"));
+        Assert.Empty(await ReceiveAsync("replay", waitMs: 0));
+
+        await Api.OkAsync(Reset, "{'topic':'replay','to':'earliest'}");
+        Assert.Equal(["a"], Column(await ReceiveAsync("replay"), "value"));
+    }
+
     private static string Acknowledgement(JsonArray records, string outcome) =>
         $"{{'receipts':['{string.Join("','", Column(records, "receipt"))}'],'outcome':'{outcome}'}}";
 

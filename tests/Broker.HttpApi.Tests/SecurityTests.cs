@@ -17,6 +17,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["alterGroupConfigs"] = "{'configs':{'consumer.session.timeout.ms':50000}}",
         ["alterBrokerConfigs"] = "{'configs':{'log.retention.ms':1}}",
         ["resetGroupOffsets"] = "{'topic':'walk','to':'latest'}",
+        ["resetQueueOffsets"] = "{'topic':'walk','to':'latest'}",
         ["startReassignment"] = "{'replicas':[1]}",
         ["setUser"] = "{'password':'p'}",
         ["createAcls"] = $"{{'acls':[{Acl("viewer", "All Topic *")}]}}",

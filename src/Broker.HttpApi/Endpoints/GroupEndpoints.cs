@@ -69,7 +69,10 @@ internal static class GroupEndpoints
         return Paging.Of(offsets, each => Paging.KeyOf(each.Topic, each.Partition), after, limit);
     }
 
-    internal static async Task<ResetResult> ResetAsync(ApiCall call, string group)
+    internal static Task<ResetResult> ResetAsync(ApiCall call, string group) =>
+        ResetOffsetsAsync(call, group, isShare: false);
+
+    public static async Task<ResetResult> ResetOffsetsAsync(ApiCall call, string group, bool isShare)
     {
         ResetRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.ResetRequest);
         StartPosition target = request.Target();
@@ -77,12 +80,16 @@ internal static class GroupEndpoints
         call.Require(operation, Resource.Group(group));
         TopicImage topic = await call.RequireTopicAsync(request.Topic, operation);
         HashSet<int>? only = request.Partitions?.Select(index => Inputs.Partition(topic, index)).ToHashSet();
-        OffsetReset[] plan =
-        [
-            .. (await call.Client.Groups.PlanResetAsync(group, topic.Name, target, call.Token))
-                .Where(each => only?.Contains(each.Partition.Partition) != false),
-        ];
-        if (!request.DryRun)
+        IReadOnlyList<OffsetReset> all = isShare
+            ? await call.Client.Queues.PlanResetAsync(group, topic.Name, target, call.Token)
+            : await call.Client.Groups.PlanResetAsync(group, topic.Name, target, call.Token);
+        OffsetReset[] plan = [.. all.Where(each => only?.Contains(each.Partition.Partition) != false)];
+        if (!request.DryRun && isShare)
+        {
+            // The coordinator audits this change.
+            await call.Client.Queues.ResetAsync(group, plan, CancellationToken.None);
+        }
+        else if (!request.DryRun)
         {
             await call.Client.Groups.ResetAsync(group, plan, CancellationToken.None);
             call.Services.Audit.Changed(call.Context, "ResetOffsets", $"{Resource.Group(group)}", topic.Name);

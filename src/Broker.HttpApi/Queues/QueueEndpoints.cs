@@ -30,6 +30,8 @@ internal static class QueueEndpoints
         queues.MapGet("/queues/{group}", DescribeAsync).WithName("getQueue").WithSummary("Describe the backlog");
         queues.MapDelete("/queues/{group}", DeleteAsync)
             .WithName("deleteQueue").WithSummary("Delete a share group without members, and its delivery state");
+        queues.MapPost("/queues/{group}/offsets/reset", ResetAsync).Accepts<ResetRequest>(JsonBody.MediaType)
+            .WithName("resetQueueOffsets").WithSummary("Reset an empty share group's start offsets in one topic");
         queues.MapPost("/queues/{group}/receive", ReceiveAsync).Accepts<ReceiveRequest>(JsonBody.MediaType)
             .WithName("receive").WithSummary("Lock and return records, optionally waiting for them");
         queues.MapPost("/queues/{group}/acknowledge", AcknowledgeAsync).Accepts<AcknowledgeRequest>(JsonBody.MediaType)
@@ -60,6 +62,9 @@ internal static class QueueEndpoints
         await call.Client.Queues.DeleteAsync(group, call.Token);
         return TypedResults.NoContent();
     }
+
+    internal static Task<ResetResult> ResetAsync(ApiCall call, string group) =>
+        GroupEndpoints.ResetOffsetsAsync(call, group, isShare: true);
 
     internal static async Task<ReceiveResult> ReceiveAsync(ApiCall call, string group)
     {

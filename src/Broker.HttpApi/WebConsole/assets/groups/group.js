@@ -40,7 +40,7 @@ export function groupPage(lifetime, id) {
     const offsets = new PagedList(lifetime, `${route}/offsets`, {}, 2000);
     const members = memberList();
 
-    const reset = () => resetOffsets(id, offsets.poll.data?.items.map(each => each.topic) ?? [], () => {
+    const reset = () => resetOffsets(route, id, offsets.poll.data?.items.map(each => each.topic) ?? [], () => {
         poll.refresh();
         offsets.poll.refresh();
     });

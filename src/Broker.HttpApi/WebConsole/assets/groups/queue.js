@@ -14,6 +14,7 @@ import { numeric, table } from "../ui/table.js";
 import { button, figures, heading, link, muted, needs, tabs } from "../ui/widgets.js";
 import { deadLetters, redrive } from "./dead-letters.js";
 import { memberList, stateBadge } from "./members.js";
+import { resetOffsets } from "./reset.js";
 
 /**
  * @typedef {{ state: string, backlog: ?number, deadLetterTopic: ?string, operations: string[], members: Member[],
@@ -66,6 +67,8 @@ export function queuePage(lifetime, id, tab = "backlog") {
         return queue;
     });
     const content = openTab(lifetime, id, tab);
+    const reset = () =>
+        resetOffsets(route, id, poll.data?.partitions.map(each => each.topic) ?? [], () => poll.refresh());
     const remove = () => confirmDeletion("queue", id, "Its delivery state is deleted.", async () => {
         await send("DELETE", route);
         location.hash = "/queues";
@@ -75,6 +78,7 @@ export function queuePage(lifetime, id, tab = "backlog") {
         heading(id, poll.data && [
             poll.data.deadLetterTopic
                 && button("Redrive dead letters", () => redrive(route), needs(poll.data.operations, "Read")),
+            button("Reset offsets", reset, needs(poll.data.operations, "Read")),
             button("Delete queue", remove, { class: "danger", ...needs(poll.data.operations, "Delete") }),
         ], link("/queues", "Queues")),
         loaded(poll, queue => [

@@ -1,5 +1,5 @@
 /** @import { Values } from "../ui/forms.js" */
-import { path, send } from "../core/api.js";
+import { send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { plural } from "../core/format.js";
 import { openForm } from "../ui/dialog.js";
@@ -18,9 +18,9 @@ function targetOf({ to, offset, time }) {
 
 /**
  * Applies a reset only after the same input has been previewed.
- * @param {string} group @param {string[]} topics Suggestions. @param {() => void} applied
+ * @param {string} route @param {string} group @param {string[]} topics Suggestions. @param {() => void} applied
  */
-export function resetOffsets(group, topics, applied) {
+export function resetOffsets(route, group, topics, applied) {
     /** @type {{ partition: number, from: ?number, to: number }[]} */
     let changes = [];
     let previewed = "";
@@ -49,7 +49,7 @@ export function resetOffsets(group, topics, applied) {
             const dryRun = !isPreviewed(values);
             const partitions = values.partition ? [Number(values.partition)] : undefined;
             const request = { topic: values.topic, partitions, dryRun, ...targetOf(values) };
-            changes = (await send("POST", path`/groups/${group}/offsets/reset`, request)).offsets;
+            changes = (await send("POST", `${route}/offsets/reset`, request)).offsets;
             previewed = JSON.stringify(values);
             if (dryRun) return "keep open";
             toast(`Reset ${plural(changes.length, "partition")}`);
