@@ -80,6 +80,18 @@ public sealed class QueueTests(ApiCluster cluster)
         Assert.Equal(["a"], Column(await ReceiveAsync("replay"), "value"));
     }
 
+    [Fact]
+    public async Task A_queue_that_named_an_internal_topic_can_be_deleted()
+    {
+        await CreateAsync("stray", 1);
+        Assert.Empty(await ReceiveAsync("stray", waitMs: 0));
+        (await Api.SendAsync("POST queues/stray/receive", "{'topic':'__consumer_offsets'}")).Problem(400, "internal");
+
+        await Api.OkAsync("DELETE queues/stray");
+
+        (await Api.SendAsync("GET queues/stray")).Problem(404);
+    }
+
     private static string Acknowledgement(JsonArray records, string outcome) =>
         $"{{'receipts':['{string.Join("','", Column(records, "receipt"))}'],'outcome':'{outcome}'}}";
 

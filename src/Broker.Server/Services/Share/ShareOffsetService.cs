@@ -93,7 +93,9 @@ internal sealed class ShareOffsetService(
         PartitionId[] partitions = [.. share.Topics.Select(name => cluster.Image.FindTopic(name)).OfType<TopicImage>()
             .SelectMany(topic => topic.Partitions.Select((_, index) => new PartitionId(topic.Id, index)))];
         ShareStateResult[] results = await states.DeleteAsync(group, partitions, timeout, AuditLog.Uncancelled);
-        return results.All(result => result.Error == ErrorCode.None)
+
+        // An internal or just deleted topic is reported as unknown. It has no state.
+        return results.All(result => result.Error is ErrorCode.None or ErrorCode.UnknownTopicOrPartition)
             ? new(new ShareGroup(group))
             : new(share, ErrorCode.CoordinatorNotAvailable);
     });
