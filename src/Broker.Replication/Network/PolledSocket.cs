@@ -58,7 +58,7 @@ public sealed class PolledSocket : IDisposable
         }
     }
 
-    /// <summary>Receives at least one byte, or none at the end of the stream. An empty buffer waits for data.</summary>
+    /// <summary>Receives at least one byte, or none at the end of the stream. An empty buffer may end early.</summary>
     public ValueTask<int> ReceiveAsync(Memory<byte> into, CancellationToken token = default) =>
         _poller is null ? _socket.ReceiveAsync(into, SocketFlags.None, token) : ReceivePolledAsync(into, token);
 

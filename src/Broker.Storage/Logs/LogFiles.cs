@@ -278,11 +278,18 @@ internal sealed class LogFiles
     {
         string path = Path.Combine(Directory, name);
         string index = Path.ChangeExtension(path, Segment.IndexSuffix);
-        _open.Forget(path);
-        _open.Forget(index);
+        ForgetByName(name);
         _fileSystem.DeleteFile(path);
         if (_fileSystem.FileExists(index))
             _fileSystem.DeleteFile(index);
+    }
+
+    /// <summary>Drops the cached handles of a segment and its index.</summary>
+    public void ForgetByName(string name)
+    {
+        string path = Path.Combine(Directory, name);
+        _open.Forget(path);
+        _open.Forget(Path.ChangeExtension(path, Segment.IndexSuffix));
     }
 
     private void DeleteOne(Segment segment) => DeleteByName(Path.GetFileName(segment.Path));

@@ -96,7 +96,9 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
                 file.FlushWithMetadata();
             }
 
+            // A reader may have reopened an earlier file of this name just before it was deleted.
             _fileSystem.Rename(path, Path.Combine(files.Directory, segment.Name));
+            files.ForgetByName(segment.Name);
         }
 
         files.FlushDirectory();
