@@ -103,6 +103,21 @@ public sealed class RecordTests(ApiCluster cluster)
     }
 
     [Fact]
+    public async Task A_read_from_latest_gets_all_of_a_transaction_that_was_open()
+    {
+        await Api.CreateAsync("open");
+        await using Producer producer = cluster.Sdk.CreateProducer(new() { TransactionalId = "open" });
+        await using var transaction = await producer.BeginTransactionAsync(Token);
+        await producer.SendAsync(new() { Topic = "open", Value = "first"u8.ToArray() }, Token);
+        JsonNode start = await Api.OkAsync("GET topics/open/records?from=latest");
+        await producer.SendAsync(new() { Topic = "open", Value = "second"u8.ToArray() }, Token);
+        await transaction.CommitAsync(Token);
+
+        JsonNode page = await Api.OkAsync($"GET topics/open/records?cursor={start["cursor"]}&waitMs=60000");
+        Assert.Equal(["first", "second"], Column(page["records"], "value"));
+    }
+
+    [Fact]
     public async Task Long_polls_and_tails_deliver_new_records_and_a_tail_resumes()
     {
         await Api.CreateAsync("live", 3);

@@ -14,6 +14,8 @@ internal sealed class LogBounds(ClientOptions options, ConnectionPool pool, Admi
     // An election is over by then; whoever looks at a group shall see it although a partition is without a leader.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
+    public Isolation Isolation { get; init; } = Isolation.ReadUncommitted;
+
     public async Task<IReadOnlyDictionary<TopicPartition, Offset>> FindAsync(
         IEnumerable<TopicPartition> partitions, StartPosition bound, CancellationToken token)
     {
@@ -110,9 +112,9 @@ internal sealed class LogBounds(ClientOptions options, ConnectionPool pool, Admi
         }
     }
 
-    private static ListOffsetsRequest AskingFor(IEnumerable<TopicPartition> partitions, StartPosition bound)
+    private ListOffsetsRequest AskingFor(IEnumerable<TopicPartition> partitions, StartPosition bound)
     {
-        ListOffsetsRequest request = new();
+        ListOffsetsRequest request = new() { IsolationLevel = (sbyte)Isolation };
         foreach (IGrouping<string, TopicPartition> topic in partitions.GroupBy(partition => partition.Topic))
         {
             ListOffsetsRequest.ListOffsetsTopic named = request.Topics.Add();

@@ -44,6 +44,10 @@ internal sealed class CallerClient : IAsyncDisposable
 
     public LogBounds Bounds => new(Client.Options, Client.Connections, Client.Admin);
 
+    /// <summary>Ends each log at its last stable offset.</summary>
+    public LogBounds StableBounds =>
+        new(Client.Options, Client.Connections, Client.Admin) { Isolation = Isolation.ReadCommitted };
+
     /// <summary>Idempotent. It lingers until the request flushes, so that a request makes few batches.</summary>
     public Producer Producer => _producer ??=
         Client.CreateProducer(new ProducerOptions { Linger = TimeSpan.FromSeconds(1), DeliveryTimeout = Timeout });

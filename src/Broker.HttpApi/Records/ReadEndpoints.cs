@@ -82,7 +82,8 @@ internal static class ReadEndpoints
         Isolation level = Inputs.Choice<Isolation>("isolation", isolation) ?? Isolation.ReadCommitted;
         TopicImage image = await call.RequireTopicAsync(topic, AclOperation.Read);
         call.RequireQuota(ClientQuota.ConsumerByteRate);
-        return new TopicReader(call, topic, await start.ResolveAsync(call, image, defaultFrom), format, level);
+        ReadCursor cursor = await (start with { Isolation = level }).ResolveAsync(call, image, defaultFrom);
+        return new TopicReader(call, topic, cursor, format, level);
     }
 
     private static async Task WriteEventAsync<T>(ApiCall call, string fields, T data)

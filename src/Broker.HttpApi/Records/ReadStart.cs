@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Client;
+using Broker.Client.Groups;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
@@ -11,6 +12,8 @@ namespace Broker.HttpApi.Records;
 /// <summary>The parameters that select where a read begins.</summary>
 internal sealed record ReadStart(int? Partition, string? From, string? Time, string? Cursor)
 {
+    public Isolation Isolation { get; init; }
+
     public async Task<ReadCursor> ResolveAsync(ApiCall call, TopicImage topic, string defaultFrom)
     {
         if ((From is not null && Time is not null) || (Cursor is not null && (Partition, From, Time) != default))
@@ -29,7 +32,7 @@ internal sealed record ReadStart(int? Partition, string? From, string? Time, str
 
     private async Task<IEnumerable<long>> OffsetsAsync(ApiCall call, TopicPartition[] partitions, string from)
     {
-        Task<long[]> AtAsync(StartPosition position) => LookUpAsync(call, partitions, position);
+        Task<long[]> AtAsync(StartPosition position) => LookUpAsync(call, partitions, position, Isolation);
         if (Time is not null)
         {
             // The ends come first, so that a record written in between is not skipped.
@@ -48,10 +51,12 @@ internal sealed record ReadStart(int? Partition, string? From, string? Time, str
             (start, end) => Math.Max(start, Math.Min(offset < 0 ? end + offset : offset, end)));
     }
 
-    public static async Task<long[]> LookUpAsync(ApiCall call, TopicPartition[] partitions, StartPosition position)
+    public static async Task<long[]> LookUpAsync(
+        ApiCall call, TopicPartition[] partitions, StartPosition position,
+        Isolation isolation = Isolation.ReadUncommitted)
     {
-        IReadOnlyDictionary<TopicPartition, Offset> found =
-            await call.Lease.Bounds.FindAsync(partitions, position, call.Token);
+        LogBounds bounds = isolation == Isolation.ReadCommitted ? call.Lease.StableBounds : call.Lease.Bounds;
+        IReadOnlyDictionary<TopicPartition, Offset> found = await bounds.FindAsync(partitions, position, call.Token);
         return Array.ConvertAll(partitions, partition => found.TryGetValue(partition, out Offset offset)
             ? offset.Value
             : throw NoLeader(partition));
