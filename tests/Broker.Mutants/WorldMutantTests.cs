@@ -18,7 +18,6 @@ public sealed class WorldMutantTests
     private static readonly Dictionary<string, int> KnownSeeds = new()
     {
         ["Replication/checkpoint-ahead-of-state"] = 21,
-        ["Replication/checkpoint-of-half-a-state"] = 318,
         ["Replication/found-directory-not-flushed"] = 7,
         ["Replication/silence-ignored"] = 3,
         ["Replication/sleeps-while-unheard"] = 45,
@@ -35,13 +34,13 @@ public sealed class WorldMutantTests
         "Storage/log-start-not-with-checkpoint", "Storage/lost-end-taken-for-torn", "Storage/lower-damage-ignored",
         "Storage/power-loss-not-flushed", "Storage/predecessors-name-not-flushed", "Storage/recovered-not-rewritten",
         "Storage/scrub-takes-truncated-for-damaged", "Storage/cut-tail-trusted", "Storage/uncertain-tail-not-flushed",
+        "Storage/failed-flush-keeps-tail",
     ];
 
     /// <summary>They need worlds that promise by what is written.</summary>
     private static readonly HashSet<string> CaughtWherePowerFails =
     [
         "Replication/relaxed-never-flushed", "Replication/relaxed-votes-not-flushed", "Storage/boot-not-compared",
-        "Storage/failed-flush-keeps-tail",
     ];
 
     private static readonly SeedSearch Search =
@@ -66,8 +65,13 @@ public sealed class WorldMutantTests
 
     [Theory]
     [MemberData(nameof(Mutations))]
-    public void A_mutation_is_caught(string mutation) => SearchFor(mutation).AssertCaught(
-        mutation, CaughtByStories.Contains(mutation) ? () => Stories.FirstToFail("Broker.Storage.Tests") : null);
+    public void A_mutation_is_caught(string mutation) => SearchFor(mutation).AssertCaught(mutation, CatcherOf(mutation));
+
+    private static Func<string?>? CatcherOf(string mutation) =>
+        mutation == "Replication/checkpoint-of-half-a-state"
+            ? () => Stories.FirstToFail("Broker.Simulation.Tests.Worlds.Replicas")
+        : CaughtByStories.Contains(mutation) ? () => Stories.FirstToFail("Broker.Storage.Tests")
+        : null;
 
     private static SeedSearch SearchFor(string mutation) =>
         CaughtWherePowerFails.Contains(mutation) ? RelaxedSearch : Search;
