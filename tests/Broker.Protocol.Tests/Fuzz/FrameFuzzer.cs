@@ -42,29 +42,37 @@ internal sealed class FrameFuzzer
 
     private void Check(Seed seed, byte[] frame)
     {
+        (long cost, bool isAccepted) = Read(seed, frame);
+        if (isAccepted)
+            Accepted++;
+        else
+            Refused++;
+
+        // The runtime sometimes grows a cache of its own on this thread. The cost of a frame repeats.
+        long limit = FixedCost + (CostPerByte * frame.Length);
+        if (cost > limit && Read(seed, frame).Cost > limit)
+            throw new InvalidOperationException($"{seed.Name}: {cost} bytes for {Convert.ToHexString(frame)}");
+    }
+
+    private static (long Cost, bool IsAccepted) Read(Seed seed, byte[] frame)
+    {
         long before = GC.GetAllocatedBytesForCurrentThread();
-        long cost;
         try
         {
             if (seed.Response is null)
                 ReadRequest(frame);
             else
                 ReadResponse(seed, frame);
-            cost = GC.GetAllocatedBytesForCurrentThread() - before;
-            Accepted++;
+            return (GC.GetAllocatedBytesForCurrentThread() - before, true);
         }
         catch (ProtocolException)
         {
-            cost = GC.GetAllocatedBytesForCurrentThread() - before;
-            Refused++;
+            return (GC.GetAllocatedBytesForCurrentThread() - before, false);
         }
         catch (Exception e)
         {
             throw new InvalidOperationException($"{seed.Name}: {Convert.ToHexString(frame)}", e);
         }
-
-        if (cost > FixedCost + (CostPerByte * frame.Length))
-            throw new InvalidOperationException($"{seed.Name}: {cost} bytes for {Convert.ToHexString(frame)}");
     }
 
     /// <summary>As a server does: header first, then whatever the header says that it is.</summary>

@@ -22,7 +22,7 @@ public sealed class SettingsTests
         Assert.Equal(
             typeof(Settings).GetFields().Where(field => typeof(SettingDefinition).IsAssignableFrom(field.FieldType))
                 .Select(field => (SettingDefinition)field.GetValue(null)!)
-                .Concat(MonitoringSettings.All).Concat(ShareSettings.All)
+                .Concat(MonitoringSettings.All).Concat(ShareSettings.All).Concat(HttpApiSettings.All)
                 .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
                 .Concat(SecuritySettings.All)
                 .Select(setting => setting.Key).Order(StringComparer.Ordinal),
