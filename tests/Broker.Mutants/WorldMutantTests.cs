@@ -65,7 +65,8 @@ public sealed class WorldMutantTests
 
     [Theory]
     [MemberData(nameof(Mutations))]
-    public void A_mutation_is_caught(string mutation) => SearchFor(mutation).AssertCaught(mutation, CatcherOf(mutation));
+    public void A_mutation_is_caught(string mutation) =>
+        SearchFor(mutation).AssertCaught(mutation, CatcherOf(mutation));
 
     private static Func<string?>? CatcherOf(string mutation) =>
         mutation == "Replication/checkpoint-of-half-a-state"

@@ -22,7 +22,16 @@ public sealed class LossLessonTests
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Lesson_11_a_broker_that_leads_comes_back_without_the_ends_of_its_logs(int seed) =>
-        Tell(seed, world => Lose(world, Second, world.Losses.CutOff));
+        Tell(seed, world =>
+        {
+            // The fault needs an entry below a flush mark, and the workload also deletes topics.
+            for (int attempt = 0; attempt < 5 && world.Losses.Count == 0; attempt++)
+            {
+                int before = world.Acknowledged;
+                Require(world, () => world.AllReady() && world.Acknowledged > before);
+                Lose(world, Second, world.Losses.CutOff);
+            }
+        });
 
     [Theory]
     [MemberData(nameof(Seeds))]
