@@ -1,3 +1,4 @@
+using System.Buffers;
 using Broker.Protocol.Compression;
 
 namespace Broker.Protocol.Records;
@@ -63,6 +64,47 @@ public ref struct RecordScanner
         foreach (RecordHeaderView header in record.Headers)
             _schedule.Add(header.Key, header.Value);
         return true;
+    }
+
+    /// <summary>Reads the next record with its content. Use it instead of <see cref="MoveNext"/>.</summary>
+    /// <param name="buffer">Holds a record that spans several chunks of a compressed stream.</param>
+    /// <param name="record">Valid until the next call.</param>
+    /// <returns>False if the record exceeds the buffer. It is skipped, and only its deltas are set.</returns>
+    /// <exception cref="ProtocolException">The record is missing or malformed, or the stream is unreadable.</exception>
+    internal bool ReadContent(BoundedBuffer buffer, out RecordView record)
+    {
+        int position = _position;
+        if (RecordParser.TryRead(_chunk, ref position, out record))
+        {
+            _position = position;
+            return true;
+        }
+
+        if (!TryReadInt32(out int length) || length < 0)
+            throw Malformed();
+        long end = Consumed + length;
+        buffer.Clear();
+        if (length > buffer.RoomLeft - ZigZag.MaxInt32Bytes)
+        {
+            record = TrySkip(1) && TryReadInt64(out long time) && TryReadInt32(out int offset)
+                && TrySkip((int)(end - Consumed))
+                ? new RecordView { TimestampDelta = time, OffsetDelta = offset }
+                : throw Malformed();
+            return false;
+        }
+
+        buffer.Advance(ZigZag.Write(buffer.GetSpan(ZigZag.MaxInt32Bytes + length), length));
+        while (Consumed < end && HasMore())
+        {
+            int count = (int)Math.Min(end - Consumed, _chunk.Length - _position);
+            buffer.Write(_chunk.Slice(_position, count));
+            _position += count;
+        }
+
+        position = 0;
+        return RecordParser.TryRead(buffer.WrittenSpan, ref position, out record) ? true : throw Malformed();
+
+        static ProtocolException Malformed() => new("a record of the batch is malformed");
     }
 
     /// <summary>Releases the decompression buffers.</summary>

@@ -36,6 +36,9 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     /// <summary>Partitions in all fetch sessions: 1/32 of the heap at about 256 bytes each.</summary>
     internal int FetchSessionPartitions => (int)Math.Min(HeapBytes / 32 / 256, int.MaxValue);
 
+    /// <summary>Runs and timers of all share groups: 1/8 of the heap at about 48 bytes each.</summary>
+    internal long ShareStateEntries => HeapBytes / 8 / 48;
+
     internal int LogFiles => UsableDescriptors / 4;
 
     internal int HttpConnections => Math.Min(UsableDescriptors / 16, Share(1, 1024 * MiB) / MiB);

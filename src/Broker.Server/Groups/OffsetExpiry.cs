@@ -12,6 +12,9 @@ namespace Broker.Server.Groups;
 /// </summary>
 internal static class OffsetExpiry
 {
+    /// <summary>Such a group holds a redrive's position. If it expired, the next run would repeat records.</summary>
+    private const string RedriveSuffix = ".redrive";
+
     /// <summary>Records that take them away. Not of a group that is live: it has members, or may soon have.</summary>
     /// <param name="before">What was last needed before then goes; Unix milliseconds.</param>
     public static IReadOnlyList<GroupRecord> Of(GroupTable table, Func<string, bool> isLive, long before, long now)
@@ -23,6 +26,7 @@ internal static class OffsetExpiry
             ConsumerGroup? consumer = table.ConsumerOf(group);
             long since = stored?.Since ?? consumer?.Since ?? -1;
             IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets = table.OffsetsOf(group);
+            bool isRedrive = group.EndsWith(RedriveSuffix, StringComparison.Ordinal);
             int left = offsets.Count;
             foreach ((TopicPartition partition, CommittedOffset offset) in offsets)
             {
@@ -32,7 +36,7 @@ internal static class OffsetExpiry
 
                 bool isOver = offset.ExpireTimestamp >= 0
                     ? offset.ExpireTimestamp < now
-                    : Math.Max(offset.CommitTimestamp, since) < before;
+                    : !isRedrive && Math.Max(offset.CommitTimestamp, since) < before;
                 if (!isOver)
                     continue;
                 gone.Add(new OffsetRecord(group, partition, null));

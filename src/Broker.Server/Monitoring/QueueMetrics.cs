@@ -16,6 +16,7 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
         Sum("broker.queue.delayed", "Records known to wait for a delay or a retry backoff.", state => state.Delayed);
         Sum("broker.queue.dead.letters.pending", "Dead letters not written yet.", state => state.PendingDeadLetters);
         meter.Gauges("broker.queue.oldest.age", "s", "Age of the first unfinished record.", OldestAges);
+        meter.Gauges("broker.queue.saturated", null, "Partitions whose new records wait for memory.", Saturated);
         Count("broker.queue.accepted", "Records accepted.", DeliveryEvent.Accepted);
         Count("broker.queue.redeliveries", "Deliveries after a record's first.", DeliveryEvent.Redelivered);
         Count("broker.queue.rejected", "Records rejected.", DeliveryEvent.Rejected);
@@ -32,6 +33,11 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
 
     private void Count(string name, string description, DeliveryEvent kind) => meter.Counters(
         name, null, description, () => traffic.All().Select(each => Measure(each.Key, each.Value[kind])));
+
+    private IEnumerable<Measurement<long>> Saturated() => BrokerMeter.Largest(
+        replicas.Led().Select(share => ((share.Group, share.Topic), share.IsSaturated ? 1L : 0L)),
+        maxSeries,
+        (BrokerMeter.Other, BrokerMeter.Other)).Select(each => Measure(each.Key, each.Value));
 
     // A collection never waits for the disk: a timestamp that is not in memory appears in the next one.
     private IEnumerable<Measurement<long>> OldestAges()

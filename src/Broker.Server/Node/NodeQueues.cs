@@ -33,6 +33,7 @@ internal sealed class NodeQueues
             Cluster = cluster,
             Options = options.Groups.Share,
             Limits = options.Resources,
+            Budget = new(options.Resources.ShareStateEntries),
             Deadlines = deadlines,
             Decompression = decompression,
             DeadLetters = new DeadLetterSender(cluster, mesh, partitions, authorizer, deadlines),

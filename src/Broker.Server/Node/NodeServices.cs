@@ -72,7 +72,10 @@ internal sealed class NodeServices
     public FetchService FetchService => field ??= new(Cluster, Finder, Options, ResponseMemory, Deadlines);
 
     public QueueService QueueService =>
-        field ??= new(Cluster, Finder, ShareReplicas, Authorizer, Options, ResponseMemory, Deadlines);
+        field ??= new(Cluster, Finder, ShareReplicas, Authorizer, Options, ResponseMemory, Deadlines)
+        {
+            Groups = ShareGroupService,
+        };
 
     public PartitionService PartitionService => field ??= new(Cluster, Finder, Authorizer, Audit, Time);
 

@@ -20,7 +20,7 @@ internal static partial class QueueLog
     public static partial void DeadLetterLoop(ILogger logger, PartitionId partition, string group, long count);
 
     [LoggerMessage(LogLevel.Warning,
-        "{Partition}: share group {Group} has too many delayed or retrying records; new records wait until some "
-        + "finish. Add partitions or memory.")]
+        "{Partition}: the share state budget of the partition or broker is full. New records of group {Group} wait "
+        + "until delayed or retrying ones finish. Add memory or partitions, or delete unused share groups.")]
     public static partial void Saturated(ILogger logger, PartitionId partition, string group);
 }

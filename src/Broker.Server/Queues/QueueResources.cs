@@ -2,6 +2,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.State;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -26,8 +27,10 @@ internal sealed record QueueResources
 
     public required ILogger Logger { get; init; }
 
-    /// <summary>The most runs and timers that one share-partition keeps in memory.</summary>
-    public int MaxEntries => (int)Math.Min(Limits.HeapBytes / 512, 4_000_000);
+    public required ShareBudget Budget { get; init; }
+
+    /// <summary>The budget of one partition, in runs and timers of all its groups.</summary>
+    public int MaxEntries => (int)Math.Min(Limits.HeapBytes / 512, ShareBudget.MaxPartitionEntries);
 
     public long Now => Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -18,15 +18,18 @@ internal sealed class SharePartition : Deadline
     /// <summary>Deadlines may fire up to 2 ms early.</summary>
     private const int TimerSlackMs = 3;
     private const int MaxTimerMs = 60_000;
+    private const int BudgetRetryMs = 500;
 
     private readonly Lock _gate = new();
     private readonly QueueResources _resources;
+    private readonly ShareBudget _budget;
     private readonly long _createdAt;
     private readonly DeadLetterPump _deadLetters;
     private readonly List<PartitionWaiter> _waiters = [];
     private DeliveryMachine? _machine;
     private ClusterImage? _configImage;
     private long _timerDue = long.MaxValue;
+    private int _charged;
     private bool _isReplaced;
     private bool _wasSaturated;
     private volatile bool _isClosed;
@@ -40,6 +43,7 @@ internal sealed class SharePartition : Deadline
     public SharePartition(ShareReplica replica, string group, Term term, ShareLedger? ledger, QueueResources resources)
     {
         (Partition, Topic, Group, Term, _resources) = (replica.Partition, replica.Topic, group, term, resources);
+        _budget = replica.Budget;
         _createdAt = resources.Deadlines.Now;
         Counts = resources.Traffic.Of(group, Topic);
         _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
@@ -91,6 +95,15 @@ internal sealed class SharePartition : Deadline
         }
     }
 
+    public bool IsSaturated
+    {
+        get
+        {
+            using (Enter(out DeliveryMachine? machine))
+                return machine is { IsSaturated: true };
+        }
+    }
+
     public long? FirstDeadLetter
     {
         get
@@ -136,6 +149,7 @@ internal sealed class SharePartition : Deadline
             hasDeadLetters = _machine?.DeadLetters.Count > 0;
             if (_machine is not null)
                 Arm(Math.Min(_machine.UntilLockExpiry, _waiters.Count > 0 ? _machine.UntilDue : long.MaxValue));
+            Charge();
         }
 
         if (write is not null && !Partition.Replica.TryPropose(write))
@@ -259,6 +273,7 @@ internal sealed class SharePartition : Deadline
         lock (_gate)
         {
             _isClosed = true;
+            Charge();
             _nextWrite?.Abandon();
             Reader.DropLeftover();
             _resources.Deadlines.Remove(this);
@@ -292,9 +307,22 @@ internal sealed class SharePartition : Deadline
         machine.Advance(_resources.Now, (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds);
         if (machine.MoveLogStart(Partition.Replica.LogStart.Value) is > 0 and long removed)
             QueueLog.RecordsRemoved(_resources.Logger, Partition.Id, removed, Group);
+        Charge();
+        machine.IsOverBudget = _budget.IsFull;
+
+        // Nothing else wakes a fetch when another share-partition frees entries.
+        if (machine.IsSaturated && _waiters.Count > 0)
+            Arm(BudgetRetryMs);
         if (machine.IsSaturated && !_wasSaturated)
             QueueLog.Saturated(_resources.Logger, Partition.Id, Group);
-        _wasSaturated = machine.IsSaturated || (_wasSaturated && machine.Entries > _resources.MaxEntries / 2);
+        _wasSaturated = machine.IsSaturated || (_wasSaturated && _budget.IsHalfFull);
+    }
+
+    private void Charge()
+    {
+        int entries = _isClosed ? 0 : _machine?.Entries ?? 0;
+        _budget.Add(entries - _charged);
+        _charged = entries;
     }
 
     private byte[] TakeChanges()

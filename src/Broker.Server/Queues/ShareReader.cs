@@ -54,8 +54,6 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     public async ValueTask<PartitionFault> AcquireAsync(
         ShareDelivery into, int maxRecords, int maxBytes, bool completesBatch)
     {
-        if (NeedsState() && !await InitializeAsync())
-            return PartitionFault.NotLeader;
         if (share.MayHaveStaleConfig && !await RefreshConfigAsync())
             return PartitionFault.NotLeader;
 
@@ -134,11 +132,12 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     }
 
     /// <summary>Creates the state from the offset reset config. Returns whether it is committed.</summary>
-    public async Task<bool> InitializeAsync()
+    /// <param name="register">Runs after the log end is noted. If it returns false, no state is created.</param>
+    public async Task<bool> InitializeAsync(Func<Task<bool>> register)
     {
         // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
         (Offset stable, Offset end) = (share.Partition.LastStable, share.Partition.HighWatermark);
-        if (!await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
+        if (!await register() || !await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
             return false;
 
         ShareGroupConfig config = share.Config;

@@ -32,6 +32,8 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public string Topic => topic;
 
+    public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budget);
+
     private IReplicaStateMachine Inner => partition;
 
     private SortedDictionary<string, ShareLedger> Ledgers => _committed ??= new(StringComparer.Ordinal);
@@ -87,7 +89,11 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint)
     {
         if (checkpoint is [CheckpointVersion, .. var rest])
-            checkpoint = CoordinatorCheckpoint.Read(ref rest, (_, ledger) => LedgerCodec.Apply(ledger, Ledgers));
+        {
+            checkpoint = CoordinatorCheckpoint.Read(
+                ref rest, (_, ledger) => Budget.Add(LedgerCodec.Apply(ledger, Ledgers)));
+        }
+
         Inner.Restore(checkpoint);
     }
 
@@ -107,7 +113,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     void IReplicaStateMachine.Committed(LogIndex commit, Offset highWatermark)
     {
         while (_uncommitted is not null && _uncommitted.TryTake(commit, out IReadOnlyList<byte[]> changes))
-            LedgerCodec.Apply(changes[0], Ledgers);
+            Budget.Add(LedgerCodec.Apply(changes[0], Ledgers));
         Inner.Committed(commit, highWatermark);
     }
 

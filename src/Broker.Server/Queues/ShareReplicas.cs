@@ -13,12 +13,18 @@ internal sealed class ShareReplicas
     /// <summary>The share-partitions that this broker leads, in no particular order.</summary>
     public IEnumerable<SharePartition> Led() => _replicas.SelectMany(replica => replica.Value.Led());
 
-    public ShareReplica Add(ShareReplica replica) => _replicas[replica.Partition.Id] = replica;
+    public ShareReplica Add(ShareReplica replica)
+    {
+        Find(replica.Partition.Id)?.Budget.Close();
+        return _replicas[replica.Partition.Id] = replica;
+    }
 
     public void Remove(PartitionId id)
     {
-        if (_replicas.TryRemove(id, out ShareReplica? replica))
-            replica.StepDown();
+        if (!_replicas.TryRemove(id, out ShareReplica? replica))
+            return;
+        replica.StepDown();
+        replica.Budget.Close();
     }
 
     public void Clear()

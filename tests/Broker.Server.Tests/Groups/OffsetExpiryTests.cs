@@ -11,6 +11,14 @@ public sealed class OffsetExpiryTests
     private readonly GroupTable _table = new();
 
     [Fact]
+    public void A_redrive_position_is_kept_until_its_topic_is_deleted()
+    {
+        Commit("workers.redrive", 0, at: 10);
+        Assert.Empty(OffsetExpiry.Of(_table, _ => false, before: 20, now: 40));
+        Assert.Single(OffsetExpiry.Of(_table, _ => true));
+    }
+
+    [Fact]
     public void An_offset_goes_when_its_group_has_been_without_it_and_without_members_for_so_long()
     {
         Commit("simple", 0, at: 10);

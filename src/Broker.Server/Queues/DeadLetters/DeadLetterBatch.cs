@@ -37,8 +37,9 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <param name="copies">False writes only the origin of each record.</param>
     public byte[]? Build(LogSlices read, bool copies, ResourceLimits limits)
     {
-        using var reader = new RecordBatchReader(2 * limits.DecompressionBytes);
-        if (StoredBatches.In(read).All(batch => TryAddBatch(reader, batch, copies)))
+        int maxBytes = 2 * limits.DecompressionBytes;
+        using var reader = new RecordBatchReader(maxBytes);
+        if (StoredBatches.In(read).All(batch => TryAddBatch(reader, batch, copies, maxBytes)))
             TryAddMissing(read.NextOffset.Value, "compacted");
         if (_letters.Count == 0)
             return null;
@@ -57,7 +58,7 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
 
     private static Header Number(string name, long value) => Text(name, value.ToString(CultureInfo.InvariantCulture));
 
-    private bool TryAddBatch(RecordBatchReader reader, ReadOnlyMemory<byte> batch, bool copies)
+    private bool TryAddBatch(RecordBatchReader reader, ReadOnlyMemory<byte> batch, bool copies, int maxBytes)
     {
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
         if (!TryAddMissing(header.BaseOffset.Value, "compacted"))
@@ -70,11 +71,31 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
             reader.Open(batch);
             while (reader.TryRead(out RecordView record))
             {
-                long offset = header.BaseOffset.Value + record.OffsetDelta;
-                if (offset < End || !pending.TryFind(offset, out next) || next.First != offset)
-                    continue;
-                long timestamp = StoredBatches.TimestampOf(header, record.TimestampDelta);
-                if (!TryAddMissing(offset, "compacted") || !TryAddRecord(offset, timestamp, record, copies))
+                if (!TryAddIfPending(header, record, copies, hasContent: true))
+                    return false;
+            }
+
+            return true;
+        }
+        catch (ProtocolException)
+        {
+            return TryAddStreamed(batch, copies, maxBytes);
+        }
+    }
+
+    /// <summary>Produce accepts batches that are too large to decompress at once.</summary>
+    private bool TryAddStreamed(ReadOnlyMemory<byte> batch, bool copies, int maxBytes)
+    {
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+        var rules = new BatchRules(int.MaxValue, OpenCompressed: true, int.MaxValue) { MaxBufferBytes = maxBytes };
+        try
+        {
+            using var buffer = new BoundedBuffer(maxBytes);
+            using var records = new RecordScanner(batch, rules);
+            for (int i = 0; i < header.RecordCount && pending.TryFind(End, out _); i++)
+            {
+                bool hasContent = records.ReadContent(buffer, out RecordView record);
+                if (!TryAddIfPending(header, record, copies, hasContent))
                     return false;
             }
 
@@ -84,6 +105,16 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
         {
             return TryAddMissing(header.NextOffset.Value, "unreadable");
         }
+    }
+
+    private bool TryAddIfPending(in RecordBatchHeader header, in RecordView record, bool copies, bool hasContent)
+    {
+        long offset = header.BaseOffset.Value + record.OffsetDelta;
+        if (offset < End || !pending.TryFind(offset, out OffsetRun<RecordState> next) || next.First != offset)
+            return true;
+        long timestamp = StoredBatches.TimestampOf(header, record.TimestampDelta);
+        return TryAddMissing(offset, "compacted")
+            && (hasContent ? TryAddRecord(offset, timestamp, record, copies) : TryAdd(OriginOnly(offset, "too-large")));
     }
 
     private bool TryAddRecord(long offset, long timestamp, in RecordView record, bool copies)

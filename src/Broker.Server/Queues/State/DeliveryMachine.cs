@@ -50,7 +50,10 @@ internal sealed class DeliveryMachine
 
     public int Entries => Ledger.Runs.Count + _ready.Timers;
 
-    public bool IsSaturated => Entries >= _maxEntries;
+    /// <summary>Whether the partition or the broker has used up its <see cref="ShareBudget"/>.</summary>
+    public bool IsOverBudget { get; set; }
+
+    public bool IsSaturated => Entries >= _maxEntries || (IsOverBudget && Entries >= ShareBudget.GuaranteedEntries);
 
     public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
 

@@ -20,7 +20,8 @@ internal static class LedgerCodec
     public static byte[] Replace(string group, ShareLedger? ledger) =>
         Encode(ledger is null ? DeleteCode : ReplaceCode, group, ledger, ledger?.Runs);
 
-    public static void Apply(byte[] change, IDictionary<string, ShareLedger> ledgers)
+    /// <returns>The change in the number of runs.</returns>
+    public static int Apply(byte[] change, IDictionary<string, ShareLedger> ledgers)
     {
         using var reader = new BinaryReader(new MemoryStream(change));
         byte operation = reader.ReadByte();
@@ -28,15 +29,16 @@ internal static class LedgerCodec
             throw new StorageException($"Share state operation {operation} is unsupported: upgrade this broker.");
 
         string group = reader.ReadString();
+        int before = ledgers.TryGetValue(group, out ShareLedger? ledger) ? ledger.Runs.Count : 0;
         if (operation == DeleteCode)
         {
             ledgers.Remove(group);
-            return;
+            return -before;
         }
 
         // An update finds no ledger only on a replica that lost its checkpoint.
         long start = reader.Read7BitEncodedInt64();
-        if (operation == ReplaceCode || !ledgers.TryGetValue(group, out ShareLedger? ledger))
+        if (operation == ReplaceCode || ledger is null)
             ledgers[group] = ledger = new ShareLedger(start);
         ledger.ConfigIndex = reader.Read7BitEncodedInt64();
 
@@ -49,6 +51,7 @@ internal static class LedgerCodec
         }
 
         ledger.Set(0, start, RecordState.Finished);
+        return ledger.Runs.Count - before;
     }
 
     private static byte[] Encode(byte operation, string group, ShareLedger? ledger, RangeMap<RecordState>? runs)

@@ -9,6 +9,7 @@ using Broker.Server.Partitions;
 using Broker.Server.Queues;
 using Broker.Server.Security;
 using Broker.Server.Services.Fetching;
+using Broker.Server.Services.Share;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Services.Queues;
@@ -24,11 +25,14 @@ internal sealed class QueueService(
     Deadlines deadlines)
 {
     private static readonly TimeSpan BusyRetry = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(4);
 
     private uint _rounds;
 
     /// <summary>Raised with the topic name and the bytes returned from a partition. Handlers must not block.</summary>
     public event Action<string, long>? Fetched;
+
+    public required ShareGroupService Groups { private get; init; }
 
     public ShareRound Begin(string group, string member) => new(group, member, memory.Budget)
     {
@@ -110,7 +114,10 @@ internal sealed class QueueService(
     }
 
     private static bool IsUrgent(SharePart part) => part.AcknowledgeError != ErrorCode.None
-        || part.Error == ErrorCode.NotLeaderOrFollower || part.Delivery.Ranges.Count > 0;
+        || HasFailed(part) || part.Delivery.Ranges.Count > 0;
+
+    private static bool HasFailed(SharePart part) =>
+        part.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.InvalidRequest;
 
     private static async ValueTask<bool> HasMinBytesAsync(List<SharePart> parts, int minBytes)
     {
@@ -158,12 +165,12 @@ internal sealed class QueueService(
         parts.ForEach(part => part.Share!.BeginFetch(round.Member, wait));
         try
         {
-            // All at once: with "latest", a partition that the fetch does not reach would skip further records.
-            if (parts.FindAll(static part => part.Share!.Reader.NeedsState()) is { Count: > 0 } added)
-                await Waiting.AllAsync(added.ConvertAll(static part => part.Share!.Reader.InitializeAsync()));
-
             for (bool hasWaited = false; !call.Cancellation.IsCancellationRequested; hasWaited = true)
             {
+                // All at once: with "latest", a partition that the fetch does not reach would skip further records.
+                if (parts.FindAll(static part => part.Share!.Reader.NeedsState()) is { Count: > 0 } added)
+                    await InitializeAsync(call, round.Group, added);
+
                 parts.ForEach(part => part.Share!.Partition.Watch(wait));
                 bool isLast = wait.IsOver;
                 bool isBusy = (isLast || limits.MinBytes <= 1 || await HasMinBytesAsync(parts, limits.MinBytes))
@@ -191,6 +198,25 @@ internal sealed class QueueService(
         }
     }
 
+    /// <summary>Creates state once the coordinator knows its topic, so that it can be listed and deleted.</summary>
+    private async Task InitializeAsync(CallContext call, string group, List<SharePart> parts)
+    {
+        call = call with { Timeout = RegistrationTimeout, Cancellation = CancellationToken.None };
+        var registrations = parts.Select(part => part.Topic!.Name).Distinct()
+            .ToDictionary(topic => topic, topic => Groups.RegisterAsync(call, group, topic));
+        List<Task<bool>> created = parts.ConvertAll(part => part.Share!.Reader.InitializeAsync(
+            async () => (await registrations[part.Topic!.Name]).Error == ErrorCode.None));
+        for (int i = 0; i < parts.Count; i++)
+        {
+            if (await created[i])
+                continue;
+            (ErrorCode error, string? message) = await registrations[parts[i].Topic!.Name];
+            bool isInvalid = error is ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId;
+            parts[i].Error = isInvalid ? ErrorCode.InvalidRequest : ErrorCode.NotLeaderOrFollower;
+            parts[i].Message = message;
+        }
+    }
+
     /// <summary>Returns whether a partition has more to examine.</summary>
     private async ValueTask<bool> AcquireAsync(List<SharePart> parts, uint rotation, ShareLimits limits)
     {
@@ -200,6 +226,9 @@ internal sealed class QueueService(
         for (int i = 0; i < parts.Count && records > 0 && bytes > 0; i++)
         {
             SharePart part = parts[(int)((rotation + i) % parts.Count)];
+            if (HasFailed(part))
+                continue;
+
             PartitionFault fault = await part.Share!.Reader.AcquireAsync(
                 part.Delivery, records, bytes, limits.CompletesBatches);
             isBusy |= fault == PartitionFault.Busy;

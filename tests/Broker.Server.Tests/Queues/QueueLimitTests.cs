@@ -1,0 +1,112 @@
+using Broker.Client;
+using Broker.Protocol;
+using Broker.Protocol.Compression;
+using Broker.Server.Queues.State;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Server.Tests.Queues;
+
+[Trait("Tier", "Default")]
+public sealed class QueueLimitTests
+{
+    private const int HeapBytes = 32 << 20;
+
+    [Fact(Timeout = 60_000)]
+    public async Task A_full_broker_budget_pauses_only_queues_with_much_state_until_it_is_freed()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestCluster cluster = await StartAsync(token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
+
+        // Each leaves 24,000 runs, which count twice. A partition may have 65,536 entries, and the broker 87,381.
+        string[] records = [.. Enumerable.Range(0, 2_000)
+            .Select(i => i % 2 == 0 ? "v broker-delay-ms=3600000" : "v broker-expires-at=1")];
+        await FragmentAsync("first");
+        TestQueue second = await FragmentAsync("second");
+        await second.ProduceAsync(default, "waits");
+        using ShareWorker paused = await second.JoinAsync();
+        Assert.Empty((await paused.FetchAsync(maxWaitMs: 100)).AcquiredRecords);
+        var waiting = paused.ReceiveAsync(1);
+
+        TestQueue small = await TestQueue.CreateAsync(cluster, "small");
+        await small.ProduceAsync(default, "flows");
+        using ShareWorker other = await small.JoinAsync();
+        Assert.Equal("flows", (await other.ReceiveAsync(1))[0].Value);
+
+        await client.Admin.DeleteTopicAsync("first", token);
+        Assert.Equal("waits", (await waiting)[0].Value);
+
+        async Task<TestQueue> FragmentAsync(string name)
+        {
+            TestQueue queue = await TestQueue.CreateAsync(cluster, name);
+            using ShareWorker worker = await queue.JoinAsync();
+            await queue.ProduceAsync(default, "held");
+            await worker.ReceiveAsync(1);
+            for (int i = 0; i < 24; i++)
+                await queue.ProduceAsync(default, records);
+            await worker.FetchAsync();
+
+            // The acknowledgement also commits the runs.
+            Assert.Equal(ErrorCode.None, await worker.AcknowledgeAsync(0, 0, AcknowledgeType.Accept));
+            return queue;
+        }
+    }
+
+    [Fact]
+    public void A_partition_at_its_budget_fits_a_peer_frame()
+    {
+        const int Sample = 1_000;
+        var ledger = new ShareLedger(0);
+        for (long i = 1; i <= Sample; i++)
+            ledger.Set(i << 41, (i << 41) + (1L << 40), new(RecordStatus.Available, short.MaxValue, 1L << 44));
+        long runs = (ShareBudget.MaxPartitionEntries / 2)
+            + (Server.Queues.ShareReplica.MaxGroups * ShareBudget.GuaranteedEntries);
+        Assert.InRange(LedgerCodec.Replace("g", ledger).Length * runs / Sample, 1, 48 << 20);
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task Dead_letters_keep_their_content_when_the_batch_exceeds_the_decompression_buffer()
+    {
+        await using TestCluster cluster = await StartAsync(TestContext.Current.CancellationToken);
+        TestQueue dead = await TestQueue.CreateAsync(cluster, "dead");
+        TestQueue queue = await TestQueue.CreateAsync(cluster, "jobs", "errors.deadletterqueue.topic.name=dead");
+        using ShareWorker worker = await queue.JoinAsync(), reader = await dead.JoinAsync();
+        string large = new('y', 200_000);
+        foreach (CompressionType codec in (CompressionType[])[CompressionType.Gzip, CompressionType.Lz4])
+        {
+            await queue.ProduceAsync(codec, "first", new string('x', 3 << 20), large, "last a=b");
+            long first = (await worker.ReceiveAsync(4))[0].Offset;
+            await worker.AcknowledgeAsync(first, first + 3, AcknowledgeType.Reject);
+            var letters = await reader.ReceiveAsync(4);
+            Assert.Equal(["first", "", large, "last"], letters.Select(letter => letter.Value));
+            Assert.Equal(("too-large", "b"), (letters[1].Headers["broker-dlq-omitted"], letters[3].Headers["a"]));
+        }
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task State_from_a_fetch_without_heartbeats_can_be_listed_and_deleted()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestCluster cluster = await StartAsync(token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
+        TestQueue queue = await TestQueue.CreateAsync(cluster, "jobs");
+        await queue.ProduceAsync(1);
+        using ShareWorker worker = await queue.JoinAsync();
+        await worker.ReceiveAsync(1);
+        Assert.Single(await client.Queues.ListOffsetsAsync("jobs", token));
+        await client.Queues.DeleteAsync("jobs", token);
+        Assert.Equal(ErrorCode.InvalidRecordState, await worker.AcknowledgeAsync(0, 0, AcknowledgeType.Accept));
+
+        using var invalid = new ShareWorker(await queue.ConnectAsync(), " ", "m", queue.Id);
+        Assert.Equal(ErrorCode.InvalidRequest, (await invalid.FetchAsync()).ErrorCode);
+    }
+
+    private static Task<TestCluster> StartAsync(CancellationToken token) => TestCluster.StartAsync(
+        new TestClusterOptions
+        {
+            Brokers = 1,
+            ConfigureEnvironment = (_, environment) => environment with { Limits = new(HeapBytes, 4096) },
+        },
+        token);
+}
