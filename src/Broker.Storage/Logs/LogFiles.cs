@@ -215,6 +215,25 @@ internal sealed class LogFiles
         }
     }
 
+    /// <summary>For readers. Returns null if retention or compaction has removed the segment meanwhile.</summary>
+    public SegmentIndex? TryLoadIndex(Segment segment, LogState state)
+    {
+        try
+        {
+            return segment.Index ?? LoadIndex(segment);
+        }
+        catch (StorageException error) when (error is not FlushFailedException)
+        {
+            lock (state.Gate)
+            {
+                if (state.Segments.Contains(segment))
+                    throw;
+            }
+
+            return null;
+        }
+    }
+
     public SegmentIndex ReadIndex(Segment segment, long length)
     {
         if (!_fileSystem.FileExists(segment.IndexPath))

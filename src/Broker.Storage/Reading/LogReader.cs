@@ -32,7 +32,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
             }
 
             if (plan.Segment.Index is null)
-                files.LoadIndex(plan.Segment);
+                files.TryLoadIndex(plan.Segment, state);
             else if (plan.End <= plan.Start.Position)
                 return ReadOutcome.Ok;
             else if (!TryReadPiece(request, into, plan, out string problem) && IsDamage(plan))

@@ -103,7 +103,8 @@ internal sealed class TimeIndex(LogFiles files, LogState state, RecordTimes time
     {
         hit = null;
         IndexRecord start;
-        SegmentIndex index = segment.Index ?? files.LoadIndex(segment);
+        if (files.TryLoadIndex(segment, state) is not { } index)
+            return new LogDamage(segment.FirstIndex, segment.Path, 0, "the segment was removed");
         long end;
         lock (state.Gate)
         {
@@ -162,7 +163,8 @@ internal sealed class TimeIndex(LogFiles files, LogState state, RecordTimes time
     private long HighestIn(Segment segment, in Search search)
     {
         IndexRecord start;
-        SegmentIndex index = segment.Index ?? files.LoadIndex(segment);
+        if (files.TryLoadIndex(segment, state) is not { } index)
+            return -1;
         long end;
         bool beginsInRange = !search.ReadsRecords && segment.FirstOffset >= search.Start;
         lock (state.Gate)

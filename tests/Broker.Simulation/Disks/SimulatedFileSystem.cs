@@ -48,6 +48,9 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
     /// <summary>Called before each operation that changes the disk: a place to interleave, delay or fail.</summary>
     public Action<DiskOperation, string>? BeforeOperation { get; set; }
 
+    /// <summary>Called before <see cref="FileExists"/>, to interleave other work with a read.</summary>
+    public Action? BeforeLookup { get; set; }
+
     public long UsedBytes => _names.Now.Files.Values.Sum(file => (long)file.Length);
 
     /// <summary>Loses the power now. Every further operation throws until <see cref="Restart"/>.</summary>
@@ -150,7 +153,11 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
         return new SimulatedFile(this, file!, path, _life);
     }
 
-    public bool FileExists(string path) => Now.Files.ContainsKey(path);
+    public bool FileExists(string path)
+    {
+        BeforeLookup?.Invoke();
+        return Now.Files.ContainsKey(path);
+    }
 
     public bool DirectoryExists(string path) => path == "/" || Now.Directories.Contains(path);
 
