@@ -12,6 +12,12 @@ public sealed class JournalWriter
     /// <summary>For longer appends, a second write costs more than a flush of the segment.</summary>
     internal const int MaxAppendBytes = 128 << 10;
 
+    /// <summary>
+    /// A checkpoint starts once the covered segments average this many unflushed bytes. That amortizes their flushes,
+    /// and a larger write-back would delay the journal's own flushes on the same device.
+    /// </summary>
+    private const long CheckpointBytesPerSegment = 256 << 10;
+
     private const int GrowthFactor = 8;
     private const int FreeSpaceFactor = 16;
 
@@ -94,7 +100,7 @@ public sealed class JournalWriter
         if (_active is not { } slot || pieces.Bytes > MaxAppendBytes || _resources.Reserve.IsShort)
             return false;
 
-        if (slot.IsFull && Rotate())
+        if ((slot.IsFull || slot.Bytes > slot.Segments.Count * CheckpointBytesPerSegment) && Rotate())
             slot = _active;
 
         int length = (int)pieces.Bytes;
@@ -117,6 +123,7 @@ public sealed class JournalWriter
         _block.Add(
             new(segment.Header.Group, segment.FirstIndex, covered.Checksum, position, length, segment.LastIndex),
             pieces.Pieces);
+        slot.Bytes += length;
         Appends++;
         return true;
     }
@@ -222,6 +229,8 @@ public sealed class JournalWriter
         public JournalFile File => file;
 
         public Dictionary<Segment, Covered> Segments { get; } = [];
+
+        public long Bytes { get; set; }
 
         public bool IsFull { get; set; }
     }
