@@ -73,6 +73,31 @@ public sealed class SharedJournalTests
     }
 
     [Fact]
+    public void A_busy_segment_is_checkpointed_before_the_file_is_full()
+    {
+        using var bench = new JournalBench { MaxBytes = 2 << 20 };
+        bench.AssertSurvivesPowerLoss();
+        while (bench.Writer.Checkpoints < 4)
+            Round(1);
+        bench.Writer.Checkpoint();
+        Assert.Equal(1 << 20, bench.Disk.Contents(FirstFile).Length);
+        long before = bench.Writer.Checkpoints;
+
+        for (int i = 0; i < 27; i++)
+            Round(10_000);
+        Assert.Equal(before, bench.Writer.Checkpoints);
+        Round(1);
+        Assert.Equal(before + 1, bench.Writer.Checkpoints);
+        bench.AssertSurvivesPowerLoss();
+
+        void Round(int bytes)
+        {
+            bench.Round(bytes);
+            bench.Shared.Maintain();
+        }
+    }
+
+    [Fact]
     public void Truncated_entries_are_not_replayed()
     {
         using var bench = new JournalBench();
