@@ -6,6 +6,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
@@ -133,6 +134,7 @@ public sealed class BrokerNode
         var fence = new ClusterFence(_environment.Files, directory, Fail);
         fence.Check();
         using var storage = new NodeStorage(directory, _environment, _options);
+        var health = new HealthConditions();
         using var metrics = new NodeMetrics(_options, _environment);
         metrics.ObserveNode(this);
         var identity = new NodeIdentity(
@@ -153,7 +155,7 @@ public sealed class BrokerNode
             MetadataSeat.For(_options, directory, storage.Resources.Reserve), peers.Channel, Fail, stop);
         try
         {
-            await ServeAsync(new NodeParts(identity, directory, storage, peers, listeners, log, metrics), stop);
+            await ServeAsync(new NodeParts(identity, directory, storage, peers, listeners, log, metrics, health), stop);
         }
         finally
         {

@@ -11,7 +11,7 @@ public sealed class LayeringTests
     /// <summary>Top-level namespaces, lowest first. Child namespaces belong to their parent.</summary>
     private static readonly string[] Order =
     [
-        "Configuration", "Timing", "Security",
+        "Health", "Configuration", "Timing", "Security",
         "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Queues", "Groups",
         "Transactions",
         "Monitoring", "Services",

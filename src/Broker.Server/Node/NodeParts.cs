@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Server.Health;
 using Broker.Storage;
 
 namespace Broker.Server.Node;
@@ -11,4 +12,5 @@ internal sealed record NodeParts(
     NodePeers Peers,
     NodeListeners Listeners,
     IMetadataLog Log,
-    NodeMetrics Metrics);
+    NodeMetrics Metrics,
+    HealthConditions Health);
