@@ -143,8 +143,8 @@ public sealed class AdminClient
     /// <summary>All topics, by name.</summary>
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken token = default)
     {
-        MetadataResponse response = await AskAnyAsync(new MetadataRequest { Topics = null }, token)
-            .ConfigureAwait(false);
+        MetadataRequest request = new() { Topics = null, ElectedLeadersOnly = true };
+        MetadataResponse response = await AskAnyAsync(request, token).ConfigureAwait(false);
         return
         [
             .. response
@@ -157,7 +157,7 @@ public sealed class AdminClient
     /// <exception cref="RequestException">There is no such topic.</exception>
     public async Task<TopicDescription> DescribeTopicAsync(string name, CancellationToken token = default)
     {
-        MetadataRequest request = new() { AllowAutoTopicCreation = false };
+        MetadataRequest request = new() { AllowAutoTopicCreation = false, ElectedLeadersOnly = true };
         request.Topics!.Add().Name = name;
         MetadataResponse response = await AskAnyAsync(request, token).ConfigureAwait(false);
         MetadataResponse.MetadataResponseTopic topic = response.Topics.Single();

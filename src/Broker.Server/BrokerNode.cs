@@ -137,6 +137,7 @@ public sealed class BrokerNode
         var health = new HealthConditions();
         using var metrics = new NodeMetrics(_options, _environment);
         metrics.ObserveNode(this);
+        metrics.ObserveHealth(health);
         var identity = new NodeIdentity(
             _options.Id, directory.Incarnation, ProcessIncarnation.New(_environment.Random))
         {
@@ -260,6 +261,7 @@ public sealed class BrokerNode
             Voters = parts.Log as IMetadataVoters,
             Partitions = replicas.Partitions,
             DiskSpace = () => MeasureDisk(parts.Storage.Resources.Reserve),
+            Health = parts.Health,
             Groups = replicas.Groups,
             ShareReplicas = replicas.Queues.Replicas,
             ShareStates = replicas.Queues.States,

@@ -12,7 +12,7 @@ public static class ClusterHealthCheck
     private const int Retries = 3;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Queries every broker. Needs Describe on the cluster, and covers the visible topics.</summary>
+    /// <summary>Queries every broker. Needs Describe on the cluster, and names only the visible topics.</summary>
     /// <exception cref="UnreachableException">No broker responds.</exception>
     public static async Task<ClusterHealthReport> RunAsync(BrokerClient client, CancellationToken token = default)
     {
@@ -24,16 +24,18 @@ public static class ClusterHealthCheck
             .. topics.SelectMany(topic => topic.Partitions.Select(
                 partition => (new TopicPartition(topic.Name, partition.Index), partition))),
         ];
+        BrokerFindings findings = await BrokerFindings.CollectAsync(client, brokers, token).ConfigureAwait(false);
+        BrokerDescription[] reporting = [.. brokers.Where(broker => !findings.Silent.ContainsKey(broker.Id))];
         ReplicaSurvey survey = await client.Replicas.SurveyAsync(
-            brokers, [.. partitions.Select(partition => partition.Name)], token).ConfigureAwait(false);
+            reporting, [.. partitions.Select(partition => partition.Name)], token).ConfigureAwait(false);
         IReadOnlySet<BrokerId> draining = await client.Draining.FindAsync(brokers, token).ConfigureAwait(false);
         BrokerId[] hosts = [.. brokers.Select(broker => broker.Id).Where(broker => !draining.Contains(broker))];
         DiskSurvey disks = partitions.Any(each => each.Partition.Offline.Count > 0)
-            ? await client.Disks.SurveyAsync(brokers, token).ConfigureAwait(false)
+            ? await client.Disks.SurveyAsync(reporting, token).ConfigureAwait(false)
             : DiskSurvey.Nothing;
 
         // A voter that does not respond at all must not be reported as having lost its log.
-        BrokerDescription[] responding = [.. brokers.Where(broker => !survey.Silent.ContainsKey(broker.Id))];
+        BrokerDescription[] responding = [.. reporting.Where(broker => !survey.Silent.ContainsKey(broker.Id))];
         (QuorumDescription? quorum, string? quorumSilent) =
             await VotersAsync(client, responding, token).ConfigureAwait(false);
         IReadOnlyList<QuorumReplica> voters = quorum?.Voters ?? [];
@@ -44,17 +46,24 @@ public static class ClusterHealthCheck
                 .. partitions.Select(each => new PartitionHealth(each.Name, each.Partition, survey, hosts, disks))
                     .Where(partition => partition.HasProblem),
             ],
-            Down = NotAmong(brokers, partitions.SelectMany(each => each.Partition.Replicas)),
+            Failures = [.. findings.Failures()],
+            Warnings = [.. findings.Warnings(TwoReplicaTopics(survey))],
+            Down = NotAmong(brokers, partitions.SelectMany(each => each.Partition.Replicas).Concat(findings.Down)),
             VotersDown = NotAmong(brokers, voters.Select(voter => voter.Broker)),
             VotesLost = Voteless(responding, voters),
             QuorumSilent = quorumSilent,
             QuorumLost = QuorumLoss(voters),
             MetadataMismatch = quorum?.Diverged ?? [],
-            Silent = [.. survey.Silent.OrderBy(broker => broker.Key)],
+            Silent = [.. survey.Silent.Concat(findings.Silent).OrderBy(broker => broker.Key)],
             Draining = ReplicasLeft(draining, topics),
             Features = await FeaturesAsync(client, token).ConfigureAwait(false),
         };
     }
+
+    // Counts Raft voters, not assigned replicas: Apache Kafka reports none, and does tolerate a stop with two replicas.
+    private static IEnumerable<string> TwoReplicaTopics(ReplicaSurvey survey) => survey.Replicas
+        .Where(each => (survey.LeaderOf(each.Key) ?? each.Value[0]).Voters.Count == 2)
+        .Select(each => each.Key.Topic).Distinct().Order(StringComparer.Ordinal);
 
     private static BrokerId[] NotAmong(IReadOnlyList<BrokerDescription> alive, IEnumerable<BrokerId> brokers) =>
         [.. brokers.Distinct().Where(broker => alive.All(each => each.Id != broker)).Order()];

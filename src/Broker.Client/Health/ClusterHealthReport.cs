@@ -14,6 +14,14 @@ public sealed class ClusterHealthReport
     /// <summary>The partitions that have a problem.</summary>
     public IReadOnlyList<PartitionHealth> Partitions { get; internal init; } = [];
 
+    /// <summary>Failures that brokers report about themselves, or about topics that the caller cannot see.</summary>
+    public IReadOnlyList<HealthProblem> Failures { get; internal init; } = [];
+
+    /// <summary>
+    /// Risks, such as a nearly full disk. They affect neither <see cref="Severity"/> nor <see cref="ClusterProblems"/>.
+    /// </summary>
+    public IReadOnlyList<HealthProblem> Warnings { get; internal init; } = [];
+
     /// <summary>Brokers that have replicas and are not alive.</summary>
     public IReadOnlyList<BrokerId> Down { get; internal init; } = [];
 
@@ -58,6 +66,8 @@ public sealed class ClusterHealthReport
             yield return problem;
         foreach ((BrokerId id, string why) in Silent)
             yield return Of(id, Error, $"broker {id} is not responding: {why}", null, "check its process and network");
+        foreach (HealthProblem problem in Failures)
+            yield return problem;
         foreach ((BrokerId id, int left) in Draining)
         {
             yield return Of(

@@ -11,6 +11,9 @@ public sealed record HealthProblem(HealthSeverity Severity, string Cause, string
     /// <summary>The partition concerned, if any.</summary>
     public TopicPartition? Partition { get; init; }
 
+    /// <summary>The condition's stable name in the runbooks, such as <c>disk_usage_high</c>, if it has one.</summary>
+    public string? Condition { get; init; }
+
     /// <summary>Joins the cause and remedy in one line; null where the cause says enough.</summary>
     internal string? Separator { get; init; }
 

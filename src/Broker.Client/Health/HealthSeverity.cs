@@ -6,7 +6,7 @@ public enum HealthSeverity
     /// <summary>The cluster is healthy all the same.</summary>
     Note,
 
-    /// <summary>Everything works, but the next failure may stop the metadata quorum.</summary>
+    /// <summary>Everything works, but the next failure may cause an outage.</summary>
     Warning,
 
     /// <summary>A broker, a partition or the metadata quorum is degraded or unavailable.</summary>

@@ -17,7 +17,11 @@ public sealed class PartitionHealth
     internal PartitionHealth(
         TopicPartition name, PartitionDescription partition, ReplicaSurvey survey, BrokerId[] hosts, DiskSurvey disks)
     {
-        (Name, Partition, _leader) = (name, partition, survey.LeaderOf(name));
+        (Name, _leader) = (name, survey.LeaderOf(name));
+
+        // Metadata can name a former leader, so the replicas have the last word.
+        bool isOffline = survey.Of(name) is { Count: > 0 } replicas && replicas.All(r => r.Leader == BrokerId.None);
+        Partition = isOffline ? partition with { Leader = BrokerId.None } : partition;
         NotInSync = [.. partition.Replicas.Except(partition.InSync)];
         Faulty = [.. survey.Of(name).Where(replica => replica.IsQuarantined || replica.IsStorageFull)];
         RebuildObstacle = partition.Offline.Count == 0 ? null : FindObstacle(hosts, disks);
@@ -77,7 +81,7 @@ public sealed class PartitionHealth
 
         // Corrupt replicas abstain too, and have their own remark.
         if (IsLeaderless && Faulty.Any(replica => replica is { Abstains: true, IsDamaged: false, BeginsAnew: false }))
-            yield return "after power loss, a relaxed topic needs all replicas online";
+            yield return "after a power loss or a torn tail, an election may need all replicas online";
         if (RetentionWaitsFor is { } follower)
             yield return $"retention waits for {follower}";
     }

@@ -55,11 +55,15 @@ internal static class ClusterEndpoints
             HealthSeverity.Warning => "warning",
             _ => "healthy",
         };
-        IEnumerable<HealthProblemInfo> shown = problems.Take(MaxProblems).Select(each => new HealthProblemInfo(
-            each.Severity.ToString().ToLowerInvariant(), each.Cause, each.Remedy, each.Broker?.Value,
-            each.Partition?.Topic, each.Partition?.Partition));
-        return new HealthInfo(status, [.. shown], problems.Length);
+        return new HealthInfo(status, Describe(problems), problems.Length, Describe(report.Warnings));
     }
+
+    private static HealthProblemInfo[] Describe(IEnumerable<HealthProblem> problems) =>
+    [
+        .. problems.Take(MaxProblems).Select(each => new HealthProblemInfo(
+            each.Severity.ToString().ToLowerInvariant(), each.Cause, each.Remedy, each.Broker?.Value,
+            each.Partition?.Topic, each.Partition?.Partition, each.Condition)),
+    ];
 }
 
 internal sealed record SessionInfo(
@@ -70,7 +74,9 @@ internal sealed record ClusterInfo(string Id, int? Controller, IReadOnlyList<Bro
 
 internal sealed record BrokerInfo(int Id, string Address, string? Rack);
 
-internal sealed record HealthInfo(string Status, IReadOnlyList<HealthProblemInfo> Problems, int ProblemCount);
+internal sealed record HealthInfo(
+    string Status, IReadOnlyList<HealthProblemInfo> Problems, int ProblemCount,
+    IReadOnlyList<HealthProblemInfo> Warnings);
 
 internal sealed record HealthProblemInfo(
-    string Severity, string Cause, string Remedy, int? Broker, string? Topic, int? Partition);
+    string Severity, string Cause, string Remedy, int? Broker, string? Topic, int? Partition, string? Condition);

@@ -65,6 +65,9 @@ internal sealed class ClusterView(
             : leader with { Leader = reader };
     }
 
+    public bool IsOffline(TopicImage topic, int partition) =>
+        !CanBeReached(LeaderOf(topic, partition).Leader) || !MayElect(topic.Partitions[partition]);
+
     public bool IsAlive(BrokerId broker) =>
         Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
         && found.IsAlive

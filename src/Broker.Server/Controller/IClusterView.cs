@@ -27,6 +27,9 @@ public interface IClusterView
     /// </summary>
     LeaderView ReaderOf(TopicImage topic, int partition);
 
+    /// <summary>Whether the partition has no reachable leader, or no reachable majority.</summary>
+    bool IsOffline(TopicImage topic, int partition) => LeaderOf(topic, partition).Leader == BrokerId.None;
+
     /// <summary>Registered, not fenced, and its process not known to be gone.</summary>
     bool IsAlive(BrokerId broker);
 

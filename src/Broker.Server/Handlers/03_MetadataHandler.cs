@@ -50,7 +50,7 @@ internal sealed class MetadataHandler(MetadataService metadata, IClusterView clu
             if (described.Topic is not { } topic)
                 continue;
 
-            FillTopic(entry, topic);
+            FillTopic(entry, topic, request.ElectedLeadersOnly);
             if (request.IncludeTopicAuthorizedOperations)
                 entry.TopicAuthorizedOperations = authorizer.OperationsOn(call, Resource.Topic(topic.Name));
         }
@@ -73,12 +73,12 @@ internal sealed class MetadataHandler(MetadataService metadata, IClusterView clu
         }
     }
 
-    private void FillTopic(MetadataResponse.MetadataResponseTopic entry, TopicImage topic)
+    private void FillTopic(MetadataResponse.MetadataResponseTopic entry, TopicImage topic, bool electedLeadersOnly)
     {
         entry.IsInternal = InternalTopics.IsInternal(topic.Name);
         for (int i = 0; i < topic.Partitions.Count; i++)
         {
-            var shown = PartitionShown.Of(cluster, topic, i);
+            var shown = PartitionShown.Of(cluster, topic, i, electedLeadersOnly);
             MetadataResponse.MetadataResponsePartition partition = entry.Partitions.Add();
             partition.PartitionIndex = i;
             partition.ErrorCode = shown.Error;

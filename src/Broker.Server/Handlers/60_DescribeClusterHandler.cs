@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Health;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -13,7 +14,7 @@ namespace Broker.Server.Handlers;
 /// leader through
 /// any broker.
 /// </summary>
-internal sealed class DescribeClusterHandler(IClusterView cluster, Authorizer authorizer)
+internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService health, Authorizer authorizer)
     : MessageHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster)
 {
     private const sbyte Brokers = 1;
@@ -35,6 +36,8 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, Authorizer au
         }
 
         response.ControllerId = cluster.Controller;
+        if (request.IncludeHealth)
+            FillHealth(response, context.Call);
         if (request.IncludeClusterAuthorizedOperations)
             response.ClusterAuthorizedOperations = authorizer.OperationsOn(context.Call, Resource.Cluster);
 
@@ -56,5 +59,27 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, Authorizer au
         }
 
         return ValueTask.FromResult(true);
+    }
+
+    private void FillHealth(DescribeClusterResponse response, CallContext call)
+    {
+        ((response.ErrorCode, response.ErrorMessage), HealthFindings? findings) = health.Describe(call);
+        if (findings is null)
+            return;
+
+        response.Health = new DescribeClusterResponse.BrokerHealth
+        {
+            BrokerId = cluster.Self,
+            HiddenLeaderless = findings.HiddenLeaderless,
+            HiddenDegraded = findings.HiddenDegraded,
+            HiddenTwoReplicaTopics = findings.HiddenTwoReplicaTopics,
+        };
+        response.Health.Down.AddRange(findings.Down);
+        foreach (HealthCondition condition in findings.Conditions)
+        {
+            DescribeClusterResponse.HealthCondition entry = response.Health.Conditions.Add();
+            (entry.Kind, entry.Message) = (condition.Kind, condition.Message);
+            entry.IsFailure = condition.Severity == Severity.Failure;
+        }
     }
 }

@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Model;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
 
@@ -8,6 +7,10 @@ namespace Broker.Server.Monitoring;
 /// <summary>The availability and size of partitions.</summary>
 internal sealed class PartitionMetrics(ClusterView cluster, HostedPartitions partitions, int maxSeries)
 {
+    /// <summary>A majority of two replicas is both, so such a topic tolerates no stopped broker.</summary>
+    public static bool HasTwoReplicas(TopicImage topic) =>
+        topic.Partitions.Any(partition => partition.Original.Length == 2);
+
     public void Register(BrokerMeter meter)
     {
         // As in Kafka, replicas that a reassignment is still adding do not count as missing.
@@ -20,6 +23,9 @@ internal sealed class PartitionMetrics(ClusterView cluster, HostedPartitions par
         meter.Gauge(
             "broker.partitions.leaderless", null, "Partitions of the whole cluster without a leader or a quorum.",
             () => cluster.Image.Topics.Values.Sum(CountLeaderless));
+        meter.Gauge(
+            "broker.topics.two.replicas", null, "Topics of the whole cluster with a partition of two replicas.",
+            () => cluster.Image.Topics.Values.Count(HasTwoReplicas));
         meter.Gauges(
             "broker.topic.size", "By", "Size of this broker's replicas.",
             () => meter.By("topic", BrokerMeter.Largest(Sizes(), maxSeries, BrokerMeter.Other)));
@@ -30,8 +36,8 @@ internal sealed class PartitionMetrics(ClusterView cluster, HostedPartitions par
         && cluster.Image.FindPartition(partition.Id) is { } image
         && status.InSync.Count(cluster.IsAlive) < required(partition, image));
 
-    private int CountLeaderless(TopicImage topic) => Enumerable.Range(0, topic.Partitions.Count).Count(index =>
-        cluster.LeaderOf(topic, index).Leader == BrokerId.None || cluster.HasLostMajority(new(topic.Id, index)));
+    private int CountLeaderless(TopicImage topic) =>
+        Enumerable.Range(0, topic.Partitions.Count).Count(index => cluster.IsOffline(topic, index));
 
     private IEnumerable<(string, long)> Sizes() =>
         from partition in partitions.All()

@@ -140,7 +140,7 @@ internal static class HandlerTable
         new ListPartitionReassignmentsHandler(services.ReassignmentService),
         new DescribeQuorumHandler(services.ClusterService, services.PartitionService, services.Cluster),
         new UpdateFeaturesHandler(services.ClusterService),
-        new DescribeClusterHandler(services.Cluster, services.Authorizer),
+        new DescribeClusterHandler(services.Cluster, services.HealthService, services.Authorizer),
         new UnregisterBrokerHandler(services.ClusterService),
         new ListConfigResourcesHandler(services.ConfigService),
     ];

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
 using Broker.Server.Transactions;
@@ -29,6 +30,16 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             "broker.disk.capacity", "By", "Size of the file system of data.dir.",
             () => environment.Files.TotalBytes(options.DataDirectory));
     }
+
+    public void ObserveHealth(HealthConditions health) => _meter.Gauges(
+        "broker.health.condition", null, "1 while the condition holds on this broker.", () =>
+        {
+            HashSet<(string, Severity)> active = [.. health.Current().Select(each => (each.Kind, each.Severity))];
+            return health.Kinds.Select(each => _meter.Measure(
+                active.Contains(each) ? 1 : 0,
+                new("condition", each.Kind),
+                new("severity", each.Severity == Severity.Failure ? "failure" : "warning")));
+        });
 
     public void ObserveReplicas(NodePeers peers, NodeControl control, NodeReplicas replicas)
     {

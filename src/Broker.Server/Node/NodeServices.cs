@@ -5,6 +5,7 @@ using Broker.Server.Controller;
 using Broker.Server.Elections;
 using Broker.Server.Groups;
 using Broker.Server.Groups.Share;
+using Broker.Server.Health;
 using Broker.Server.Partitions;
 using Broker.Server.Queues;
 using Broker.Server.Security;
@@ -45,6 +46,8 @@ internal sealed class NodeServices
     public IShareStates? ShareStates { get; init; }
 
     public ShareReplicas ShareReplicas { get; init; } = new();
+
+    public HealthConditions Health { get; init; } = new();
 
     public required Func<DiskSpace> DiskSpace { get; init; }
 
@@ -91,6 +94,8 @@ internal sealed class NodeServices
     public ReassignmentService ReassignmentService => field ??= new(Cluster, Controller, Authorizer, Audit);
 
     public ClusterService ClusterService => field ??= new(Cluster, Controller, Voters, Authorizer, Audit);
+
+    public HealthService HealthService => field ??= new(Cluster, Partitions, Health, Authorizer);
 
     public ConfigService ConfigService =>
         field ??= new(Cluster, LiveOptions, LoggerConfigs, CoordinatorTopics, Authorizer);

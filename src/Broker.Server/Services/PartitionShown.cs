@@ -10,9 +10,12 @@ namespace Broker.Server.Services;
 internal readonly record struct PartitionShown(
     IClusterView Cluster, PartitionImage Partition, LeaderView Leader, ErrorCode Error)
 {
-    public static PartitionShown Of(IClusterView cluster, TopicImage topic, int index)
+    /// <param name="electedLeadersOnly">Omits the replica that serves reads while the partition is offline.</param>
+    public static PartitionShown Of(IClusterView cluster, TopicImage topic, int index, bool electedLeadersOnly = false)
     {
         LeaderView leader = cluster.ReaderOf(topic, index);
+        if (electedLeadersOnly && cluster.IsOffline(topic, index))
+            leader = leader with { Leader = BrokerId.None };
         ErrorCode error = leader.Leader == BrokerId.None ? ErrorCode.LeaderNotAvailable : ErrorCode.None;
         return new PartitionShown(cluster, topic.Partitions[index], leader, error);
     }

@@ -56,6 +56,16 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
             broker => JsonValue.Create(new Leaver(broker.Key.Value, broker.Value), JsonTypes.Default.Leaver)).ToJson(),
         ["level"] = report.Features?.Level,
         ["levelToFinalize"] = report.LevelToFinalize,
+        ["failures"] = report.Failures.Select(ForMachines).ToJson(),
+        ["warnings"] = report.Warnings.Select(ForMachines).ToJson(),
+    };
+
+    private static JsonObject ForMachines(HealthProblem problem) => new()
+    {
+        ["condition"] = problem.Condition,
+        ["broker"] = problem.Broker?.Value,
+        ["cause"] = problem.Cause,
+        ["remedy"] = problem.Remedy,
     };
 
     private static JsonObject ForMachines(PartitionHealth health) => new()
@@ -93,5 +103,7 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
             Console.WriteLine("every partition has a leader, all replicas are in sync; see the warning");
         else if (report.Partitions.Count > 0)
             TextTable.Print(Columns, report.Partitions.Select(Row));
+        foreach (HealthProblem warning in report.Warnings)
+            Console.WriteLine(warning);
     }
 }

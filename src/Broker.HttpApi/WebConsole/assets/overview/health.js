@@ -6,7 +6,8 @@ import { badge, link, muted } from "../ui/widgets.js";
 /**
  * @typedef {{ severity: "error" | "warning" | "note", cause: string, remedy: ?string, topic: ?string,
  *     partition: ?number }} Problem
- * @typedef {{ status: "healthy" | "warning" | "unhealthy", problems: Problem[], problemCount: number }} Health
+ * @typedef {{ status: "healthy" | "warning" | "unhealthy", problems: Problem[], problemCount: number,
+ *     warnings: Problem[] }} Health
  */
 
 const SHOWN = 3;
@@ -21,14 +22,25 @@ const problemView = ({ severity, cause, remedy, topic, partition }) => h("li", {
     h("div", {}, h("strong", {}, topic ? cause : sentence(cause)), remedy && h("p.muted", {}, `Remedy: ${remedy}`)),
     topic !== null && partition !== null && link(path`/raft/${topic}/${partition}`, "Raft group"));
 
+/**
+ * @param {Problem[]} problems
+ * @param {number} total
+ * @param {string} label
+ */
+const listView = (problems, total, label) => total > 0 && h("div", {},
+    h("ul.problems", { "aria-label": label }, problems.slice(0, SHOWN).map(problemView)),
+    total > SHOWN && h("details", {},
+        h("summary", {}, `${count(total - SHOWN)} more`),
+        h("ul.problems", {}, problems.slice(SHOWN, LISTED).map(problemView)),
+        total > LISTED && muted("Run broker cluster health for the rest.")));
+
 /** @param {Health} health */
-export const healthView = ({ status, problems, problemCount }) => h("section.card", { "aria-label": "Health" },
+export const healthView = ({ status, problems, problemCount, warnings }) => h("section.card",
+    { "aria-label": "Health" },
     h("div.row", {},
         h("h2", {}, "Health"),
         badge(sentence(status), TONES[status]),
-        problemCount === 0 && muted("No problems found.")),
-    problemCount > 0 && h("ul.problems", {}, problems.slice(0, SHOWN).map(problemView)),
-    problemCount > SHOWN && h("details", {},
-        h("summary", {}, `${count(problemCount - SHOWN)} more`),
-        h("ul.problems", {}, problems.slice(SHOWN, LISTED).map(problemView)),
-        problemCount > LISTED && muted("Run broker cluster health for the rest.")));
+        warnings.length > 0 && badge(`${count(warnings.length)} warning${warnings.length > 1 ? "s" : ""}`, "warn"),
+        problemCount + warnings.length === 0 && muted("No problems found.")),
+    listView(problems, problemCount, "Problems"),
+    listView(warnings, warnings.length, "Warnings"));

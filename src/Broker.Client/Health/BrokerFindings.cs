@@ -1,0 +1,110 @@
+using Broker.Client.Connections;
+using Broker.Model;
+using Broker.Protocol.Messages;
+using BrokerHealth = Broker.Protocol.Messages.DescribeClusterResponse.BrokerHealth;
+
+namespace Broker.Client.Health;
+
+/// <summary>
+/// What each broker reports about itself and about the topics that the caller cannot see. Older releases and Apache
+/// Kafka ignore the request's tagged field, and respond without findings.
+/// </summary>
+internal sealed class BrokerFindings(IReadOnlyList<BrokerHealth> reports, IReadOnlyDictionary<BrokerId, string> silent)
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    /// <summary>The brokers that did not respond, with the reason.</summary>
+    public IReadOnlyDictionary<BrokerId, string> Silent => silent;
+
+    /// <summary>Brokers that have replicas of any topic, and that some broker regards as down.</summary>
+    public IEnumerable<BrokerId> Down => reports.SelectMany(report => report.Down);
+
+    public static async Task<BrokerFindings> CollectAsync(
+        BrokerClient client, IReadOnlyList<BrokerDescription> brokers, CancellationToken token)
+    {
+        (BrokerId Broker, BrokerHealth? Report, string? Error)[] results =
+            await Task.WhenAll(brokers.Select(broker => QueryAsync(client, broker, token))).ConfigureAwait(false);
+        return new BrokerFindings(
+            [.. results.Select(result => result.Report).OfType<BrokerHealth>()],
+            results.Where(result => result.Error is not null).ToDictionary(each => each.Broker, each => each.Error!));
+    }
+
+    public IEnumerable<HealthProblem> Failures()
+    {
+        foreach (HealthProblem problem in Conditions(HealthSeverity.Error))
+            yield return problem;
+        if (Highest(report => report.HiddenLeaderless) is > 0 and var leaderless)
+            yield return Hidden("hidden_leaderless", $"partitions without a leader: {leaderless}");
+        if (Highest(report => report.HiddenDegraded) is > 0 and var degraded)
+            yield return Hidden("hidden_degraded", $"partitions with a missing or faulty replica: {degraded}");
+    }
+
+    /// <param name="twoReplicaTopics">The visible topics that have two replicas.</param>
+    public IEnumerable<HealthProblem> Warnings(IEnumerable<string> twoReplicaTopics)
+    {
+        foreach (HealthProblem problem in Conditions(HealthSeverity.Warning))
+            yield return problem;
+
+        List<string> names = [.. twoReplicaTopics];
+        if (Highest(report => report.HiddenTwoReplicaTopics) is > 0 and var hidden)
+            names.Add($"{hidden} that you may not describe");
+        if (names.Count > 0)
+        {
+            yield return new HealthProblem(
+                HealthSeverity.Warning,
+                $"topics with two replicas reject writes while either broker is stopped: {string.Join(", ", names)}",
+                "Add a third replica with broker cluster reassign")
+            {
+                Condition = "two_replicas",
+                Separator = ". ",
+            };
+        }
+    }
+
+    private static async Task<(BrokerId, BrokerHealth?, string?)> QueryAsync(
+        BrokerClient client, BrokerDescription broker, CancellationToken token)
+    {
+        TimeSpan timeout = client.Options.RequestTimeout < MaxWait ? client.Options.RequestTimeout : MaxWait;
+        try
+        {
+            BrokerConnection connection =
+                await client.Connections.GetAsync(broker.Address, token).ConfigureAwait(false);
+            DescribeClusterResponse response = await connection
+                .SendAsync(new DescribeClusterRequest { IncludeHealth = true }, timeout, token).ConfigureAwait(false);
+            AdminClient.ThrowIfFailed(
+                response.ErrorCode, $"cannot describe the health of broker {broker.Id}", response.ErrorMessage);
+            return response.Health is { } report && report.BrokerId != broker.Id
+                ? (broker.Id, null, $"its advertised address {broker.Address} leads to broker {report.BrokerId}")
+                : (broker.Id, response.Health, null);
+        }
+        catch (Exception e) when (e is UnreachableException or RequestException)
+        {
+            return (broker.Id, null, e.Message);
+        }
+    }
+
+    private static HealthProblem Hidden(string condition, string finding) =>
+        new(HealthSeverity.Error, $"in topics that you may not describe, {finding}",
+            "Repeat the check with the Describe permission on all topics to list them")
+        {
+            Condition = condition,
+            Separator = ". ",
+        };
+
+    private IEnumerable<HealthProblem> Conditions(HealthSeverity severity) =>
+        from report in reports
+        from condition in report.Conditions
+        where condition.IsFailure == (severity == HealthSeverity.Error)
+        select new HealthProblem(
+            severity,
+            $"broker {report.BrokerId}: {condition.Message.TrimEnd('.')}",
+            $"See {condition.Kind} in docs/runbooks.md")
+        {
+            Broker = report.BrokerId,
+            Condition = condition.Kind,
+            Separator = ". ",
+        };
+
+    // Every broker counts the whole cluster.
+    private int Highest(Func<BrokerHealth, int> count) => reports.Select(count).DefaultIfEmpty().Max();
+}
