@@ -11,6 +11,8 @@ using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
 using Broker.Cli.Commands.Topics;
 
+GcVariables.Apply(args);
+
 RootCommand root = new(
     "A distributed message broker that speaks the Kafka wire protocol, and its command-line tools.")
 {

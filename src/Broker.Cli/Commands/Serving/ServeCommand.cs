@@ -26,7 +26,7 @@ internal sealed partial class ServeCommand : Command
     {
         using IHost host = Build(_config.Load(parsed, out IReadOnlyList<string> warnings));
         ILogger logger = host.Services.GetRequiredService<ILogger<BrokerOptions>>();
-        foreach (string warning in warnings)
+        foreach (string warning in warnings.Concat(GcVariables.Warnings()))
             LogConfigWarning(logger, warning);
         BrokerService service = host.Services.GetRequiredService<BrokerService>();
 
