@@ -24,7 +24,7 @@ public static partial class OtlpExport
         if (!isConfigured && EndpointVariables.Select(Environment.GetEnvironmentVariable).All(string.IsNullOrEmpty))
             return null;
 
-        MeterProviderBuilder builder = Sdk.CreateMeterProviderBuilder().AddBrokerMeters().ConfigureResource(
+        MeterProviderBuilder builder = Sdk.CreateMeterProviderBuilder().AddBrokerMeters(isOtlp: true).ConfigureResource(
             resource => resource.AddService("broker", serviceInstanceId: $"{options.Id}")
                 .AddEnvironmentVariableDetector());
         if (!isConfigured)
