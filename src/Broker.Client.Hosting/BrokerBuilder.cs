@@ -90,9 +90,15 @@ public sealed class BrokerBuilder
         return this;
     }
 
+    internal ProducerOptions ProducerOptions() => _source.Producer();
+
+    /// <summary>The options of another package, from their subsection and the callback.</summary>
+    internal T Options<T>(string subsection, Func<T, T>? configure)
+        where T : class, new() => Apply(configure, (T)_source.Extension(subsection, new T()));
+
     private static T Apply<T>(Func<T, T>? configure, T options) => configure is null ? options : configure(options);
 
-    private static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
+    internal static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
         provider.GetService<ISerde<T>>() ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
             $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.Json<{typeof(T).Name}>())");
 

@@ -2,7 +2,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Broker.Client.Hosting;
 
-internal sealed class BrokerHealthCheck(BrokerClient client, IEnumerable<HandlerStatus> handlers, TimeSpan timeout)
+internal sealed class BrokerHealthCheck(
+    BrokerClient client, IEnumerable<HandlerStatus> handlers, IEnumerable<IProblemSource> others, TimeSpan timeout)
     : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken token = default)
@@ -27,6 +28,7 @@ internal sealed class BrokerHealthCheck(BrokerClient client, IEnumerable<Handler
             .. from handler in handlers
                from problem in handler.Problems(topics)
                select $"handler '{handler.Group}': {problem}",
+            .. others.SelectMany(source => source.Problems()),
         ];
         return problems.Length == 0 ? HealthCheckResult.Healthy() : new(failed, string.Join("; ", problems));
     }

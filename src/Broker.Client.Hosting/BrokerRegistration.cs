@@ -44,6 +44,7 @@ public static class BrokerRegistration
         IHealthCheck Create(IServiceProvider services) => new BrokerHealthCheck(
             services.GetRequiredService<BrokerClient>(),
             services.GetServices<HandlerStatus>(),
+            services.GetServices<IProblemSource>(),
             timeout ?? TimeSpan.FromSeconds(5));
     }
 

@@ -9,9 +9,12 @@ internal sealed record OptionSource(
 {
     public const string UsesReflection = "Binding uses reflection. Pass ClientOptions for trimming or Native AOT.";
 
-    private static readonly string[] Subsections = ["Producer", "Consumer", "Handlers", "Queues"];
+    private static readonly string[] Subsections = ["Producer", "Consumer", "Handlers", "Queues", "Outbox", "Inbox"];
 
     public Func<string, QueueHandlerOptions> Queue { get; init; } = _ => new();
+
+    /// <summary>Binds a subsection to the options of another package.</summary>
+    public Func<string, object, object> Extension { get; init; } = (_, defaults) => defaults;
 
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
@@ -19,6 +22,7 @@ internal sealed record OptionSource(
     {
         return new(BindClient, () => Bind<ProducerOptions>(section.GetSection("Producer"), new()), BindHandler)
         {
+            Extension = (name, defaults) => Bind(section.GetSection(name), defaults),
             Queue = group => Bind<QueueHandlerOptions>(section.GetSection($"Queues:{group}"), new()),
         };
 
