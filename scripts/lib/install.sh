@@ -54,6 +54,14 @@ need_rabbitmq() {
     need_packages rabbitmq-server
 }
 
+# Like Prometheus. Where it cannot be installed, its tests are skipped, except in CI.
+need_postgresql() {
+    command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || (
+        [ ! -d /run/systemd/system ] || as_root systemctl mask postgresql.service postgresql@.service >&2
+        need_packages postgresql
+    ) || [ -z "${CI:-}" ]
+}
+
 # What breaks networks, clocks and disks.
 need_chaos_tools() {
     command -v ip >/dev/null && command -v nft >/dev/null && command -v mkfs.ext4 >/dev/null \
@@ -68,6 +76,7 @@ install_test_tools() {
     command -v chromium >/dev/null || need_packages chromium
     need_chaos_tools
     need_prometheus
+    need_postgresql
     need_node
     need_npm "$ROOT/tests/Broker.Interop.Tests/node"
 }

@@ -25,6 +25,8 @@ internal static class ProjectTable
         ],
         ["Broker.Client"] = ["Broker.Model", "Broker.Protocol"],
         ["Broker.Client.Hosting"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
+        ["Broker.Client.EntityFrameworkCore"] =
+            ["Broker.Client", "Broker.Client.Hosting", "Broker.Model", "Broker.Protocol"],
         ["Broker.Testing"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
@@ -66,6 +68,7 @@ internal static class ProjectTable
         ["Broker.Client"] = ["MessagePack", "Microsoft.Extensions.Logging.Abstractions"],
         ["Broker.Client.Hosting"] =
             ["Microsoft.Extensions.Configuration.Binder", "Microsoft.Extensions.Diagnostics.HealthChecks"],
+        ["Broker.Client.EntityFrameworkCore"] = ["Microsoft.EntityFrameworkCore.Relational"],
         ["Broker.Testing"] = [],
         ["Broker.HttpApi"] = ["Microsoft.AspNetCore.OpenApi"],
         ["Broker.Streams"] = [],
