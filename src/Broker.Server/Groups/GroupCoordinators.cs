@@ -9,6 +9,7 @@ using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
 using Broker.Server.Partitions;
 using Broker.Server.Reconciliation;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Groups;
 
@@ -45,7 +46,7 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     /// <summary>Lets go what has been without a member for too long.</summary>
     public void Expire()
     {
-        long now = resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        long now = resources.Time.ExpiryNow();
         long before = now - (long)resources.Offsets.Retention.TotalMilliseconds;
         foreach (GroupCoordinator coordinator in All())
         {

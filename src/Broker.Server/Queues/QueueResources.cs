@@ -32,5 +32,5 @@ internal sealed record QueueResources
     /// <summary>The budget of one partition, in runs and timers of all its groups.</summary>
     public int MaxEntries => (int)Math.Min(Limits.HeapBytes / 512, ShareBudget.MaxPartitionEntries);
 
-    public long Now => Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long Now => Deadlines.Time.ExpiryNow();
 }

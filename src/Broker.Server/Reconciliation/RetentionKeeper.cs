@@ -4,6 +4,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -40,7 +41,7 @@ internal sealed class RetentionKeeper(
 
     private async Task VerifyTimestampsAsync(CancellationToken cancellation)
     {
-        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        long now = time.ExpiryNow();
         foreach (Replica replica in host.Replicas.Where(replica => replica.Status.IsLeaderReady).ToArray())
         {
             if (partitions.Find(replica.Id) is not { Settings: { Deletes: true, RetentionMs: >= 0 } settings } partition
@@ -61,7 +62,7 @@ internal sealed class RetentionKeeper(
 
     private void Look()
     {
-        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        long now = time.ExpiryNow();
         foreach (Replica replica in host.Replicas)
         {
             if (partitions.Find(replica.Id) is not { } partition)

@@ -7,6 +7,7 @@ using Broker.Server.Controller;
 using Broker.Server.Coordination;
 using Broker.Server.Partitions;
 using Broker.Server.Reconciliation;
+using Broker.Server.Timing;
 using Broker.Server.Transactions.Log;
 using Broker.Server.Transactions.Verifying;
 
@@ -42,7 +43,7 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
     /// <summary>Lets go what was not used for too long.</summary>
     public void Expire()
     {
-        long now = resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        long now = resources.Time.ExpiryNow();
         foreach (TransactionCoordinator coordinator in All())
             coordinator.Expire(now - (long)resources.Options.IdExpiration.TotalMilliseconds);
     }
