@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions;
+using Broker.Server.Timing;
 using Broker.Storage;
 
 namespace Broker.Server.Compaction;
@@ -24,7 +25,7 @@ internal sealed class CompactedLogs(
         if (!settings.Compacts || settings.IsRelaxed)
             return null;
 
-        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        long now = time.ExpiryNow();
         long olderThan = settings.MinCompactionLagMs == 0 ? long.MaxValue : now - settings.MinCompactionLagMs;
         Offset stable = partition.LastStable;
         return new CompactionTerms(
@@ -34,11 +35,16 @@ internal sealed class CompactedLogs(
         };
     }
 
-    private RecordCompaction PolicyFor(Partition partition, CompactionNeed need, long now) => new(
-        new KeyTable(KeyTable.BytesFor(need.DirtyOffsets, options.TableBytes)),
-        new AbortedRecords(partition.Transactions.AllAborted()),
-        now,
-        partition.Settings.DeleteRetentionMs,
-        now - (long)producerExpiration.TotalMilliseconds,
-        options.MaxDecompressedBytes);
+    private RecordCompaction PolicyFor(Partition partition, CompactionNeed need, long now)
+    {
+        // The delete horizon is stored, so it counts from the latest that the time can be.
+        long uncertainty = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - now);
+        return new RecordCompaction(
+            new KeyTable(KeyTable.BytesFor(need.DirtyOffsets, options.TableBytes)),
+            new AbortedRecords(partition.Transactions.AllAborted()),
+            now,
+            Math.Min(partition.Settings.DeleteRetentionMs, long.MaxValue - uncertainty) + uncertainty,
+            now - (long)producerExpiration.TotalMilliseconds,
+            options.MaxDecompressedBytes);
+    }
 }

@@ -9,6 +9,7 @@ internal sealed class RecordTimes
 {
     private const int Samples = 32;
     private const long AlwaysScannedBytes = 16 << 20;
+    private const long FileTimeToleranceMs = 5000;
 
     /// <summary>How far ahead of the broker's clock a lookup expects records with an unset max timestamp.</summary>
     private const long ClockSkewMs = 3_600_000;
@@ -27,6 +28,10 @@ internal sealed class RecordTimes
             Segment segment = segments[i];
             long closed = i + 1 < segments.Length ? segments[i + 1].Header.CreatedAt : files.Now;
             long written = resources.FileSystem.LastWriteTime(segment.Path) ?? closed;
+
+            // File times come from the system clock. A write before the segment's creation shows that it was wrong.
+            if (written < segment.Header.CreatedAt - FileTimeToleranceMs)
+                written = closed;
             segment.Times.LastAppend = Math.Max(segment.Header.CreatedAt, Math.Min(written, closed));
             segment.Times.IsRecovered = !segment.IsEmpty;
         }
