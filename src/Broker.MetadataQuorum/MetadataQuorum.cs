@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Storage;
 using MessagePack;
 
 namespace Broker.MetadataQuorum;
@@ -21,6 +22,8 @@ public sealed class MetadataQuorum
     private readonly VoterDesk _desk;
     private readonly ImageAudit _audit;
     private readonly Task _auditing;
+    private readonly VoterSuspension _suspension;
+    private readonly Task _suspending;
     private readonly CancellationTokenSource _stopping = new();
     private Follower? _follower;
     private int _disposed;
@@ -38,6 +41,8 @@ public sealed class MetadataQuorum
         _audit = new ImageAudit(options, environment, _feed);
         _feed.Subscribe(_audit);
         _auditing = _audit.RunAsync(_stopping.Token);
+        _suspension = new VoterSuspension(options, environment, _seat, _survey);
+        _suspending = _suspension.RunAsync(_stopping.Token);
     }
 
     public MetadataLeadership Leadership => _feed.Leadership;
@@ -56,10 +61,12 @@ public sealed class MetadataQuorum
     /// Finds out whether this broker votes, which at the very first start takes until all configured voters were
     /// heard, and starts. Peers are answered from the beginning.
     /// </summary>
-    /// <exception cref="Storage.StorageException">What is on the disk is damaged or can't be read.</exception>
+    /// <exception cref="StorageException">What is on the disk is damaged or can't be read.</exception>
     public static async Task<MetadataQuorum> OpenAsync(
         QuorumOptions options, QuorumEnvironment environment, CancellationToken cancellation)
     {
+        if (options.DiskActivity is { } activity)
+            environment = environment with { Files = new MonitoredFileSystem(environment.Files, activity) };
         var quorum = new MetadataQuorum(options, environment);
         environment.Channel.Serve(quorum);
         try
@@ -97,6 +104,8 @@ public sealed class MetadataQuorum
     public ValueTask ResignAsync(CancellationToken cancellation) =>
         _seat.Voter?.ResignAsync(cancellation) ?? ValueTask.CompletedTask;
 
+    public void AvoidLeaders(IReadOnlySet<BrokerId> brokers) => _suspension.Avoid(brokers);
+
     public void Subscribe(IMetadataSubscriber subscriber) => _feed.Subscribe(subscriber);
 
     public async ValueTask<QuorumDescription> DescribeAsync(CancellationToken cancellation)
@@ -127,6 +136,7 @@ public sealed class MetadataQuorum
 
         await _stopping.CancelAsync();
         await _auditing;
+        await _suspending;
         if (_follower is { } follower)
         {
             await follower.DisposeAsync();
@@ -156,7 +166,7 @@ public sealed class MetadataQuorum
             {
                 PeerQuestion.Standing => DescribeStanding(),
                 PeerQuestion.ImageHash => await _audit.RespondAsync(request, cancellation),
-                PeerQuestion.Follow when IsVoter => await NewsAsync(PeerCodec.ReadPoint(request), cancellation),
+                PeerQuestion.Follow when _seat.IsActive => await NewsAsync(PeerCodec.ReadPoint(request), cancellation),
                 PeerQuestion.Barrier when IsVoter => PeerCodec.Barrier(await LeaderBarrierAsync(cancellation)),
                 PeerQuestion.Seat => await ReportAsync(SeatCodec.ReadQuestion(request), cancellation),
                 PeerQuestion.Offer when _follower is not null => SeatCodec.Taken(

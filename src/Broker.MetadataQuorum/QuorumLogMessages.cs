@@ -54,6 +54,13 @@ internal static partial class QuorumLogMessages
         "Removed from the metadata voters (now {Voters}); deleting the local metadata log and becoming an observer")]
     public static partial void Left(this ILogger log, string voters);
 
+    [LoggerMessage(40, LogLevel.Warning,
+        "Suspending this metadata voter because its disk is hung or slow; following the other voters as an observer")]
+    public static partial void Suspended(this ILogger log);
+
+    [LoggerMessage(41, LogLevel.Information, "Resuming as a metadata voter")]
+    public static partial void Resumed(this ILogger log);
+
     [LoggerMessage(12, LogLevel.Warning, "Broker {Peer} sent a malformed metadata message")]
     public static partial void Unreadable(this ILogger log, BrokerId peer, Exception reason);
 }

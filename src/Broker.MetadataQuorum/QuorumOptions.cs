@@ -36,6 +36,9 @@ public sealed record QuorumOptions(
     /// <summary>Room on the disk that is kept for this log, among others.</summary>
     public DiskReserve Reserve { get; init; } = DiskReserve.None;
 
+    /// <summary>Receives the log's disk operations, including the flushes that DotNext performs itself.</summary>
+    public DiskActivity? DiskActivity { get; init; }
+
     /// <summary>The incarnation with which this broker is registered: another one where it lost partitions' votes.
     /// </summary>
     public Incarnation Registered { get; init; } = Incarnation;

@@ -8,6 +8,9 @@ namespace Broker.Raft;
 /// </summary>
 internal sealed class Outbox
 {
+    /// <summary>Beyond this, a message replaces older ones of its kind: a hung disk may hold them for days.</summary>
+    private const int MaxHeld = 16;
+
     private readonly List<RaftMessage> _held = [];
     private readonly List<RaftMessage> _free = [];
     private HardState _durable;
@@ -40,7 +43,12 @@ internal sealed class Outbox
         _unsaved = true;
     }
 
-    public void Send(in RaftMessage message) => (IsDurable ? _free : _held).Add(message);
+    public void Send(in RaftMessage message)
+    {
+        if (_held.Count >= MaxHeld)
+            DropSuperseded(message.Kind, message.To);
+        (IsDurable ? _free : _held).Add(message);
+    }
 
     /// <summary>For what promises nothing, whatever term and vote become.</summary>
     public void SendAtOnce(in RaftMessage message) => _free.Add(message);
@@ -66,4 +74,7 @@ internal sealed class Outbox
             ready.HardState = Hard;
         _unsaved = false;
     }
+
+    private void DropSuperseded(MessageKind kind, BrokerId to) =>
+        _held.RemoveAll(held => held.Kind == kind && held.To == to);
 }

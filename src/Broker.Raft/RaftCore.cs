@@ -97,9 +97,12 @@ public sealed partial class RaftCore
     /// <summary>It could lead, and votes and counts, but others should: it does not stand for election.</summary>
     public bool StaysBack { get; set; }
 
+    /// <summary>Called before each campaign. While it returns true, the replica votes but does not campaign.</summary>
+    public Func<bool>? DeclinesLeadership { get; set; }
+
     /// <summary>A removed node or a learner never campaigns; nor does one that must not or could not lead.</summary>
     internal bool MayCampaign => Configurations.MayLead(Self) && (!Abstains || IsLastResort)
-        && !AppendsRefused && !StaysBack;
+        && !AppendsRefused && !StaysBack && DeclinesLeadership?.Invoke() != true;
 
     public void Tick()
     {
@@ -235,6 +238,13 @@ public sealed partial class RaftCore
     public void AppendFailed()
     {
         AppendsRefused = true;
+        Wake(BrokerId.None);
+        _role.AppendFailed();
+    }
+
+    /// <summary>Gives up the leadership or candidacy without waiting for a follower to catch up.</summary>
+    public void StepDown()
+    {
         Wake(BrokerId.None);
         _role.AppendFailed();
     }

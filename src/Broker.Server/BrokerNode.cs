@@ -49,12 +49,18 @@ public sealed class BrokerNode
             new PartitionNames(() => Cluster?.Image ?? ClusterImage.Empty),
             environment.SummarizesLogs ? new LogBursts(environment.Time) : null);
         _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers };
+        Disk = new DiskMonitor(
+            options.Id, options.DiskStallTimeout, environment.Time, environment.Scheduler,
+            environment.Loggers.CreateLogger("Broker.Storage"));
+        _environment = _environment with { Files = new MonitoredFileSystem(environment.Files, Disk.Activity) };
         _shutdown = new ControlledShutdown(new ShutdownOptions(), environment.Time);
         _logger = environment.Loggers.CreateLogger("Broker.Node");
         ResourceLog.Report(_logger, options, _options);
     }
 
     internal NodeSecurity Security { get; }
+
+    internal DiskMonitor Disk { get; }
 
     /// <summary>Set before the broker becomes ready.</summary>
     internal BrokerReports? Reports { get; private set; }
@@ -103,7 +109,8 @@ public sealed class BrokerNode
     {
         try
         {
-            await OpenAndServeAsync(stop);
+            await Disk.SuperviseAsync(
+                () => OpenAndServeAsync(stop), () => stop.IsCancellationRequested || _fatal.Task.IsCompleted);
         }
         catch (RefusedByClusterException fenced) when (fenced.InnerException is ClusterFence.RestartRequired)
         {
@@ -129,12 +136,17 @@ public sealed class BrokerNode
     private async Task OpenAndServeAsync(CancellationToken stop)
     {
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);
+
+        // The monitor can end a start on a hung disk only if that does not block its caller.
+        if (Disk.IsEnabled)
+            await Task.Yield();
         using DataDirectory directory = DataDirectory.Open(
             _environment.Files, _options.DataDirectory, _options.Id, _environment.Random);
         var fence = new ClusterFence(_environment.Files, directory, Fail);
         fence.Check();
         using var storage = new NodeStorage(directory, _environment, _options);
         var health = new HealthConditions();
+        Disk.Register(health);
         using var metrics = new NodeMetrics(_options, _environment);
         metrics.ObserveNode(this);
         metrics.ObserveHealth(health);
@@ -153,7 +165,8 @@ public sealed class BrokerNode
         await recovery.RunAsync(peers, stop);
         NodeLog.JoiningMetadata(_logger, _options.Id);
         IMetadataLog log = await _environment.OpenMetadataLog(
-            MetadataSeat.For(_options, directory, storage.Resources.Reserve), peers.Channel, Fail, stop);
+            MetadataSeat.For(_options, directory, storage.Resources.Reserve) with { DiskActivity = Disk.Activity },
+            peers.Channel, Fail, stop);
         try
         {
             await ServeAsync(new NodeParts(identity, directory, storage, peers, listeners, log, metrics, health), stop);
@@ -179,6 +192,7 @@ public sealed class BrokerNode
         await using (replicas = new NodeReplicas(parts, control, _options, _environment, Fail))
         {
             _replicas = replicas;
+            NodeDisk.Join(Disk, parts, replicas, _environment, Fail);
             work.Add(control.LeadAsync);
             work.Add(control.RebuildAsync);
             work.Add(control.Lifecycle.RunAsync);

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Metadata;
 
 /// <summary>
@@ -31,6 +33,15 @@ public interface IMetadataLog
 
     /// <summary>Gives leadership up if it is here, so that another voter is elected. Does nothing elsewhere.</summary>
     ValueTask ResignAsync(CancellationToken cancellation);
+
+    /// <summary>
+    /// Replaces the set of brokers that should not lead, because their disks are hung or slow. If this broker is among
+    /// them and the other voters form a majority, it stops leading and keeps its image current without its disk. Never
+    /// blocks.
+    /// </summary>
+    void AvoidLeaders(IReadOnlySet<BrokerId> brokers)
+    {
+    }
 
     /// <summary>
     /// Starts to tell the subscriber: first the image as it is now and the leadership, then every change, in order.

@@ -44,13 +44,13 @@ internal sealed class Follower : IAsyncDisposable
         {
             for (int next = 0; ;)
             {
-                if (_seat.HasVote && _feed.Leadership.Leader != BrokerId.None)
+                if (_seat.IsActive && _feed.Leadership.Leader != BrokerId.None)
                 {
                     await UntilNobodyLeadsAsync(stopping);
                 }
 
                 BrokerId source = Choose(next);
-                if (source == BrokerId.None || _seat.HasVote || !await FollowAsync(source, stopping))
+                if (source == BrokerId.None || _seat.IsActive || !await FollowAsync(source, stopping))
                 {
                     await LearnFromAsync(source, stopping);
                     next++;
@@ -73,7 +73,7 @@ internal sealed class Follower : IAsyncDisposable
         while (true)
         {
             Task changed = _feed.Changed;
-            if (!_seat.HasVote || _feed.Leadership.Leader == BrokerId.None)
+            if (!_seat.IsActive || _feed.Leadership.Leader == BrokerId.None)
             {
                 return;
             }
@@ -119,7 +119,14 @@ internal sealed class Follower : IAsyncDisposable
 
         try
         {
-            Take(PeerCodec.ReadNews(bytes));
+            // Until the others elect a successor, they still name a leader that has been suspended.
+            News news = PeerCodec.ReadNews(bytes);
+            if (_seat.HasVote && news.Leadership.Leader == _options.Self)
+            {
+                return false;
+            }
+
+            Take(news);
             return true;
         }
         catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException)
@@ -131,7 +138,7 @@ internal sealed class Follower : IAsyncDisposable
 
     private void Take(News news)
     {
-        if (_seat.HasVote)
+        if (_seat.IsActive)
         {
             // It got one meanwhile; its own log tells from here on.
             return;

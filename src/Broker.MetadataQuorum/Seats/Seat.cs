@@ -39,6 +39,9 @@ internal sealed class Seat : IAsyncDisposable
 
     public bool HasVote => _voter is { HasVote: true };
 
+    /// <summary>Has a vote and is not suspended, so the image comes from the local log.</summary>
+    public bool IsActive => _voter is { HasVote: true, Gate.IsSuspended: false };
+
     public VoterRoll Roll => _roll;
 
     /// <summary>Starts on the log that is here; without a vote where it is damaged and others have it, too.</summary>

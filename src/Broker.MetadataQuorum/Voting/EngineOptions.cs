@@ -17,12 +17,12 @@ internal static class EngineOptions
     };
 
     public static RaftCluster.NodeConfiguration Cluster(
-        QuorumOptions options, QuorumEnvironment environment, VoterStore voters, VoterListener listener)
+        QuorumOptions options, QuorumEnvironment environment, VoterStore voters, VoterListener listener, VoterGate gate)
     {
         (TimeSpan shortest, TimeSpan longest) = VoterPatience.Of(
             options.Self, voters.Roll.Voters, options.ShortestElectionTimeout, options.LongestElectionTimeout);
         return new RaftCluster.CustomTransportConfiguration(
-            VoterAddress.Of(options.Self), listener, new VoterConnector(environment.Channel))
+            VoterAddress.Of(options.Self), listener, new VoterConnector(environment.Channel, gate))
         {
             ConfigurationStorage = voters,
             ColdStart = false,

@@ -6,7 +6,7 @@ namespace Broker.MetadataQuorum;
 /// What DotNext does not do for its log's files: flush the directories that name them, and cut the log before entries
 /// are overwritten. The checkpoint's layout (version 1: version, commit index, last index) is DotNext 6.12's.
 /// </summary>
-internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider time)
+internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider time, DiskActivity? activity = null)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -59,6 +59,9 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
             }
         }
     }
+
+    /// <summary>Reports a flush by DotNext, which bypasses the file system, until the result is disposed.</summary>
+    public IDisposable? TrackFlush() => activity?.Begin(DiskOperationKind.Flush, directory);
 
     /// <summary>Makes the names of new files durable. Deleted ones may come back: they do no harm.</summary>
     public void FlushNames()

@@ -281,7 +281,8 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     // Not to be cancelled: what was appended must not stay in memory only.
     private async ValueTask MakeDurableAsync()
     {
-        await FlushAsync(CancellationToken.None);
+        using (_files.TrackFlush())
+            await FlushAsync(CancellationToken.None);
         _files.FlushNames();
         _promises.SetLastIndex(LastEntryIndex);
         Volatile.Write(ref _lastDurable, LastEntryIndex);

@@ -40,21 +40,27 @@ internal sealed class Voter : IAsyncDisposable
         _options = options;
         _environment = environment;
         _feed = feed;
+        Gate = new VoterGate(feed);
         _voters = new VoterStore(environment.Files, VotersPath(options)) { Saved = votersSaved };
         _voters.Load();
         new LogVerifier(environment.Files, options.Directory).Run();
         _machine = new ImageStateMachine(
             feed, new SnapshotStore(environment.Files, options.Directory), _voters, options.EntriesPerSnapshot);
-        var files = new LogFiles(environment.Files, options.Directory, environment.Time) { Failed = environment.Fail };
+        var files = new LogFiles(environment.Files, options.Directory, environment.Time, options.DiskActivity)
+        {
+            Failed = environment.Fail,
+        };
         files.WriteAgain();
         _log = OpenLog(options, _machine, files, _voters);
-        _cluster = new RaftCluster(EngineOptions.Cluster(options, environment, _voters, _listener))
+        _cluster = new RaftCluster(EngineOptions.Cluster(options, environment, _voters, _listener, Gate))
         {
             AuditTrail = _log,
         };
         _cluster.LeaderChanged += OnLeaderChanged;
         _news = new CommitNews(_cluster);
     }
+
+    public VoterGate Gate { get; }
 
     /// <summary>The voters by which this one goes.</summary>
     public VoterRoll Roll => _voters.Roll;
@@ -104,18 +110,41 @@ internal sealed class Voter : IAsyncDisposable
         _renewing = new ImageRenewal(_machine, _options, _environment).RunAsync(_stopping.Token);
     }
 
-    public void Accept(BrokerId peer, Stream stream) => _listener.Offer(new VoterConnection(stream, $"from {peer}"));
+    public void Accept(BrokerId peer, Stream stream)
+    {
+        if (Gate.IsSuspended)
+            stream.Dispose();
+        else
+            _listener.Offer(Gate.Admit(new VoterConnection(stream, $"from {peer}")));
+    }
 
     public async ValueTask<ProposeOutcome> ProposeAsync(
         long term, IReadOnlyList<MetadataRecord> records, CancellationToken cancellation)
     {
         MetadataLeadership leadership = _feed.Leadership;
         return leadership == new MetadataLeadership(_options.Self, term)
-            ? await CommitAsync(term, records, cancellation)
+            ? await UnlessSuspendedAsync(CommitAsync(term, records, cancellation), ProposeOutcome.Unknown)
             : ProposeOutcome.NotLeader(leadership.Leader);
     }
 
-    public async ValueTask<long> LeaderBarrierAsync(CancellationToken cancellation)
+    public ValueTask<long> LeaderBarrierAsync(CancellationToken cancellation) =>
+        Gate.IsSuspended ? new ValueTask<long>(-1) : UnlessSuspendedAsync(ConfirmLeadershipAsync(cancellation), -1);
+
+    // DotNext cannot cancel a call that waits for the disk, and its caller has to move on to the next leader.
+    private async ValueTask<T> UnlessSuspendedAsync<T>(ValueTask<T> call, T otherwise)
+    {
+        CancellationToken suspended = Gate.Suspended;
+        try
+        {
+            return await call.AsTask().WaitAsync(suspended);
+        }
+        catch (OperationCanceledException) when (suspended.IsCancellationRequested)
+        {
+            return otherwise;
+        }
+    }
+
+    private async ValueTask<long> ConfirmLeadershipAsync(CancellationToken cancellation)
     {
         // Not ApplyReadBarrierAsync: should leadership move during the call it turns into a follower's barrier, which
         // takes the other's word for being the leader without asking a quorum.
@@ -167,7 +196,7 @@ internal sealed class Voter : IAsyncDisposable
         await _telling;
         await _renewing;
         await _hastening;
-        _feed.Lead(new MetadataLeadership(BrokerId.None, _log.Term));
+        Gate.Lead(new MetadataLeadership(BrokerId.None, _log.Term));
         await _cluster.DisposeAsync();
         await _listener.DisposeAsync();
         await _log.DisposeAsync();
@@ -192,7 +221,7 @@ internal sealed class Voter : IAsyncDisposable
     {
         if (LeaderElsewhere() is var leader && leader != BrokerId.None)
         {
-            _feed.Lead(new MetadataLeadership(leader, _log.Term));
+            Gate.Lead(new MetadataLeadership(leader, _log.Term));
         }
     }
 
@@ -214,6 +243,9 @@ internal sealed class Voter : IAsyncDisposable
                 Content = RecordCodec.Encode(records),
                 Context = proposal,
             };
+
+            // The append can block its thread on the disk, which must not be the caller's.
+            await Task.Yield();
             await _cluster.ReplicateAsync(entry, cancellation);
             _news.Committed();
         }
@@ -284,12 +316,12 @@ internal sealed class Voter : IAsyncDisposable
                 long term = _log.LeadsIn;
                 if (await FoundAsync(term, leading))
                 {
-                    _feed.Lead(new MetadataLeadership(_options.Self, term), leading);
+                    Gate.Lead(new MetadataLeadership(_options.Self, term), leading);
                     _environment.Log.Leads(term);
                 }
 
                 await EndOf(leading, _stopping.Token);
-                _feed.Lead(new MetadataLeadership(LeaderElsewhere(), _log.Term));
+                Gate.Lead(new MetadataLeadership(LeaderElsewhere(), _log.Term));
                 _environment.Log.LeadsNoMore(term);
             }
         }
@@ -363,7 +395,7 @@ internal sealed class Voter : IAsyncDisposable
         }
         else if (HasVote)
         {
-            _feed.Lead(new MetadataLeadership(LeaderElsewhere(), _log.Term));
+            Gate.Lead(new MetadataLeadership(LeaderElsewhere(), _log.Term));
         }
     }
 

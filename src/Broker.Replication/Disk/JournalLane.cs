@@ -10,6 +10,7 @@ internal sealed class JournalLane : IDisposable
 {
     private readonly SharedJournal _journal;
     private readonly WriteLane[] _lanes;
+    private readonly Task?[] _rotations;
     private readonly Action<Exception> _fatal;
     private readonly ILoop _loop;
     private volatile bool _isEnabled;
@@ -19,6 +20,7 @@ internal sealed class JournalLane : IDisposable
     {
         _journal = journal;
         _lanes = lanes;
+        _rotations = new Task?[lanes.Length];
         _fatal = services.Fatal;
         _loop = scheduler.CreateLoop("journal", LoopKind.Disk, Round);
         foreach (WriteLane lane in lanes)
@@ -40,10 +42,10 @@ internal sealed class JournalLane : IDisposable
     {
         if (_isEnabled && !_journal.IsStarted)
             _loop.Signal();
-        foreach (WriteLane lane in _lanes)
+        for (int i = 0; i < _lanes.Length; i++)
         {
-            if (lane.Journal is { HasRecords: true } writer)
-                _ = lane.RunAsync(writer.Rotate);
+            if (_lanes[i].Journal is { HasRecords: true } writer && _rotations[i] is not { IsCompleted: false })
+                _rotations[i] = _lanes[i].RunAsync(writer.Rotate);
         }
     }
 

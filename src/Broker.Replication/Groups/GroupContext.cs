@@ -21,6 +21,12 @@ internal sealed class GroupContext
 
     public required PeerMemory Memory { get; init; }
 
+    /// <summary>Entries that this broker has appended as a leader and not yet written.</summary>
+    public required PeerMemory Unwritten { get; init; }
+
+    /// <summary>See <see cref="ReplicaHost.AvoidLeaders"/>. Replaced as a whole, on any thread.</summary>
+    public BrokerId[] AvoidedLeaders { get; set; } = [];
+
     public required DiskReserve Reserve { get; init; }
 
     public required ReplicationMetrics Metrics { get; init; }

@@ -12,6 +12,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
 {
     private readonly CommitMarks _marks = new();
     private readonly ReceivedBytes _received = new(context.Memory);
+    private readonly ReceivedBytes _proposed = new(context.Unwritten);
     private long _highWatermark;
     private long _ownIndex;
     private volatile bool _isDue;
@@ -141,7 +142,25 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         return was;
     }
 
-    public void Written(LogIndex index) => _received.Written(index);
+    /// <summary>
+    /// How many more bytes of proposals may be appended now. A group with nothing unwritten may overdraw the budget, so
+    /// that busy partitions cannot starve it.
+    /// </summary>
+    public long ProposalAllowance() =>
+        context.Unwritten.Limit + (_proposed.IsEmpty ? context.Unwritten.Limit / 2 : 0) - context.Unwritten.Used;
+
+    /// <summary>Charges the entries up to <paramref name="last"/> to the budget until they are written.</summary>
+    public void Proposed(LogIndex last, int bytes)
+    {
+        context.Unwritten.Take(bytes);
+        _proposed.Hold(last, bytes);
+    }
+
+    public void Written(LogIndex index)
+    {
+        _received.Written(index);
+        _proposed.Written(index);
+    }
 
     public void CommitTo(LogIndex commit)
     {
@@ -157,7 +176,11 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         Applied = commit;
     }
 
-    public void Close() => _received.ReleaseAll();
+    public void Close()
+    {
+        _received.ReleaseAll();
+        _proposed.ReleaseAll();
+    }
 
     private void Truncate(LogIndex from)
     {
@@ -167,6 +190,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         _hasPending = true;
         Volatile.Write(ref _ownIndex, Math.Min(_ownIndex, from.Value - 1));
         _received.Truncated(from);
+        _proposed.Truncated(from);
         if (from > KnownUpTo)
             machine.Truncated(from, next);
     }

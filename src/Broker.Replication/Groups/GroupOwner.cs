@@ -20,6 +20,7 @@ internal sealed partial class GroupOwner
     private readonly InSyncReplicas _inSync;
     private readonly LeaderlessTime _leaderless;
     private readonly DiskRoom _room;
+    private readonly LeaderAvoidance _avoidance;
     private readonly PendingReads _reads = new();
     private readonly PendingTransfers _transfers = new();
     private readonly GroupProposals _proposals;
@@ -48,6 +49,8 @@ internal sealed partial class GroupOwner
             _core, context.Options.InTicks(context.Options.LagLimit), 3 * context.Options.Raft.HeartbeatTicks);
         _leaderless = new LeaderlessTime(_core, LeaderlessElections * context.Options.Raft.ElectionTicks);
         _room = new DiskRoom(_core, context.Reserve, _leaderless);
+        _avoidance = new LeaderAvoidance(_core, context, _room, _leaderless, loop.Random);
+        _core.DeclinesLeadership = _avoidance.DeclinesLeadership;
         _proposals = new GroupProposals(_core, Log, replica.Quota, context.Metrics);
         LogStarts = new LogStarts(
             this, _core, context.Options.InTicks(context.Options.RebuildDelay), context.Log);
@@ -153,6 +156,7 @@ internal sealed partial class GroupOwner
             RoomChanged();
         Log.Log.MayUseReserve = _room.MayUseReserve;
         _sender.Tick(_core);
+        _avoidance.Tick();
         if (_room.IsFull && _core.Now % _retryTicks == 0)
             Lane.Enqueue(this);
 
@@ -215,7 +219,7 @@ internal sealed partial class GroupOwner
 
     public void Transfer(BrokerId? wanted, TaskCompletionSource<bool> done)
     {
-        BrokerId to = _room.Successor(wanted, _inSync, Log.Log.LastIndex);
+        BrokerId to = _avoidance.CheckTarget(_room.Successor(wanted, _inSync, Log.Log.LastIndex), wanted is not null);
         if (_core.Role != RaftRole.Leader || to == BrokerId.None || !_core.TransferLeadership(to))
             done.TrySetResult(_core.Role != RaftRole.Leader);
         else

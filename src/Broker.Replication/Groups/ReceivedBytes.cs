@@ -9,6 +9,8 @@ internal sealed class ReceivedBytes(PeerMemory memory)
 {
     private readonly Queue<(LogIndex Last, int Bytes)> _held = new();
 
+    public bool IsEmpty => _held.Count == 0;
+
     public void Hold(LogIndex last, int bytes) => _held.Enqueue((last, bytes));
 
     /// <summary>Entries up to here are on disk.</summary>

@@ -33,6 +33,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private ImmutableSortedDictionary<PartitionId, Replica> _replicas =
         ImmutableSortedDictionary<PartitionId, Replica>.Empty;
 
+    private Task _releasing = Task.CompletedTask;
     private int _placed;
     private long _ticks;
     private bool _wasShort;
@@ -79,12 +80,14 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             CatchUp = _catchUp,
             Rebuilds = _rebuilds,
             Memory = memory,
+            Unwritten = new PeerMemory(options.PeerMemoryBytes / 2),
             Reserve = environment.Storage.Reserve,
             Metrics = metrics,
             GraceTicks = _stalls.GraceTicks,
             Log = _log,
             StatusChanged = replica => StatusChanged?.Invoke(replica),
         };
+        metrics.ObserveUnwritten(_context.Unwritten);
         _opening = new GroupOpening(_context, environment);
         mesh.Deliver(_router);
         mesh.Observe(this);
@@ -120,6 +123,18 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
 
     /// <summary>Starts the shared journal. Older releases cannot open the data directory afterwards.</summary>
     public void EnableSharedJournal() => _journal?.Enable();
+
+    /// <summary>
+    /// Replaces the set of brokers that should not lead, because their disks are hung or slow. No leadership is
+    /// transferred to them. If this broker is among them, it gives up every leadership that the other voters can take,
+    /// and campaigns only in groups that stay without a leader.
+    /// </summary>
+    public void AvoidLeaders(IReadOnlySet<BrokerId> brokers)
+    {
+        _context.AvoidedLeaders = [.. brokers];
+        if (brokers.Contains(_context.Self))
+            Tell(ReplicaEvent.Rouse());
+    }
 
     /// <summary>How many bytes per second work in the background may take from now on.</summary>
     public void Pace(long catchUp, long scrub, long compaction)
@@ -295,8 +310,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
 
         if (++_ticks % _options.InTicks(_options.DiskLook) == 0 && _context.Reserve.IsKept)
             _lanes[0].LookSoon();
-        if (_ticks % _options.InTicks(_options.UnusedFileLimit) == 0)
-            _ = _lanes[0].RunAsync(ReleaseUnused);
+        if (_ticks % _options.InTicks(_options.UnusedFileLimit) == 0 && _releasing.IsCompleted)
+            _releasing = _lanes[0].RunAsync(ReleaseUnused);
         foreach (WriteLane lane in _lanes)
         {
             if (_ticks % _options.InTicks(lane.FlushInterval(_options.RelaxedFlushInterval)) == 0)

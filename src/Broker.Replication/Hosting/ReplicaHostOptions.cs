@@ -35,7 +35,10 @@ public sealed record ReplicaHostOptions
     /// <summary>The same in bytes.</summary>
     public long MaxProposalBytes { get; init; } = 64L << 20;
 
-    /// <summary>Entries of peers that are not on disk yet, all groups together, in bytes.</summary>
+    /// <summary>
+    /// Entries of peers that are not on disk yet, all groups together, in bytes. Half as much again is allowed for the
+    /// entries that this broker appends as a leader.
+    /// </summary>
     public long PeerMemoryBytes { get; init; } = 256L << 20;
 
     /// <summary>Entries read from disk for followers that are far behind, in bytes per second.</summary>

@@ -66,6 +66,10 @@ internal sealed class ReplicationMetrics : IDisposable
         Observe(stalls);
     }
 
+    public void ObserveUnwritten(PeerMemory memory) => Gauge(
+        "broker.replication.leader.memory", "By", "Entries appended as leader that are not on disk yet.",
+        () => memory.Used);
+
     public void ObserveJournal(IReadOnlyList<JournalWriter> writers)
     {
         Count(

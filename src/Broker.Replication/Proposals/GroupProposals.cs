@@ -9,6 +9,9 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota quota, ReplicationMetrics metrics)
 {
+    /// <summary>The bookkeeping of an entry, which outweighs a tiny batch.</summary>
+    private const int EntryOverhead = 192;
+
     private readonly Queue<Proposal> _waiting = new();
 
     public PendingProposals Pending { get; } = new(quota);
@@ -35,11 +38,19 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
             FailWaiting(ProposalFailure.StorageFull, static proposal => proposal.TakesRoomOfRecords);
 
         LogIndex before = log.Log.LastIndex;
-        while (_waiting.Count > 0 && core.BeginProposal() is { } index)
-            Step(_waiting.Dequeue(), index, inSync);
 
-        if (log.Log.LastIndex != before)
-            core.Appended(log.Log.LastIndex);
+        // Followers can commit without the leader's disk, so only this limit slows producers down to its speed. On a
+        // full disk, the proposals that remain are those that help to free space.
+        long allowance = isFull ? long.MaxValue : log.ProposalAllowance();
+        long appended = 0;
+        while (_waiting.Count > 0 && appended <= allowance && core.BeginProposal() is { } index)
+            appended += Step(_waiting.Dequeue(), index, inSync);
+
+        LogIndex last = log.Log.LastIndex;
+        if (last == before)
+            return;
+        log.Proposed(last, int.CreateSaturating(appended));
+        core.Appended(last);
     }
 
     public void Stop()
@@ -48,7 +59,8 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
         Pending.FailAll(ProposalFailure.Unknown);
     }
 
-    private void Step(Proposal proposal, LogIndex index, int inSync)
+    /// <returns>The memory that the appended entry occupies, if any.</returns>
+    private int Step(Proposal proposal, LogIndex index, int inSync)
     {
         int bytes = proposal.Bytes;
         var point = new AppendPoint(index, core.CurrentTerm, log.Log.NextOffset, log.Mark, inSync);
@@ -59,7 +71,7 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
                 log.Append(step.Entry);
                 metrics.CountAppended(step.Entry.Length);
                 Pending.Add(index, proposal);
-                break;
+                return step.Entry.Buffer.Capacity + EntryOverhead;
             case ProposalStepKind.WaitFor:
                 Pending.AddDuplicate(step.Index, proposal);
                 break;
@@ -67,6 +79,8 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
                 quota.Give(bytes);
                 break;
         }
+
+        return 0;
     }
 
     private void FailWaiting(ProposalFailure failure, Predicate<Proposal> match)

@@ -10,4 +10,12 @@ public interface IScheduler
     /// is a broken invariant: it ends the process.
     /// </summary>
     ILoop CreateLoop(string name, LoopKind kind, Action round);
+
+    /// <summary>
+    /// Reports that so many more threads, or fewer if negative, are blocked on a disk. Some may belong to the thread
+    /// pool, which must then run others in their place.
+    /// </summary>
+    void CompensateBlockedThreads(int change)
+    {
+    }
 }

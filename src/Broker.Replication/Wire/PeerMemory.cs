@@ -1,12 +1,14 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// Memory for entries that came from peers and are not on disk yet: a budget of its own, apart from the clients'. What
-/// does not fit is let go, and its group sends it again.
+/// A broker-wide budget for entries that are not on disk yet. Received entries that do not fit are dropped and sent
+/// again. Entries that the broker appends as a leader have a second budget, for which proposals wait.
 /// </summary>
 internal sealed class PeerMemory(long limit)
 {
     private long _used;
+
+    public long Limit => limit;
 
     public long Used => Volatile.Read(ref _used);
 
@@ -20,6 +22,9 @@ internal sealed class PeerMemory(long limit)
         Interlocked.Add(ref _used, -bytes);
         return false;
     }
+
+    /// <summary>Takes the bytes even if they exceed the limit.</summary>
+    public void Take(long bytes) => Interlocked.Add(ref _used, bytes);
 
     public void Give(long bytes) => Interlocked.Add(ref _used, -bytes);
 }

@@ -77,6 +77,9 @@ public sealed record BrokerOptions
 
     public required long DiskReserveBytes { get; init; }
 
+    /// <summary>The time within which a broker with a hung or slow disk stops leading; zero: never.</summary>
+    public TimeSpan DiskStallTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>The maximum size of the shared journal; 0 disables it.</summary>
     public long JournalBytes { get; init; } = 64L << 20;
 

@@ -88,6 +88,7 @@ public static class BrokerOptionsLoader
             TailCacheBytes = values.Get(Settings.TailCacheBytes),
             TrimsPageCache = values.Get(Settings.PageCacheTrim),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
+            DiskStallTimeout = values.Get(Settings.DiskStallTimeout),
             JournalBytes = values.Get(Settings.JournalBytes),
             Given = values.Given,
         };

@@ -191,6 +191,10 @@ public static class Settings
         "Disk space reserved for votes, the metadata log and Raft control entries when the disk is full. Part of it is "
         + "preallocated in a file and released as needed; 0: none.");
 
+    public static readonly Setting<TimeSpan> DiskStallTimeout = SettingKind.Milliseconds(
+        "disk.stall.timeout.ms", 10_000, 1000, int.MaxValue,
+        "A broker whose disk hangs, or stays far slower than its peers', gives up its leaderships within this time.");
+
     public static readonly Setting<long> JournalBytes = SettingKind.Long(
         "log.journal.bytes", 67_108_864, 0, long.MaxValue,
         "The maximum size of the shared journal, which makes small writes to many partitions durable with one flush. "
@@ -349,7 +353,7 @@ public static class Settings
         RequestBytes, RequestPartitions, QueuedRequestBytes, QueuedResponseBytes, ConnectionResponseBytes, FetchBytes,
         FetchSessions, FetchSessionPatience,
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,
-        TailCacheBytes, PageCacheTrim, DiskReserveBytes, JournalBytes,
+        TailCacheBytes, PageCacheTrim, DiskReserveBytes, DiskStallTimeout, JournalBytes,
         Tick, Heartbeat, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
         BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,

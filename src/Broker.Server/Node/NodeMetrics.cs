@@ -19,6 +19,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     /// <summary>These are served even while the broker waits for a metadata quorum.</summary>
     public void ObserveNode(BrokerNode node)
     {
+        NodeDisk.Observe(node.Disk, _meter);
         _meter.Gauge("broker.ready", null, "1 if the broker serves clients.", () => node.IsReady ? 1 : 0);
         _meter.Gauge(
             "broker.metadata.leader", null, "1 if this broker is the metadata leader.",

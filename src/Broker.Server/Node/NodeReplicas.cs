@@ -109,6 +109,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
     public int Filling => _host.Replicas.Count(
         replica => replica.Status is { IsLeader: true, Configuration: { Learners.IsEmpty: false } });
 
+    public void AvoidLeaders(IReadOnlySet<BrokerId> brokers) => _host.AvoidLeaders(brokers);
+
     public bool Counts(PartitionId id) => _host.Find(id) is { Status: { Abstains: false, MustReopen: false } };
 
     public bool IsLevel(PartitionId id) =>

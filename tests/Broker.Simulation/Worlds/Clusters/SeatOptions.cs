@@ -60,6 +60,7 @@ internal static class SeatOptions
             Moves = loaded.Moves with { ConcurrentPartitions = world.MovesAtOnce },
             Rebuilds = RebuildsOf(world),
             DiskReserveBytes = 0,
+            DiskStallTimeout = TimeSpan.Zero,
             JournalBytes = world.JournalBytes,
             Compaction = CompactionOf(world),
             Scrub = new ScrubOptions

@@ -1,0 +1,83 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using Broker.Model;
+using Broker.Replication;
+
+namespace Broker.Server.Health;
+
+/// <param name="State">The broker's verdict on its own disk.</param>
+/// <param name="Latency">See <see cref="DiskAssessment.Latency"/>.</param>
+internal sealed record DiskStatus(DiskState State, int Latency)
+{
+    private const int Size = 1 + sizeof(int);
+
+    public static DiskStatus? Decode(ReadOnlySpan<byte> bytes) => bytes.Length < Size
+        ? null
+        : new DiskStatus((DiskState)bytes[0], BinaryPrimitives.ReadInt32LittleEndian(bytes[1..]));
+
+    public byte[] Encode()
+    {
+        byte[] bytes = new byte[Size];
+        bytes[0] = (byte)State;
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(1), Latency);
+        return bytes;
+    }
+}
+
+/// <summary>
+/// The recent status of the other brokers' disks. A broker with a suspect disk sends its status and gets theirs in
+/// response, so a healthy cluster exchanges nothing. Older releases reject the call, and stay unknown. Thread-safe.
+/// </summary>
+internal sealed class PeerDisks(PeerMesh mesh, Func<IEnumerable<BrokerId>> brokers, Func<DiskStatus> own)
+{
+    public const int ExchangeSamples = 5;
+
+    private const int LifetimeSamples = 50;
+    private static readonly PeerMethod Method = new(180);
+
+    private readonly Lock _gate = new();
+    private readonly SortedDictionary<BrokerId, (DiskStatus Status, long Expires)> _reports = [];
+    private long _samples;
+
+    public void Serve() => mesh.Handle(Method, (caller, body, _) =>
+    {
+        Record(caller.Broker, body.Span);
+        return ValueTask.FromResult<ReadOnlyMemory<byte>>(own().Encode());
+    });
+
+    public void Exchange()
+    {
+        foreach (BrokerId peer in brokers().Where(peer => mesh.SessionWith(peer) is not null))
+            _ = ExchangeAsync(peer);
+    }
+
+    /// <summary>Ages the reports by one sample, and returns those that have not expired.</summary>
+    public ImmutableArray<(BrokerId Broker, DiskStatus Status)> Sample()
+    {
+        lock (_gate)
+        {
+            _samples++;
+            if (_reports.Count == 0)
+                return [];
+            foreach (BrokerId peer in _reports.Keys.Where(peer => _reports[peer].Expires < _samples).ToList())
+                _reports.Remove(peer);
+            return [.. _reports.Select(report => (report.Key, report.Value.Status))];
+        }
+    }
+
+    private async Task ExchangeAsync(BrokerId peer)
+    {
+        PeerReply reply = await mesh.CallAsync(
+            peer, Method, own().Encode(), DiskAssessment.SampleInterval * LifetimeSamples, CancellationToken.None);
+        if (reply.IsOk)
+            Record(peer, reply.Body.Span);
+    }
+
+    private void Record(BrokerId peer, ReadOnlySpan<byte> bytes)
+    {
+        if (DiskStatus.Decode(bytes) is not { } status)
+            return;
+        lock (_gate)
+            _reports[peer] = (status, _samples + LifetimeSamples);
+    }
+}

@@ -1,0 +1,95 @@
+namespace Broker.Storage;
+
+public enum DiskOperationKind
+{
+    Read,
+    Write,
+    Flush,
+
+    /// <summary>Any other call, such as opening, listing, renaming or deleting a file.</summary>
+    Access,
+
+    /// <summary>Deleting a directory. Ages ten times slower, because a large log takes seconds on any disk.</summary>
+    Delete,
+}
+
+/// <summary>The oldest operation that was in flight when a sample was taken.</summary>
+/// <param name="Age">The number of consecutive samples that have seen it; 0 if the disk was idle.</param>
+/// <param name="Kind">What the operation does.</param>
+/// <param name="Path">Its file or directory.</param>
+/// <param name="InFlight">The number of all operations in flight.</param>
+public readonly record struct DiskSample(int Age, DiskOperationKind Kind, string? Path, int InFlight);
+
+/// <summary>
+/// The disk operations that a broker has in flight. Their age is counted in samples instead of time, so it stands still
+/// while the process is paused or gets no CPU. Tracking takes no lock, allocation or clock reading. Thread-safe.
+/// </summary>
+public sealed class DiskActivity
+{
+    /// <summary>More than the threads that do I/O. Operations beyond it are not tracked.</summary>
+    private const int Capacity = 64;
+    private const int DeleteAllowance = 10;
+
+    private readonly Slot[] _slots = [.. Enumerable.Range(0, Capacity).Select(_ => new Slot())];
+    private long _sample = 1;
+    private long _lastFlush;
+
+    /// <summary>The number of samples since a flush last began.</summary>
+    public long SamplesSinceFlush => Volatile.Read(ref _sample) - Volatile.Read(ref _lastFlush);
+
+    /// <summary>Tracks an operation until the result is disposed, exactly once and on any thread.</summary>
+    public IDisposable? Begin(DiskOperationKind kind, string path)
+    {
+        long now = Volatile.Read(ref _sample);
+        if (kind == DiskOperationKind.Flush)
+            Volatile.Write(ref _lastFlush, now);
+        foreach (Slot slot in _slots)
+        {
+            if (slot.TryBegin(now, kind, path))
+                return slot;
+        }
+
+        return null;
+    }
+
+    /// <summary>Ages every operation in flight by one sample.</summary>
+    public DiskSample Sample()
+    {
+        long now = Interlocked.Increment(ref _sample);
+        DiskSample oldest = default;
+        int inFlight = 0;
+        foreach (Slot slot in _slots)
+        {
+            if (slot.Began is not (> 0 and var began))
+                continue;
+            inFlight++;
+            int age = int.CreateSaturating(now - began) / (slot.Kind == DiskOperationKind.Delete ? DeleteAllowance : 1);
+            if (age > oldest.Age)
+                oldest = new DiskSample(age, slot.Kind, slot.Path, 0);
+        }
+
+        return oldest with { InFlight = inFlight };
+    }
+
+    private sealed class Slot : IDisposable
+    {
+        private long _began;
+
+        /// <summary>The sample after which the operation began; 0 while the slot is free.</summary>
+        public long Began => Volatile.Read(ref _began);
+
+        public DiskOperationKind Kind { get; private set; }
+
+        public string? Path { get; private set; }
+
+        public bool TryBegin(long now, DiskOperationKind kind, string path)
+        {
+            if (Began != 0 || Interlocked.CompareExchange(ref _began, now, 0) != 0)
+                return false;
+            (Kind, Path) = (kind, path);
+            return true;
+        }
+
+        public void Dispose() => Volatile.Write(ref _began, 0);
+    }
+}
