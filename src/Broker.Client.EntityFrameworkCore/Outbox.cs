@@ -1,0 +1,105 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using Broker.Client.EntityFrameworkCore.Relay;
+using Broker.Client.EntityFrameworkCore.Tables;
+using Broker.Client.Hosting;
+using Microsoft.EntityFrameworkCore;
+
+namespace Broker.Client.EntityFrameworkCore;
+
+internal sealed class Outbox(IEnumerable<OutboxState> outboxes, IServiceProvider serdes, ClientOptions client) : IOutbox
+{
+    public const int MaxTopicLength = 249;
+
+    public void Add<TKey, TValue>(DbContext context, ProducerRecord<TKey, TValue> record)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        OutboxState outbox = outboxes.FirstOrDefault(each => each.ContextType.IsInstanceOfType(context))
+            ?? throw new InvalidOperationException(
+                $"nothing would publish this record; register a relay with AddOutbox<{context.GetType().Name}>()");
+        if (outbox.Refusal is { } refusal)
+            throw new InvalidOperationException(refusal);
+
+        // A record that can never be published must fail here, while the application can still roll back.
+        ValidateTopic(record.Topic);
+        ArgumentOutOfRangeException.ThrowIfNegative(record.Partition ?? 0, nameof(record.Partition));
+        long? timestamp = record.Timestamp?.ToUnixTimeMilliseconds();
+        ArgumentOutOfRangeException.ThrowIfNegative(timestamp ?? 0, nameof(record.Timestamp));
+        byte[]? key = Serialize(record.Key), value = Serialize(record.Value);
+        byte[] headers = HeaderCodec.Encode(HeadersOf(record));
+        long size = headers.LongLength + (key?.Length ?? 0) + (value?.Length ?? 0);
+        if (size > outbox.Options.MaxRecordBytes)
+        {
+            throw new ArgumentException(
+                $"the record has {size} bytes, but OutboxOptions.MaxRecordBytes is {outbox.Options.MaxRecordBytes}; "
+                + $"raise it together with max.message.bytes of topic '{record.Topic}'");
+        }
+
+        context.Add(new OutboxRecord
+        {
+            Topic = record.Topic,
+            Partition = record.Partition,
+            Key = key,
+            Value = value,
+            Headers = headers,
+            Timestamp = timestamp,
+            OrderingKey = OrderingKey(record.Topic, key, record.Partition),
+            Size = (int)size,
+            CreatedAt = client.Clock.GetUtcNow().ToUnixTimeMilliseconds(),
+        });
+        context.SavedChanges -= outbox.OnSaved;
+        context.SavedChanges += outbox.OnSaved;
+    }
+
+    private static void ValidateTopic(string topic)
+    {
+        if (topic is null or "" or "." or ".." or { Length: > MaxTopicLength }
+            || !topic.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'))
+        {
+            throw new ArgumentException(
+                $"'{topic}' is not a topic name; use 1 to {MaxTopicLength} ASCII letters, digits, '.', '_' or '-'");
+        }
+    }
+
+    private static List<KeyValuePair<string, byte[]?>> HeadersOf<TKey, TValue>(ProducerRecord<TKey, TValue> record)
+    {
+        List<KeyValuePair<string, byte[]?>> headers =
+        [
+            .. (record.Headers ?? []).Where(header => header.Key != RecordIds.Header),
+            new(RecordIds.Header, RecordIds.New(record.Topic)),
+        ];
+        if (Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } span
+            && !headers.Exists(header => header.Key == "traceparent"))
+        {
+            headers.Add(new("traceparent", Encoding.UTF8.GetBytes(id)));
+            if (span.TraceStateString is { Length: > 0 } state)
+                headers.Add(new("tracestate", Encoding.UTF8.GetBytes(state)));
+        }
+
+        return headers;
+    }
+
+    // Records without a key are ordered only if they name a partition.
+    private static long OrderingKey(string topic, byte[]? key, int? partition)
+    {
+        if (key is null && partition is null)
+            return Random.Shared.NextInt64();
+        byte[] prefix = Encoding.UTF8.GetBytes(key is null ? $"{topic}:{partition}" : $"{topic}/");
+        return BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData([.. prefix, .. key ?? []]));
+    }
+
+    private byte[]? Serialize<T>(T? item)
+    {
+        if (item is null)
+            return null;
+        ISerde<T> serde = BrokerBuilder.SerdeOf<T>(serdes);
+        if (serde.IsNull(item))
+            return null;
+        ArrayBufferWriter<byte> bytes = new();
+        serde.Serialize(item, bytes);
+        return bytes.WrittenSpan.ToArray();
+    }
+}

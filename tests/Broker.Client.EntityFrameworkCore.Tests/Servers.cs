@@ -1,0 +1,37 @@
+using Broker.Client.EntityFrameworkCore.Tests;
+using Broker.Testing;
+using Xunit;
+
+[assembly: AssemblyFixture(typeof(Servers))]
+
+namespace Broker.Client.EntityFrameworkCore.Tests;
+
+/// <summary>One broker and one PostgreSQL server for all tests, which use their own topics and databases.</summary>
+public sealed class Servers : IAsyncLifetime
+{
+    private readonly Postgres? _postgres = Postgres.Find() is { } programs ? new(programs) : null;
+
+    public TestCluster Cluster { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        Cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Brokers = 1, Settings = { ["auto.create.topics.enable"] = "false" } });
+        if (_postgres is not null)
+            await _postgres.StartAsync();
+    }
+
+    public string PostgresDatabase(string name)
+    {
+        const string Missing = "PostgreSQL is not installed: initdb is not on the PATH or in /usr/lib/postgresql";
+        Assert.SkipWhen(_postgres is null && Environment.GetEnvironmentVariable("CI") is null, Missing);
+        return _postgres?.ConnectionString(name) ?? throw new InvalidOperationException(Missing);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_postgres is not null)
+            await _postgres.DisposeAsync();
+        await Cluster.DisposeAsync();
+    }
+}
