@@ -72,10 +72,4 @@ internal sealed class SourceFile
     public string At(SyntaxNode node) => $"{Path}:{LineOf(node)}";
 
     public int LineOf(SyntaxNode node) => Tree.GetLineSpan(node.Span).StartLinePosition.Line + 1;
-
-    public int LineCountOf(SyntaxNode node)
-    {
-        FileLinePositionSpan span = Tree.GetLineSpan(node.Span);
-        return span.EndLinePosition.Line - span.StartLinePosition.Line + 1;
-    }
 }
