@@ -74,6 +74,21 @@ groups:
           summary: "Broker {{ $labels.broker }} has less than 15% free disk space"
           description: Lower retention, grow the disk or reassign partitions.
 
+      - alert: DiskHung
+        expr: broker_disk_state == 2
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of broker {{ $labels.broker }} is hung"
+          description: Check the device and the kernel log. See disk_hung in docs/runbooks.md.
+
+      - alert: DiskSlowerThanPeers
+        expr: broker_disk_state == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of broker {{ $labels.broker }} is far slower than the other brokers' disks"
+          description: Check the device and its I/O limits. See disk_slow in docs/runbooks.md.
+
       - alert: SlowDiskFlush
         expr: histogram_quantile(0.99, rate(broker_replication_flush_seconds_bucket[5m])) > 0.5
         for: 10m
