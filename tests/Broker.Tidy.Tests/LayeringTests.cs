@@ -11,7 +11,8 @@ public sealed class LayeringTests
     /// <summary>Top-level namespaces, lowest first. Child namespaces belong to their parent.</summary>
     private static readonly string[] Order =
     [
-        "Health", "Configuration", "Timing", "Security",
+        "Health", "Configuration", "Budgets",
+        "Timing", "Security",
         "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Queues", "Groups",
         "Transactions",
         "Monitoring", "Services",

@@ -12,7 +12,7 @@ namespace Broker.Metadata;
 //   BrokerUnregistered    always; removes its configs too
 //   TopicCreated          name and id both free
 //   PartitionsAdded       directly behind the last partition
-//   TopicDeleted          of a topic that is there; its id stays in DeletedTopics
+//   TopicDeleted          of a topic that is there; its id stays in DeletedTopics until many others follow
 //   LeadershipReported    term up, or the same leader in the same term; anything else in it is passed over
 //   ProducerIdsAllocated  directly behind the last block
 //   PartitionsReassigned  of partitions that are there; see ReplicaMoves
@@ -30,6 +30,8 @@ namespace Broker.Metadata;
 public sealed record ClusterImage
 {
     public static readonly ClusterImage Empty = new();
+
+    private const int MaxDeletedTopics = 20_000;
 
     private static readonly ImmutableSortedDictionary<string, string> NothingSet =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -261,9 +263,16 @@ public sealed record ClusterImage
         {
             Topics = Topics.Remove(topic!.Name),
             NamesById = NamesById.Remove(record.Topic),
-            DeletedTopics = DeletedTopics.Add(record.Topic, index),
+            DeletedTopics = RecentlyDeleted().Add(record.Topic, index),
         };
     }
+
+    // A broker that has missed a dropped deletion sets the topic's replicas aside instead of deleting them.
+    private ImmutableDictionary<TopicId, long> RecentlyDeleted() =>
+        Level < FeatureLevel.StateBudgets || DeletedTopics.Count < MaxDeletedTopics
+            ? DeletedTopics
+            : DeletedTopics.OrderByDescending(each => each.Value).ThenBy(each => each.Key.Value)
+                .Take(MaxDeletedTopics / 2).ToImmutableDictionary();
 
     private ClusterImage Configure(TopicConfigsChanged record)
     {

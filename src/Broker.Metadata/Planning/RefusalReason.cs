@@ -42,4 +42,7 @@ public enum RefusalReason
 
     /// <summary>No broker is registered with that id.</summary>
     UnknownBroker,
+
+    /// <summary>The change would exceed a memory budget.</summary>
+    BudgetFull,
 }

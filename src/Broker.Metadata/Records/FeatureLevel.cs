@@ -72,4 +72,7 @@ public static class FeatureLevel
 
     /// <summary>The peer lane over which the HTTP API reaches other brokers.</summary>
     public const int ClientTunnels = 8;
+
+    /// <summary>Brokers report full state budgets to each other, and old ids of deleted topics are dropped.</summary>
+    public const int StateBudgets = 9;
 }

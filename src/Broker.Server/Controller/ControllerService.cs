@@ -17,6 +17,7 @@ internal sealed class ControllerService
     private readonly IMetadataLog _log;
     private readonly DecisionQueue _decisions;
     private readonly Func<ClusterImage, TopicDefaults> _defaults;
+    private readonly MetadataBudget _budget;
     private readonly IBrokerSight _sight;
     private readonly ControllerTimings _timings;
     private readonly TimeProvider _time;
@@ -36,11 +37,13 @@ internal sealed class ControllerService
         IBrokerSight sight,
         ControllerTimings timings,
         TimeProvider time,
-        ILogger logger)
+        ILogger logger,
+        MetadataBudget? budget = null)
     {
         _log = log;
         _decisions = decisions;
         _defaults = defaults;
+        _budget = budget ?? new MetadataBudget(new());
         _sight = sight;
         _timings = timings;
         _time = time;
@@ -62,11 +65,11 @@ internal sealed class ControllerService
             UnregisterBroker remove => await _decisions.DecideAsync(image => Unregister(image, remove), cancellation),
             BrokerHeartbeat heartbeat => Hear(heartbeat),
             CreateTopics create => await _decisions.DecideAsync(
-                image => TopicDecisions.Create(image, create, _defaults(image), Doubted(image)), cancellation),
+                image => TopicDecisions.Create(image, create, _defaults(image), Doubted(image), _budget), cancellation),
             DeleteTopics delete => await _decisions.DecideAsync(
                 image => TopicDecisions.Delete(image, delete), cancellation),
             CreatePartitions grow => await _decisions.DecideAsync(
-                image => TopicDecisions.Grow(image, grow, _defaults(image), Doubted(image)), cancellation),
+                image => TopicDecisions.Grow(image, grow, _defaults(image), Doubted(image), _budget), cancellation),
             AllocateProducerIds allocate => await AllocateAsync(allocate, cancellation),
             ReassignPartitions reassign => await _decisions.DecideAsync(
                 image => ReassignmentDecisions.Reassign(image, reassign, _defaults(image)), cancellation),
@@ -76,11 +79,12 @@ internal sealed class ControllerService
                 cancellation),
             RaiseFeatureLevel raise => await _decisions.DecideAsync(image => Raise(image, raise), cancellation),
             AlterTopicConfigs alter => await _decisions.DecideAsync(
-                image => TopicDecisions.Alter(image, alter, _defaults(image)), cancellation),
+                image => TopicDecisions.Alter(image, alter, _defaults(image), _budget), cancellation),
             AlterBrokerConfigs alter => await AlterAsync(alter.Wish, alter.ValidateOnly, cancellation),
             AlterGroupConfigs alter => await _decisions.DecideAsync(image => Alter(image, alter), cancellation),
             AlterAccess alter => await _decisions.DecideAsync(
-                image => Decision.Of(AccessRules.Change(image, alter.Change), new(ControllerStatus.Done)),
+                image => Decision.Of(
+                    _budget.Admit(image, AccessRules.Change(image, alter.Change)), new(ControllerStatus.Done)),
                 cancellation),
             MarkDraining mark => await AlterAsync(
                 new BrokerConfigWish(mark.Broker, ReplacesAll: false, [], mark.IsDraining),
@@ -155,9 +159,9 @@ internal sealed class ControllerService
             cancellation);
     }
 
-    private static Decision Alter(ClusterImage image, AlterGroupConfigs request)
+    private Decision Alter(ClusterImage image, AlterGroupConfigs request)
     {
-        Plan plan = GroupConfigPlanner.Change(image, request.Spec);
+        Plan plan = _budget.Admit(image, GroupConfigPlanner.Change(image, request.Spec));
         var decision = Decision.Of(plan, new ControllerReply(ControllerStatus.Done));
         return request.ValidateOnly ? decision with { Records = [] } : decision;
     }

@@ -14,7 +14,8 @@ internal static class TopicDecisions
 {
     /// <param name="doubted">Brokers that get replicas only where others don't suffice.</param>
     public static Decision Create(
-        ClusterImage image, CreateTopics request, TopicDefaults defaults, IReadOnlySet<BrokerId> doubted)
+        ClusterImage image, CreateTopics request, TopicDefaults defaults, IReadOnlySet<BrokerId> doubted,
+        MetadataBudget budget)
     {
         var draft = new Draft(image);
         foreach (TopicWish wish in request.Wishes)
@@ -26,7 +27,7 @@ internal static class TopicDecisions
             }
 
             Plan plan = TopicPlanner.Create(draft.Image, wish, defaults, doubted);
-            draft.Take(plan, wish.Name, next => next.FindTopic(wish.Name)!);
+            draft.Take(budget.Admit(draft.Image, plan), wish.Name, next => next.FindTopic(wish.Name)!);
         }
 
         return draft.Decide(request.ValidateOnly);
@@ -49,7 +50,8 @@ internal static class TopicDecisions
 
     /// <param name="doubted">Brokers that get replicas only where others don't suffice.</param>
     public static Decision Grow(
-        ClusterImage image, CreatePartitions request, TopicDefaults defaults, IReadOnlySet<BrokerId> doubted)
+        ClusterImage image, CreatePartitions request, TopicDefaults defaults, IReadOnlySet<BrokerId> doubted,
+        MetadataBudget budget)
     {
         var draft = new Draft(image);
         foreach (PartitionsWish wish in request.Wishes)
@@ -63,19 +65,20 @@ internal static class TopicDecisions
 
             Plan plan = TopicPlanner.AddPartitions(
                 draft.Image, wish.Topic, wish.Total, wish.Assignments, defaults, doubted);
-            draft.Take(plan, wish.Topic, next => next.FindTopic(wish.Topic)!);
+            draft.Take(budget.Admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Topic)!);
         }
 
         return draft.Decide(request.ValidateOnly);
     }
 
-    public static Decision Alter(ClusterImage image, AlterTopicConfigs request, TopicDefaults defaults)
+    public static Decision Alter(
+        ClusterImage image, AlterTopicConfigs request, TopicDefaults defaults, MetadataBudget budget)
     {
         var draft = new Draft(image);
         foreach (TopicConfigWish wish in request.Wishes)
         {
             Plan plan = TopicConfigPlanner.Change(draft.Image, wish, defaults);
-            draft.Take(plan, wish.Topic, next => next.FindTopic(wish.Id)!);
+            draft.Take(budget.Admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Id)!);
         }
 
         return draft.Decide(request.ValidateOnly);

@@ -19,11 +19,20 @@ internal static class CoordinatorCheckpoint
         IBufferWriter<byte> into,
         byte version,
         ReadOnlySpan<byte> partition,
-        IReadOnlyCollection<(byte[] Key, byte[]? Value)> records)
+        IReadOnlyCollection<(byte[] Key, byte[]? Value)> records) =>
+        Write(into, version, partition, records.Count, records);
+
+    /// <summary>Takes the records one at a time, so that they need not all be in memory.</summary>
+    public static void Write(
+        IBufferWriter<byte> into,
+        byte version,
+        ReadOnlySpan<byte> partition,
+        int count,
+        IEnumerable<(byte[] Key, byte[]? Value)> records)
     {
         into.Write([version]);
         WritePiece(into, partition);
-        WriteNumber(into, records.Count);
+        WriteNumber(into, count);
         foreach ((byte[] key, byte[]? value) in records)
         {
             WritePiece(into, key);

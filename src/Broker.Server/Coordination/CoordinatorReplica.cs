@@ -13,8 +13,12 @@ namespace Broker.Server.Coordination;
 internal sealed class CoordinatorReplica<TRecord>(Partition partition, ICoordinator<TRecord> coordinator)
     : IReplicaStateMachine
 {
-    private readonly UncommittedRecords<TRecord> _uncommitted = new();
+    private const int MinCheckpointIntervalBytes = 512 << 10;
+
+    // Encoded, because decoded records take several times as much memory.
+    private readonly UncommittedRecords<byte[]> _uncommitted = new();
     private readonly IReplicaStateMachine _partition = partition;
+    private long _sinceCheckpoint;
 
     void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint) =>
         _partition.Restore(coordinator.Restore(checkpoint));
@@ -23,7 +27,7 @@ internal sealed class CoordinatorReplica<TRecord>(Partition partition, ICoordina
     {
         _partition.Appended(entry, recovering);
         if (entry.Kind == EntryKind.Data)
-            _uncommitted.Appended(entry.Index, coordinator.Read(entry.Payload));
+            _uncommitted.Appended(entry.Index, [entry.Payload.ToArray()]);
     }
 
     void IReplicaStateMachine.Truncated(LogIndex from, Offset nextOffset)
@@ -34,8 +38,19 @@ internal sealed class CoordinatorReplica<TRecord>(Partition partition, ICoordina
 
     void IReplicaStateMachine.Committed(LogIndex commit, Offset highWatermark)
     {
-        while (_uncommitted.TryTake(commit, out IReadOnlyList<TRecord> records))
-            coordinator.Apply(records);
+        while (_uncommitted.TryTake(commit, out IReadOnlyList<byte[]> batch))
+        {
+            coordinator.Apply(coordinator.Read(batch[0]));
+            _sinceCheckpoint += batch[0].Length;
+        }
+
+        // After a crash, entries after the checkpoint may stay in memory until a leader commits them again.
+        if (_sinceCheckpoint > Math.Max(MinCheckpointIntervalBytes, coordinator.Bytes / 2) && partition.IsAttached)
+        {
+            _sinceCheckpoint = 0;
+            partition.Replica.RequestCheckpoint();
+        }
+
         _partition.Committed(commit, highWatermark);
     }
 
@@ -56,6 +71,7 @@ internal sealed class CoordinatorReplica<TRecord>(Partition partition, ICoordina
 
     void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into)
     {
+        _sinceCheckpoint = 0;
         var inner = new ArrayBufferWriter<byte>(256);
         _partition.WriteCheckpoint(inner);
         coordinator.WriteCheckpoint(into, inner.WrittenSpan);

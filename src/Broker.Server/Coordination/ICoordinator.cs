@@ -15,6 +15,9 @@ internal interface ICoordinator<TRecord>
     /// <summary>In which this replica coordinates; -1 while it does not.</summary>
     Term Term { get; }
 
+    /// <summary>The estimated memory of the committed state.</summary>
+    long Bytes { get; }
+
     /// <summary>Before anything else: what a checkpoint says; returns what the partition itself remembers.</summary>
     ReadOnlySpan<byte> Restore(ReadOnlySpan<byte> checkpoint);
 

@@ -17,6 +17,8 @@ internal sealed partial class GroupCoordinator
                 return Task.FromResult(JoinAnswer.Refuse(error, ask.MemberId));
             if (_shares.Contains(group))
                 return Task.FromResult(JoinAnswer.Refuse(ErrorCode.InconsistentGroupProtocol, ""));
+            if (!_budget.Admits(group, ask, _groups.Find(group)))
+                return Task.FromResult(JoinAnswer.Refuse(ErrorCode.PolicyViolation, ask.MemberId));
             if (_consumers.IsLive(group))
                 return _consumers.JoinAsync(group, ask);
             if (ask.MemberId.Length > 0 && _groups.Find(group) is null && _table.MetadataOf(group) is null)

@@ -26,6 +26,9 @@ internal sealed partial class GroupCoordinator
                 return Task.FromResult(HeartbeatAnswer.Refuse(ErrorCode.GroupIdNotFound, ask.MemberId, message));
             }
 
+            if (_budget.Admit(group, ask, out long growth) is { } full)
+                return Task.FromResult(HeartbeatAnswer.Refuse(ErrorCode.PolicyViolation, ask.MemberId, full));
+
             ConsumerGroup? moved = null;
             if (_groups.Find(group) is { } classic)
             {
@@ -35,7 +38,7 @@ internal sealed partial class GroupCoordinator
                 _groups.Release(classic);
             }
 
-            return _consumers.AskAsync(group, ask, moved);
+            return _resources.Budgets.Members.HoldAsync(growth, _consumers.AskAsync(group, ask, moved));
         }
     }
 

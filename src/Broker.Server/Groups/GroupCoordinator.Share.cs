@@ -6,10 +6,15 @@ namespace Broker.Server.Groups;
 /// <summary>The requests of share groups (KIP-932), which use the same ids as consumer groups.</summary>
 internal sealed partial class GroupCoordinator
 {
+    private static readonly TimeSpan OrphanRetention = TimeSpan.FromHours(1);
+
     private readonly ShareGroups _shares;
 
     // The share groups whose delivery state is being reset or deleted.
     private readonly HashSet<string> _reserved = [];
+
+    // When each empty share group was first seen without any of its topics.
+    private Dictionary<string, long> _orphans = [];
 
     public Task<ShareResult> HeartbeatAsync(string group, ShareHeartbeat request)
     {
@@ -75,13 +80,43 @@ internal sealed partial class GroupCoordinator
         }
     }
 
+    /// <summary>Deletes empty share groups whose topics were all deleted, and with them the delivery state.</summary>
+    public void ExpireShareGroups()
+    {
+        lock (_gate)
+        {
+            _orphans = _table.Ids.Where(id => IsOrphan(_table.ShareOf(id)))
+                .ToDictionary(id => id, id => _orphans.GetValueOrDefault(id, _resources.Time.GetTimestamp()));
+            foreach ((string id, long since) in _orphans)
+            {
+                if (_resources.Time.GetElapsedTime(since) >= OrphanRetention)
+                    _ = UpdateShareAsync(id, share => new(IsOrphan(share) ? new ShareGroup(id) : share));
+            }
+        }
+
+        bool IsOrphan(ShareGroup? share) => share is { Members.IsEmpty: true, Topics.IsEmpty: false }
+            && !share.Topics.Append(share.Id).Any(_topics.Current.Shapes.ContainsKey);
+    }
+
     private static ShareResult Reserved(string group) => ShareResult.Failed(
         group, ErrorCode.CoordinatorLoadInProgress, "The group's offsets are being reset or deleted; retry.");
 
-    private Task<ShareResult> UpdateShareAsync(string group, Func<ShareGroup, ShareResult> change)
+    private async Task<ShareResult> UpdateShareAsync(string group, Func<ShareGroup, ShareResult> change)
     {
+        long held = 0;
+        Task<ShareResult> update;
         lock (_gate)
-            return CheckShare(group) is { } failure ? Task.FromResult(failure) : _shares.UpdateAsync(group, change);
+            update = CheckShare(group) is { } failure ? Task.FromResult(failure) : _shares.UpdateAsync(group, Admit);
+        ShareResult result = await update;
+        _resources.Budgets.Members.Add(-held);
+        return result;
+
+        ShareResult Admit(ShareGroup share)
+        {
+            ShareResult admitted = _budget.Admit(share, change(share), out long growth);
+            _resources.Budgets.Members.Add(held = Math.Max(0, growth));
+            return admitted;
+        }
     }
 
     private ShareResult? CheckShare(string group)

@@ -24,20 +24,21 @@ namespace Broker.Server.Groups;
 /// </summary>
 internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
 {
-    private const int RecordsAtOnce = 500;
-
     private static readonly Term NoTerm = new(-1);
 
     private readonly Partition _partition;
     private readonly GroupResources _resources;
     private readonly Lock _gate = new();
     private readonly GroupTable _table = new();
+    private readonly GroupBudget _budget;
     private Term _term = NoTerm;
 
     public GroupCoordinator(Partition partition, GroupResources resources, TopicWatch topics)
     {
         (_partition, _resources) = (partition, resources);
-        _groups = new LiveGroups(_table, resources, (records, done) => Append(records, done, () => { }), Expire);
+        _budget = new GroupBudget(_table, resources.Budgets, topics);
+        _groups = new LiveGroups(
+            _table, resources, _budget, (records, done) => Append(records, done, () => { }), Expire);
         _consumers = new ConsumerGroups(_table, resources, topics, Append, Expire, _groups.Adopt);
         _shares = new ShareGroups(_gate, _table, resources, topics, Append);
         _topics = topics;
@@ -55,6 +56,8 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         }
     }
 
+    public long Bytes => _table.GroupBytes + _table.MemberBytes;
+
     private long Now => _resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Appends offsets, all or none; answers when they are committed and applied here, or why not.</summary>
@@ -70,7 +73,9 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             ErrorCode error = Check();
             if (error == ErrorCode.None)
                 error = CheckCommit(group, claim, offsets, isTransactional: false);
-            return error == ErrorCode.None && batch.Length > 0 ? AppendAsync(batch) : Task.FromResult(error);
+            return error == ErrorCode.None && batch.Length > 0
+                ? _budget.CommitAsync(group, offsets, isTransactional: false, () => AppendAsync(batch))
+                : Task.FromResult(error);
         }
     }
 
@@ -97,12 +102,14 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             if (error == ErrorCode.None)
                 error = CheckCommit(group, claim, offsets, isTransactional: true);
             append = error == ErrorCode.None
-                ? AppendAsync(batch, term => TransactionFault.OfOffsets(
-                    _partition.CheckOpen(transaction.Producer, transaction.Epoch, token, term)))
+                ? _budget.CommitAsync(group, offsets, isTransactional: true, () => AppendAsync(batch, CheckOpen))
                 : Task.FromResult(error);
         }
 
         return await append;
+
+        ErrorCode CheckOpen(Term term) => TransactionFault.OfOffsets(
+            _partition.CheckOpen(transaction.Producer, transaction.Epoch, token, term));
     }
 
     /// <summary>
@@ -150,7 +157,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
                 new GroupMetadataRecord(group, null),
                 .. _table.ConsumerOf(group) is { } consumer ? Changes.End(consumer) : [],
             ];
-            return AppendAsync(GroupBatch.Of(gone, Now));
+            return RemoveAsync(gone);
         }
     }
 
@@ -178,9 +185,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             OffsetRecord[] gone = [.. partitions
                 .Where((one, i) => outcomes[i] == ErrorCode.None && _table.OffsetsOf(group).ContainsKey(one))
                 .Select(one => new OffsetRecord(group, one, null))];
-            append = gone.Length > 0
-                ? AppendAsync(GroupBatch.Of(gone, Now))
-                : Task.FromResult(ErrorCode.None);
+            append = RemoveAsync(gone);
         }
 
         return (await append, outcomes);
@@ -196,8 +201,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
                 return;
 
             // Those that are not written are found again the next time.
-            foreach (GroupRecord[] some in choose(_table, IsLive).Chunk(RecordsAtOnce))
-                Append(GroupBatch.Of(some, Now), _ => { });
+            _ = RemoveAsync(choose(_table, IsLive));
         }
     }
 
@@ -216,7 +220,11 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     public ReadOnlySpan<byte> Restore(ReadOnlySpan<byte> checkpoint)
     {
         lock (_gate)
-            return GroupCheckpoint.Read(checkpoint, _table);
+        {
+            ReadOnlySpan<byte> partition = GroupCheckpoint.Read(checkpoint, _table);
+            _budget.Recount();
+            return partition;
+        }
     }
 
     public void WriteCheckpoint(IBufferWriter<byte> into, ReadOnlySpan<byte> partition)
@@ -235,6 +243,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         {
             foreach (GroupRecord record in records)
                 _table.Apply(record);
+            _budget.Recount();
         }
     }
 
@@ -262,6 +271,13 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             _consumers.End();
             _shares.End();
         }
+    }
+
+    /// <summary>The replica has stopped.</summary>
+    public void Close()
+    {
+        Depose();
+        _budget.Close();
     }
 
     private ErrorCode CheckNow()
@@ -317,6 +333,20 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     {
         lock (_gate)
             _groups.Expire(live);
+    }
+
+    // Every tombstone repeats the group id, so those of one group may not fit one batch.
+    private async Task<ErrorCode> RemoveAsync(IReadOnlyList<GroupRecord> tombstones)
+    {
+        Task<ErrorCode>[] appends =
+            [.. GroupBatch.Split(tombstones, Now, _partition.Settings.MaxMessageBytes).Select(b => AppendAsync(b))];
+        foreach (Task<ErrorCode> append in appends)
+        {
+            if (await append is var error and not ErrorCode.None)
+                return error;
+        }
+
+        return ErrorCode.None;
     }
 
     private Task<ErrorCode> AppendAsync(byte[] batch, Func<Term, ErrorCode>? condition = null)

@@ -51,6 +51,7 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
         foreach (GroupCoordinator coordinator in All())
         {
             coordinator.Forget((table, isLive) => [.. OffsetExpiry.Of(table, isLive, before, now), .. Lost(table)]);
+            coordinator.ExpireShareGroups();
         }
     }
 
@@ -63,6 +64,7 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
 
     public IReplicaStateMachine MachineOf(ReplicaAssignment assignment, Partition partition)
     {
+        Ended(assignment.Id);
         var coordinator = new GroupCoordinator(partition, resources, _topics);
         _coordinators[assignment.Id] = coordinator;
         return new CoordinatorReplica<GroupRecord>(partition, coordinator);
@@ -78,6 +80,6 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     public void Ended(PartitionId id)
     {
         if (_coordinators.TryRemove(id, out GroupCoordinator? coordinator))
-            coordinator.Depose();
+            coordinator.Close();
     }
 }

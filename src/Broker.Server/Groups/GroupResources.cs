@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
@@ -15,6 +16,8 @@ internal sealed record GroupResources
 
     /// <summary>The current metadata, for group configs.</summary>
     public Func<ClusterImage> Image { get; init; } = () => ClusterImage.Empty;
+
+    public StateBudgets Budgets { get; init; } = new();
 
     public required Deadlines Deadlines { get; init; }
 

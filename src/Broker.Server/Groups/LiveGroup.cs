@@ -11,6 +11,12 @@ internal sealed class LiveGroup(ClassicGroup group, Action<LiveGroup> due) : Dea
     /// <summary>Writes whose outcome is open.</summary>
     public int Writes { get; set; }
 
+    /// <summary>The estimated size of the members in the latest write.</summary>
+    public long WriteBytes { get; set; }
+
+    /// <summary>What the members budget counts for the group beyond its stored members.</summary>
+    public long UnstoredBytes { get; set; }
+
     /// <summary>The time for which its deadline is set; null: it is not.</summary>
     public TimeSpan? ArmedFor { get; set; }
 

@@ -15,6 +15,7 @@ namespace Broker.Server.Groups;
 internal sealed class LiveGroups(
     GroupTable table,
     GroupResources resources,
+    GroupBudget budget,
     Action<IReadOnlyList<GroupRecord>, Action<ErrorCode>> append,
     Action<LiveGroup> due)
 {
@@ -42,6 +43,7 @@ internal sealed class LiveGroups(
         {
             Disarm(live);
             live.Group.Resign(ErrorCode.NotCoordinator);
+            budget.Recount(live, isRemoved: true);
         }
 
         _groups.Clear();
@@ -63,11 +65,12 @@ internal sealed class LiveGroups(
         return live;
     }
 
-    /// <summary>It is stable, and on its way to the newer protocol.</summary>
+    /// <summary>Drops a group that is idle, deleted, or moving to the consumer protocol.</summary>
     public void Release(LiveGroup live)
     {
         Disarm(live);
         _groups.Remove(live.Group.GroupId);
+        budget.Recount(live, isRemoved: true);
     }
 
     /// <summary>It has come from the newer protocol, or did not get there.</summary>
@@ -81,8 +84,7 @@ internal sealed class LiveGroups(
         if (live.Group.Delete() is var error && error != ErrorCode.None)
             return error;
 
-        Disarm(live);
-        _groups.Remove(id);
+        Release(live);
         return ErrorCode.None;
     }
 
@@ -111,11 +113,11 @@ internal sealed class LiveGroups(
 
         if (IsForgettable(live))
         {
-            Disarm(live);
-            _groups.Remove(live.Group.GroupId);
+            Release(live);
             return;
         }
 
+        budget.Recount(live, isRemoved: Find(live.Group.GroupId) != live);
         TimeSpan? next = live.Group.NextDeadline;
         if (next == live.ArmedFor)
             return;
@@ -142,6 +144,13 @@ internal sealed class LiveGroups(
 
     private void Write(LiveGroup live, GroupWrite write)
     {
+        if (!budget.Admits(live, write.Metadata))
+        {
+            live.Group.Persisted(write.Ticket, ErrorCode.PolicyViolation, Now);
+            return;
+        }
+
+        live.WriteBytes = GroupSizes.Classic(write.Metadata);
         live.Writes++;
         long now = resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var metadata = new GroupMetadataRecord(live.Group.GroupId, new StoredGroup(write.Metadata, now));

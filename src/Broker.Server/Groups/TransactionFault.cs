@@ -13,6 +13,7 @@ internal static class TransactionFault
         PartitionFault.NotOfTransaction => ErrorCode.InvalidTxnState,
         PartitionFault.UnknownTransaction => ErrorCode.InvalidProducerIdMapping,
         PartitionFault.NotLeader => ErrorCode.NotCoordinator,
+        PartitionFault.OverBudget => ErrorCode.PolicyViolation,
         _ => ErrorCode.CoordinatorNotAvailable,
     };
 }

@@ -20,22 +20,22 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
         () => BrokerMeter.Largest(Read(), maxSeries, (Group: BrokerMeter.Other, Topic: BrokerMeter.Other))
             .Select(lag => meter.Measure(lag.Value, new("group", lag.Key.Group), new("topic", lag.Key.Topic))));
 
-    private List<((string Group, string Topic), long)> Read()
+    private IEnumerable<((string Group, string Topic), long)> Read()
     {
-        List<((string, string), long)> lags = [];
+        Dictionary<(string, string), long> lags = [];
         List<Commit> remote = [];
         foreach (Commit commit in Commits())
         {
             bool isInSync = commit.Topic.Partitions[commit.Index].InSync.Contains(cluster.Self);
             if ((isInSync || LeaderOf(commit) == cluster.Self) && ranges.Local(commit.Id) is { } bounds)
             {
-                lags.Add(((commit.Group, commit.Topic.Name), bounds.LagOf(commit.Offset)));
+                Add(commit, bounds.LagOf(commit.Offset));
                 continue;
             }
 
             remote.Add(commit);
             if (_remote.TryGetValue((commit.Group, commit.Id), out long lag))
-                lags.Add(((commit.Group, commit.Topic.Name), lag));
+                Add(commit, lag);
         }
 
         lock (_gate)
@@ -44,7 +44,10 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
                 _refresh = RefreshAsync(remote);
         }
 
-        return lags;
+        return lags.Select(each => (each.Key, each.Value));
+
+        void Add(Commit commit, long lag) =>
+            lags[(commit.Group, commit.Topic.Name)] = lags.GetValueOrDefault((commit.Group, commit.Topic.Name)) + lag;
     }
 
     private IEnumerable<Commit> Commits() =>

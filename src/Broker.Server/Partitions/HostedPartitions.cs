@@ -42,5 +42,9 @@ internal sealed class HostedPartitions(
             partition.Configure(settings);
     }
 
-    public void Remove(PartitionId id) => _partitions.TryRemove(id, out _);
+    public void Remove(PartitionId id)
+    {
+        if (_partitions.TryRemove(id, out Partition? partition))
+            partition.Budget.Close();
+    }
 }

@@ -56,4 +56,7 @@ internal interface IPartitionReplica
     EpochEnd? EndOfEpoch(Term epoch);
 
     Term EpochOf(Offset offset);
+
+    /// <summary>Writes a checkpoint soon.</summary>
+    void RequestCheckpoint();
 }

@@ -45,6 +45,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _reads = new PartitionReads(this, resources.DiskReads, new BatchTimestamps(resources.Limits));
         _intake = new BatchIntake(this, resources);
         Gate = new TransactionGate(id);
+        Budget = new PartitionBudget(Producers, Transactions, resources.Budgets);
     }
 
     public PartitionId Id { get; }
@@ -73,6 +74,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     internal TransactionIndex Transactions { get; } = new();
 
     internal TransactionGate Gate { get; }
+
+    internal PartitionBudget Budget { get; }
 
     internal bool IsAttached => _replica is not null;
 
@@ -131,9 +134,17 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _replica?.Configure(settings);
     }
 
-    /// <summary>Lets the owner forget producers that have been silent since then, when it next commits
-    /// something.</summary>
     public void ExpireProducersBefore(long timestamp) => Volatile.Write(ref _expireBefore, timestamp);
+
+    /// <summary>On the group's loop. Forgets producers idle since then, and returns whether there were any.</summary>
+    public bool ExpireProducers(long before)
+    {
+        if (Producers.Expire(before) == 0)
+            return false;
+        Gate.Forget(producer => !Producers.Contains(producer));
+        Budget.Recount();
+        return true;
+    }
 
     public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, short acks, long deadline)
     {
@@ -171,6 +182,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         var records = new ProducerBatch(producer, epoch, -1, 1, Offset.Zero, 0) { IsTransactional = true };
         if (Producers.Check(records, out _) != SequenceVerdict.Accept)
             return PartitionFault.InvalidProducerEpoch;
+        if (Budget.Admit(records) is not null)
+            return PartitionFault.OverBudget;
         return Gate.Check(producer, epoch, token, term, Producers.CoordinatorEpochOf(producer));
     }
 
@@ -275,6 +288,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             state.Where(each => each.Value.IsOpen)
                 .Select(each => KeyValuePair.Create(each.Key, each.Value.OpenSince)),
             aborted);
+        Budget.Recount();
     }
 
     void IReplicaStateMachine.Appended(in LogEntry entry, bool recovering)
@@ -292,6 +306,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         }
 
         Producers.Appended(ProducerBatch.Of(header, entry.Offset), entry.Index, Now);
+        Budget.Recount();
         if (header.Attributes.IsTransactional)
             Transactions.Written(entry.Index, header.ProducerId, entry.Offset);
     }
@@ -306,8 +321,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     {
         Producers.Committed(commit);
         Transactions.Committed(commit);
-        if (Volatile.Read(ref _expireBefore) > 0 && Interlocked.Exchange(ref _expireBefore, 0) is > 0 and var before)
-            Expire(before);
+        Budget.Recount();
+        if (Interlocked.Exchange(ref _expireBefore, 0) is > 0 and var before)
+            ExpireProducers(before);
         if (highWatermark.Value <= _highWatermark)
             return;
         // In this order: whoever reads the other way round never sees more stable than committed.
@@ -333,18 +349,13 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     void IReplicaStateMachine.LogStartMoved(Offset logStart)
     {
         Transactions.Forget(logStart);
+        Budget.Recount();
         _waiters.WakeAll();
     }
 
     void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into) =>
         into.Write(ProducerCheckpoint.Encode(
             Producers.CommittedState(), Producers.Forgotten, Transactions.AllAborted()));
-
-    private void Expire(long before)
-    {
-        if (Producers.Expire(before) > 0)
-            Gate.Forget(producer => !Producers.Contains(producer));
-    }
 
     private void Ended(in RecordBatchHeader header, in LogEntry entry)
     {

@@ -69,4 +69,7 @@ public enum PartitionFault : byte
 
     /// <summary>The topic's cleanup.policy keeps records that a client wants deleted.</summary>
     Policy,
+
+    /// <summary>The batch would add state to a memory budget that is full; nothing was written.</summary>
+    OverBudget,
 }

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Partitions.Transactions;
@@ -17,6 +18,8 @@ internal sealed record PartitionResources
 
     /// <summary>Null: no transactions are served.</summary>
     public ITransactionVerifier? Verifier { get; init; }
+
+    public StateBudgets Budgets { get; init; } = new();
 
     public required TimeProvider Time { get; init; }
 

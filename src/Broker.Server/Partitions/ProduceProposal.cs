@@ -121,7 +121,15 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         if (_header.IsIdempotent)
         {
             ProducerBatch batch = ProducerBatch.Of(_header, point.NextOffset);
-            switch (Target.Producers.Check(batch, out StoredBatch original))
+            SequenceVerdict verdict = Target.Producers.Check(batch, out StoredBatch original);
+            if (verdict is SequenceVerdict.Accept or SequenceVerdict.OutOfOrder
+                && Target.Budget.Admit(batch) is { } full)
+            {
+                End(new ProduceOutcome(PartitionFault.OverBudget) { Message = full });
+                return ProposalStep.Done;
+            }
+
+            switch (verdict)
             {
                 case SequenceVerdict.Duplicate:
                     return Repeat(original);

@@ -17,6 +17,8 @@ internal sealed class ReplicaPort(Replica replica) : IPartitionReplica
 
     public long SizeInBytes => replica.Log.SizeInBytes;
 
+    public void RequestCheckpoint() => replica.RequestCheckpoint();
+
     public bool TryPropose(Proposal proposal) => replica.TryPropose(proposal);
 
     public Task<DeletionAnswer> DeleteRecordsAsync(Offset? before) => replica.DeleteRecordsAsync(before);

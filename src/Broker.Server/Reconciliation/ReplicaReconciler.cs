@@ -188,9 +188,9 @@ internal sealed class ReplicaReconciler(
     private async Task<bool> StartOneAsync(
         ReplicaAssignment assignment, Turns room, CancellationToken cancellation)
     {
+        Partition partition = partitions.Make(assignment.Id, assignment.Settings);
         try
         {
-            Partition partition = partitions.Make(assignment.Id, assignment.Settings);
             IPartitionReplica replica = await replicas.StartAsync(assignment, partition, cancellation);
             partition.Attach(replica);
             partitions.Add(partition);
@@ -198,6 +198,7 @@ internal sealed class ReplicaReconciler(
         }
         catch (Exception failure) when (failure is IOException or Storage.StorageException)
         {
+            partition.Budget.Close();
             ReconciliationLog.StartFailed(logger, assignment.Topic, assignment.Id, failure);
             return false;
         }

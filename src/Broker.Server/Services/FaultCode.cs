@@ -30,6 +30,7 @@ internal static class FaultCode
         PartitionFault.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
         PartitionFault.NotOfTransaction => ErrorCode.InvalidTxnState,
         PartitionFault.UnknownTransaction => ErrorCode.InvalidProducerIdMapping,
+        PartitionFault.OverBudget => ErrorCode.PolicyViolation,
         PartitionFault.UnknownProducer => ErrorCode.UnknownProducerId,
         PartitionFault.Unsupported => ErrorCode.UnsupportedForMessageFormat,
         _ => ErrorCode.UnknownServerError,

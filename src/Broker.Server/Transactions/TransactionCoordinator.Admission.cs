@@ -37,9 +37,12 @@ internal sealed partial class TransactionCoordinator
             if (Check() is var error && error != ErrorCode.None)
                 return Task.FromResult(VerificationReply.Refuse(error));
 
+            if (!_budget.AdmitsPartitions(id, [partition], out long growth))
+                return Task.FromResult(VerificationReply.Refuse(ErrorCode.PolicyViolation));
+
             Task<VerificationReply> answer = _admissions.Ask(id, producer, epoch, partition);
             Admit(id);
-            return answer;
+            return _resources.Budgets.OpenTransactions.HoldAsync(growth, answer);
         }
     }
 

@@ -41,12 +41,26 @@ internal sealed partial class TransactionCoordinator
     }
 
     /// <summary>Adds partitions to a transaction, and begins it if need be. Waits a little for the last one.</summary>
-    public async Task<ErrorCode> AddAsync(
+    public Task<ErrorCode> AddAsync(
         string id,
         ProducerId producer,
         short epoch,
         IReadOnlyCollection<TopicPartition> partitions,
         TimeSpan? timeout = null)
+    {
+        lock (_gate)
+        {
+            if (Check() is var error && error != ErrorCode.None)
+                return Task.FromResult(error);
+            if (!_budget.AdmitsPartitions(id, partitions, out long growth))
+                return Task.FromResult(ErrorCode.PolicyViolation);
+            return _resources.Budgets.OpenTransactions.HoldAsync(
+                growth, AddAdmittedAsync(id, producer, epoch, partitions, timeout));
+        }
+    }
+
+    private async Task<ErrorCode> AddAdmittedAsync(
+        string id, ProducerId producer, short epoch, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout)
     {
         long begun = _resources.Time.GetTimestamp();
         while (true)

@@ -35,11 +35,12 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     private readonly HashSet<string> _underway = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, OpenTransaction> _open = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, long> _ending = new(StringComparer.Ordinal);
+    private readonly TransactionBudget _budget;
     private CancellationTokenSource _led = new();
     private Term _term = NoTerm;
 
     public TransactionCoordinator(Partition partition, TransactionResources resources) =>
-        (_partition, _resources) = (partition, resources);
+        (_partition, _resources, _budget) = (partition, resources, new TransactionBudget(_table, resources.Budgets));
 
     public PartitionId Id => _partition.Id;
 
@@ -51,6 +52,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
                 return _term;
         }
     }
+
+    public long Bytes => _table.IdBytes + _table.PartitionBytes;
 
     private long Now => _resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -117,11 +120,13 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         {
             _table.Clear();
             ReadOnlySpan<byte> bytes = checkpoint[1..];
-            return CoordinatorCheckpoint.Read(ref bytes, (key, value) =>
+            ReadOnlySpan<byte> partition = CoordinatorCheckpoint.Read(ref bytes, (key, value) =>
             {
                 if (TransactionRecordCodec.Decode(key, value) is { } record)
                     _table.Apply(record);
             });
+            _budget.Recount();
+            return partition;
         }
     }
 
@@ -129,8 +134,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     {
         lock (_gate)
         {
-            CoordinatorCheckpoint.Write(into, CheckpointVersion, partition, [.. _table.All.Select(
-                state => TransactionRecordCodec.Encode(new TransactionRecord(state.Id, state)))]);
+            CoordinatorCheckpoint.Write(into, CheckpointVersion, partition, _table.All.Count, _table.All.Select(
+                state => TransactionRecordCodec.Encode(new TransactionRecord(state.Id, state))));
         }
     }
 
@@ -147,6 +152,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
                 if (_term != NoTerm)
                     Follow(record.Id);
             }
+
+            _budget.Recount();
         }
     }
 
@@ -165,6 +172,13 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     {
         lock (_gate)
             Resign();
+    }
+
+    /// <summary>The replica has stopped.</summary>
+    public void Close()
+    {
+        Depose();
+        _budget.Close();
     }
 
     private static Given Refuse(ErrorCode error) => (error, ProducerId.None, -1);
@@ -229,11 +243,14 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             if (decision.Next is not { } next)
                 return decision.Error == ErrorCode.None ? ConfirmAsync() : Task.FromResult(decision.Error);
 
+            if (!_budget.AdmitsId(id, out long growth))
+                return Task.FromResult(ErrorCode.PolicyViolation);
+
             var answer = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
             Write(
                 new TransactionRecord(id, next),
                 written => answer.SetResult(written == ErrorCode.None ? decision.Error : written));
-            return answer.Task;
+            return _resources.Budgets.TransactionalIds.HoldAsync(growth, answer.Task);
         }
     }
 

@@ -67,6 +67,7 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
 
     public IReplicaStateMachine MachineOf(ReplicaAssignment assignment, Partition partition)
     {
+        Ended(assignment.Id);
         var coordinator = new TransactionCoordinator(partition, resources);
         _coordinators[assignment.Id] = coordinator;
         return new CoordinatorReplica<TransactionRecord>(partition, coordinator);
@@ -75,6 +76,6 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
     public void Ended(PartitionId id)
     {
         if (_coordinators.TryRemove(id, out TransactionCoordinator? coordinator))
-            coordinator.Depose();
+            coordinator.Close();
     }
 }

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Budgets;
 using Broker.Server.Timing;
 using Broker.Server.Transactions.Ending;
 using Microsoft.Extensions.Logging;
@@ -12,6 +13,8 @@ internal sealed record TransactionResources
 
     /// <summary>After so long the outcome of a write is told as not known.</summary>
     public required TimeSpan WriteTimeout { get; init; }
+
+    public StateBudgets Budgets { get; init; } = new();
 
     public required Deadlines Deadlines { get; init; }
 

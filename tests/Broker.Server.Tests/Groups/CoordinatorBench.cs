@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Coordination;
 using Broker.Server.Groups;
 using Broker.Server.Groups.Classic;
@@ -25,9 +26,11 @@ internal sealed class CoordinatorBench : IDisposable
     private static readonly MemberClaim Nobody = new("", null, -1);
 
     private readonly DiskReads _diskReads = new(new ThreadScheduler(), 1);
+    private readonly StateBudgets _budgets;
 
-    public CoordinatorBench()
+    public CoordinatorBench(StateBudgets? budgets = null)
     {
+        _budgets = budgets ?? new();
         Deadlines = new Deadlines(Time);
         Coordinator = Make(null);
     }
@@ -86,6 +89,7 @@ internal sealed class CoordinatorBench : IDisposable
             Offsets = TestOptions.With().Offsets,
             Groups = TestOptions.With().Groups,
             Deadlines = Deadlines,
+            Budgets = _budgets,
             NewId = new MemberIds(default).Next,
             Logger = NullLogger.Instance,
         }, new TopicWatch(new FakeCluster()));

@@ -27,6 +27,8 @@ internal sealed class FakeReplica : IPartitionReplica
 
     public void Append(byte[] batch) => _batches.Add(batch);
 
+    public void RequestCheckpoint() => throw new NotSupportedException();
+
     public bool TryPropose(Proposal proposal)
     {
         Proposed.Add(proposal);

@@ -69,6 +69,8 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
     /// <summary>Proposals that were appended or wait for one that was.</summary>
     public int Waiting => _waiting.Values.Sum(proposals => proposals.Count);
 
+    public int CheckpointRequests { get; private set; }
+
     public LogIndex LastIndex => _log.LastIndex;
 
     public Offset LogStart => _log.LogStartOffset;
@@ -166,6 +168,8 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
         _machine!.WriteCheckpoint(state);
         return state.WrittenSpan.ToArray();
     }
+
+    public void RequestCheckpoint() => CheckpointRequests++;
 
     public bool TryPropose(Proposal proposal)
     {

@@ -1,5 +1,7 @@
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Configuration;
+using Broker.Server.Groups.State;
 
 namespace Broker.Server.Groups.Classic;
 
@@ -62,6 +64,9 @@ public sealed class ClassicGroup
 
     /// <summary>Nothing is due before; null: nothing at all.</summary>
     public TimeSpan? NextDeadline => _deadlines.Next == GroupDeadlines.Never ? null : _deadlines.Next;
+
+    /// <summary>The estimated memory of the members, without their assignments.</summary>
+    internal long Bytes => GroupSizes.Active + StateBudget.SizeOf(ProtocolType) + _members.Bytes + _promised.Bytes;
 
     /// <summary>The group as another coordinator left it: all sessions begin anew.</summary>
     public static ClassicGroup FromMetadata(
@@ -222,6 +227,10 @@ public sealed class ClassicGroup
             Members = [.. all.Members.Select(member => member with { Subscription = default, Assignment = default })],
         };
     }
+
+    /// <summary>The member that a join would update or replace.</summary>
+    internal GroupMember? FindMember(JoinAsk request) =>
+        request.InstanceId is { } instance ? _members.FindInstance(instance) : _members.Find(request.MemberId);
 
     /// <summary>Call right after creating or restoring the group.</summary>
     internal void ReportTo(GroupEvents events)

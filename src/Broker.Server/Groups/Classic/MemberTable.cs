@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Server.Groups.State;
 
 namespace Broker.Server.Groups.Classic;
 
@@ -11,6 +12,8 @@ internal sealed class MemberTable
     private readonly OrderedDictionary<string, GroupMember> _members = new(StringComparer.Ordinal);
     private readonly Dictionary<string, GroupMember> _instances = new(StringComparer.Ordinal);
     private readonly ProtocolTally _tally = new();
+
+    public long Bytes { get; private set; }
 
     public int Count => _members.Count;
 
@@ -61,6 +64,7 @@ internal sealed class MemberTable
     public void Add(GroupMember member)
     {
         _members.Add(member.Id, member);
+        Bytes += GroupSizes.Classic(member);
         if (member.InstanceId is { } instance)
             _instances[instance] = member;
         _tally.Add(member.Protocols);
@@ -77,6 +81,7 @@ internal sealed class MemberTable
         bool led = IsLeader(old);
         _members.SetAt(_members.IndexOf(old.Id), member.Id, member);
         _instances[old.InstanceId!] = member;
+        Bytes += GroupSizes.Classic(member) - GroupSizes.Classic(old);
         _tally.Remove(old.Protocols);
         _tally.Add(member.Protocols);
         if (led)
@@ -87,7 +92,9 @@ internal sealed class MemberTable
     {
         _tally.Remove(member.Protocols);
         _tally.Add(ask.Protocols);
+        Bytes -= GroupSizes.Classic(member);
         member.Protocols = ask.Protocols;
+        Bytes += GroupSizes.Classic(member);
         member.RebalanceTimeout = ask.RebalanceTimeout;
         member.SessionTimeout = ask.SessionTimeout;
     }
@@ -96,6 +103,7 @@ internal sealed class MemberTable
     {
         AnswerAll(member, ErrorCode.UnknownMemberId, "");
         _members.Remove(member.Id);
+        Bytes -= GroupSizes.Classic(member);
         if (member.InstanceId is { } instance)
             _instances.Remove(instance);
         _tally.Remove(member.Protocols);

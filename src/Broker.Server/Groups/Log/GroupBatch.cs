@@ -16,6 +16,29 @@ internal static class GroupBatch
     public static byte[] Of(IReadOnlyList<OffsetRecord> records, long now, ProducerId producer, short epoch) =>
         CoordinatorBatch.Of(records.Select(GroupRecordCodec.Encode), now, producer, epoch);
 
+    /// <summary>As few batches as hold the records without exceeding <paramref name="maxBytes"/>.</summary>
+    public static IEnumerable<byte[]> Split(IEnumerable<GroupRecord> records, long now, long maxBytes)
+    {
+        const int RecordOverhead = 24;
+        List<(byte[], byte[]?)> batch = [];
+        long bytes = RecordBatchLayout.HeaderSize;
+        foreach ((byte[] key, byte[]? value) in records.Select(GroupRecordCodec.Encode))
+        {
+            int size = RecordOverhead + key.Length + (value?.Length ?? 0);
+            if (batch.Count > 0 && bytes + size > maxBytes)
+            {
+                yield return CoordinatorBatch.Of(batch, now);
+                (batch, bytes) = ([], RecordBatchLayout.HeaderSize);
+            }
+
+            batch.Add((key, value));
+            bytes += size;
+        }
+
+        if (batch.Count > 0)
+            yield return CoordinatorBatch.Of(batch, now);
+    }
+
     /// <summary>What of a batch is understood here.</summary>
     /// <param name="unreadable">Told of every record that is not.</param>
     public static IReadOnlyList<GroupRecord> Read(ReadOnlyMemory<byte> batch, Action<string> unreadable)

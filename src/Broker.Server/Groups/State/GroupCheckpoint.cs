@@ -24,7 +24,8 @@ internal static class GroupCheckpoint
             into,
             pending.Count > 0 ? WithPending : Version,
             partition,
-            [.. table.Records().Select(GroupRecordCodec.Encode)]);
+            table.Records().Count(),
+            table.Records().Select(GroupRecordCodec.Encode));
         if (pending.Count == 0)
             return;
 

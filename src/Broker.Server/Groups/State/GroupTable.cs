@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Budgets;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Consumer.Log;
 using Broker.Server.Groups.Log;
@@ -12,15 +13,25 @@ namespace Broker.Server.Groups.State;
 /// </summary>
 internal sealed class GroupTable
 {
-    private static readonly SortedDictionary<TopicPartition, CommittedOffset> NoOffsets = new(ByTopic.Order);
+    private static readonly SortedList<TopicPartition, CommittedOffset> NoOffsets = new(ByTopic.Order);
 
     private readonly SortedDictionary<string, Group> _groups = new(StringComparer.Ordinal);
+    private string _lastTopic = "";
 
     /// <summary>All that have metadata or offsets, in the order of their ids.</summary>
     public IReadOnlyCollection<string> Ids => _groups.Keys;
 
     /// <summary>Of transactions that are open.</summary>
     public PendingOffsets Pending { get; } = new();
+
+    /// <summary>The estimated size of the groups and their offsets, which outlive the members.</summary>
+    public long GroupBytes { get; private set; }
+
+    public long MemberBytes { get; private set; }
+
+    public bool Contains(string group) => _groups.ContainsKey(group);
+
+    public long MemberBytesOf(string group) => _groups.GetValueOrDefault(group)?.MemberBytes ?? 0;
 
     public StoredGroup? MetadataOf(string group) => _groups.GetValueOrDefault(group)?.Metadata;
 
@@ -74,20 +85,49 @@ internal sealed class GroupTable
     public void Clear()
     {
         _groups.Clear();
+        GroupBytes = MemberBytes = 0;
         Pending.Clear();
     }
+
+    /// <summary>The size of the part of a group that a record replaces.</summary>
+    private static (long Group, long Members) SizeOf(Group group, GroupRecord record) => record switch
+    {
+        OffsetRecord { Partition: var key } =>
+            (GroupSizes.Offset(record.Group, key, group.Offsets.GetValueOrDefault(key)), 0),
+        GroupMetadataRecord when group.Metadata?.Metadata is { } classic =>
+            (StateBudget.SizeOf(classic.ProtocolType), GroupSizes.Classic(classic)),
+        MemberRecord { Member: var id } when group.Consumer is { Members: { IsEmpty: false } members } =>
+            (0, GroupSizes.Active + GroupSizes.Consumer(record.Group, members.GetValueOrDefault(id))),
+        TopicsRecord => (0, GroupSizes.Names(group.Consumer?.Topics.Keys)),
+        ShareRecord.OfGroup => (GroupSizes.Names(group.Share?.Topics), 0),
+        ShareRecord.OfMember { Id: var id } when group.Share is { Members: { IsEmpty: false } members } =>
+            (0, GroupSizes.Active + GroupSizes.Share(record.Group, members.GetValueOrDefault(id))),
+        ShareRecord.OfAssignment { Id: var id } when group.Share?.Assignments.GetValueOrDefault(id) is { } assigned =>
+            (0, (long)assigned.Partitions.Count * GroupSizes.AssignedPartition),
+        _ => (0, 0),
+    };
 
     private void Set(GroupRecord record)
     {
         if (!_groups.TryGetValue(record.Group, out Group? group))
+        {
             _groups.Add(record.Group, group = new Group());
+            GroupBytes += GroupSizes.Group(record.Group);
+        }
+
+        (long Group, long Members) before = SizeOf(group, record);
         switch (record)
         {
             case OffsetRecord { Offset: { } offset } committed:
-                group.Offsets[committed.Partition] = offset;
+                // Each decoded record has its own copy of the topic name.
+                if (_lastTopic != committed.Partition.Topic)
+                    _lastTopic = committed.Partition.Topic;
+                group.Offsets[new TopicPartition(_lastTopic, committed.Partition.Partition)] = offset;
                 break;
             case OffsetRecord gone:
                 group.Offsets.Remove(gone.Partition);
+                if (group.Offsets.Count < group.Offsets.Capacity / 3)
+                    group.Offsets.TrimExcess();
                 break;
             case GroupMetadataRecord metadata:
                 group.Metadata = metadata.Stored;
@@ -102,18 +142,27 @@ internal sealed class GroupTable
                 break;
         }
 
+        (long Group, long Members) after = SizeOf(group, record);
+        GroupBytes += after.Group - before.Group;
+        MemberBytes += after.Members - before.Members;
+        group.MemberBytes += after.Members - before.Members;
         if (group is { Metadata: null, Consumer: null, Share: null, Offsets.Count: 0 })
+        {
             _groups.Remove(record.Group);
+            GroupBytes -= GroupSizes.Group(record.Group);
+        }
     }
 
     private sealed class Group
     {
+        public long MemberBytes { get; set; }
+
         public StoredGroup? Metadata { get; set; }
 
         public ConsumerGroup? Consumer { get; set; }
 
         public ShareGroup? Share { get; set; }
 
-        public SortedDictionary<TopicPartition, CommittedOffset> Offsets { get; } = new(ByTopic.Order);
+        public SortedList<TopicPartition, CommittedOffset> Offsets { get; } = new(ByTopic.Order);
     }
 }

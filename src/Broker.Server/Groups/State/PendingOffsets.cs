@@ -14,12 +14,18 @@ internal sealed class PendingOffsets
     /// <summary>In the order of the log.</summary>
     public IReadOnlyList<PendingOffset> All => _pending;
 
+    public long Bytes { get; private set; }
+
     public bool Has(string group) => _pending.Exists(each => each.Group == group);
 
     public bool Has(string group, TopicPartition partition) =>
         _pending.Exists(each => each.Group == group && each.Offset.Partition == partition);
 
-    public void Add(PendingOffset offset) => _pending.Add(offset);
+    public void Add(PendingOffset offset)
+    {
+        _pending.Add(offset);
+        Bytes += GroupSizes.Pending(offset.Offset);
+    }
 
     /// <summary>Takes out what a producer's transaction leaves, the last of each partition.</summary>
     public IReadOnlyList<OffsetRecord> End(ProducerId producer, bool isCommit)
@@ -37,20 +43,28 @@ internal sealed class PendingOffsets
             {
                 if (IsSame(_pending[before].Offset, offset))
                 {
+                    Bytes -= GroupSizes.Pending(_pending[before].Offset);
                     _pending.RemoveAt(before);
                     i--;
                 }
             }
         }
 
-        _pending.RemoveAll(each => each.Producer == producer);
+        RemoveAll(each => each.Producer == producer);
         return committed;
     }
 
     /// <summary>Drops what is pending for a partition of a group.</summary>
-    public void Override(OffsetRecord committed) => _pending.RemoveAll(each => IsSame(each.Offset, committed));
+    public void Override(OffsetRecord committed) => RemoveAll(each => IsSame(each.Offset, committed));
 
-    public void Clear() => _pending.Clear();
+    public void Clear() => RemoveAll(_ => true);
+
+    private void RemoveAll(Predicate<PendingOffset> matches) => _pending.RemoveAll(each =>
+    {
+        bool isRemoved = matches(each);
+        Bytes -= isRemoved ? GroupSizes.Pending(each.Offset) : 0;
+        return isRemoved;
+    });
 
     private static bool IsSame(OffsetRecord one, OffsetRecord other) =>
         one.Group == other.Group && one.Partition == other.Partition;

@@ -28,6 +28,8 @@ public sealed class ProducerTable
 
     public bool Contains(ProducerId producer) => _producers.ContainsKey(producer);
 
+    internal bool IsInTransaction(ProducerId producer) => _producers.GetValueOrDefault(producer)?.Window.IsOpen == true;
+
     public SequenceVerdict Check(in ProducerBatch batch, out StoredBatch original)
     {
         original = default;
@@ -137,6 +139,8 @@ public sealed class ProducerTable
             Forgotten = id > Forgotten ? id : Forgotten;
         }
 
+        if (idle.Count > _producers.Count)
+            _producers.TrimExcess();
         return idle.Count;
     }
 

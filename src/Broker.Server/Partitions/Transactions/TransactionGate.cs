@@ -56,6 +56,7 @@ internal sealed class TransactionGate(PartitionId partition)
 
             known.Asking = question = new Question(claim, known);
             question.Waiting.Add(entered);
+            known.Questions++;
         }
 
         _ = AskAsync(verifier, question);
@@ -138,6 +139,13 @@ internal sealed class TransactionGate(PartitionId partition)
                 (producer.IsOpen, producer.Epoch, producer.Token) = (true, question.Claim.Epoch, token);
             foreach (Action<PartitionFault, TransactionToken> entered in question.Waiting)
                 entered(fault, token);
+
+            // A producer id that the coordinator rejects never reaches the log, so it would never expire.
+            if (--producer.Questions == 0 && producer is { Epoch: -1, Ended: -1 }
+                && _producers.GetValueOrDefault(question.Claim.Producer) == producer)
+            {
+                _producers.Remove(question.Claim.Producer);
+            }
         }
     }
 
@@ -169,6 +177,9 @@ internal sealed class TransactionGate(PartitionId partition)
         public long Ended { get; set; } = -1;
 
         public Question? Asking { get; set; }
+
+        /// <summary>The verifications in flight.</summary>
+        public int Questions { get; set; }
 
         public void Close() => IsOpen = false;
     }

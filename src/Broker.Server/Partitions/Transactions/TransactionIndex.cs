@@ -39,6 +39,9 @@ public sealed class TransactionIndex
         }
     }
 
+    /// <summary>On the group's loop only.</summary>
+    internal int AbortedCount => _aborted.Count;
+
     /// <summary>A transactional batch entered the log: a transaction's first, or one more.</summary>
     public void Written(LogIndex index, ProducerId producer, Offset at) =>
         _uncommitted.Enqueue(new Event(index, producer, at, IsEnd: false, IsAbort: false));
@@ -76,6 +79,8 @@ public sealed class TransactionIndex
         {
             _begin = Offset.Max(_begin, logStart);
             _aborted.RemoveRange(0, FirstEndingAtOrAfter(logStart));
+            if (_aborted.Count < _aborted.Capacity / 4)
+                _aborted.TrimExcess();
         }
     }
 

@@ -65,6 +65,7 @@ internal sealed class MeshVerifier(
         ErrorCode.InvalidTxnState => PartitionFault.NotOfTransaction,
         ErrorCode.ProducerFenced => PartitionFault.InvalidProducerEpoch,
         ErrorCode.InvalidProducerIdMapping => PartitionFault.UnknownTransaction,
+        ErrorCode.PolicyViolation => PartitionFault.OverBudget,
         _ => PartitionFault.Busy,
     };
 }

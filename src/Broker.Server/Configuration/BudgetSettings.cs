@@ -1,0 +1,36 @@
+namespace Broker.Server.Configuration;
+
+/// <summary>The sizes of the budgets for state that clients create.</summary>
+internal static class BudgetSettings
+{
+    /// <summary>Peers identify a budget by its position here, so new ones go last.</summary>
+    public static IReadOnlyList<BudgetDefinition> Budgets { get; } =
+    [
+        new("total", 1, 2, "all state that clients create", "Reduce the largest state budgets"),
+        new("groups", 1, 8, "groups and their offsets", "Delete unused groups, lower offsets.retention.minutes"),
+        new("members", 1, 16, "group members and their assignments", "Stop unused consumers"),
+        new("transactional_ids", 1, 32, "transactional ids", "Reuse ids, lower transactional.id.expiration.ms"),
+        new("open_transactions", 1, 32, "partitions and offsets of open transactions", "End transactions sooner"),
+        new("producers", 1, 16, "producer ids in partitions", "Reuse producers, lower producer.id.expiration.ms"),
+        new("aborted_transactions", 1, 16, "indexes of aborted transactions", "Delete old records"),
+        new("share_partitions", 1, 16, "share groups in partitions", "Delete unused queues"),
+        new("share_state", 1, 8, "the delivery state of queues", "Finish or delete the records of large queues"),
+        new("replicas", 7, 16, "partition replicas", "Delete unused topics, add brokers"),
+        new("metadata", 1, 16, "topics, their configs and group configs", "Delete unused topics or group configs"),
+        new("access", 1, 32, "ACLs, users and quotas", "Use prefixes, roles and default quotas"),
+    ];
+
+    public static IReadOnlyList<SettingDefinition> All { get; } = [.. Budgets.Select(budget => budget.Setting)];
+
+    /// <summary>The sizes that are not left to be derived from the heap limit, by budget name.</summary>
+    public static IReadOnlyDictionary<string, long> Read(SettingValues values) => Budgets
+        .Select(budget => (budget.Name, Bytes: values.Get(budget.Setting))).Where(budget => budget.Bytes >= 0)
+        .ToDictionary();
+}
+
+internal sealed record BudgetDefinition(string Name, int Numerator, int Denominator, string Contents, string Remedy)
+{
+    public Setting<long> Setting { get; } = SettingKind.Long(
+        $"budget.{Name.Replace('_', '.')}.bytes", -1, -1, long.MaxValue,
+        $"The [budget](limits.md#client-state) for {Contents}; -1: {Numerator}/{Denominator} of the heap limit.");
+}

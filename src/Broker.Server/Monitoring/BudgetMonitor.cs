@@ -1,0 +1,160 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Budgets;
+using Broker.Server.Controller;
+using Broker.Server.Health;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Monitoring;
+
+/// <summary>
+/// Reports the state budgets to operators, and full ones to the other brokers: a follower cannot refuse entries, so its
+/// leaders must. A report is one <see cref="BudgetLevel"/> byte per budget. Nothing is sent while no budget is full.
+/// </summary>
+internal sealed partial class BudgetMonitor : IDisposable
+{
+    private static readonly PeerMethod Method = new(190);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly SortedDictionary<BrokerId, (byte[] Levels, long At)> _reports = [];
+    private readonly Dictionary<StateBudget, long> _loggedAt = [];
+    private readonly StateBudgets _budgets;
+    private readonly IClusterView _cluster;
+    private readonly PeerMesh _mesh;
+    private readonly TimeProvider _time;
+    private readonly ITimer _timer;
+    private byte[] _sent;
+    private ClusterImage? _measured;
+    private bool _isArmed;
+    private bool _isDisposed;
+
+    public BudgetMonitor(StateBudgets budgets, IClusterView cluster, PeerMesh mesh, TimeProvider time, ILogger logger)
+    {
+        (_budgets, _cluster, _mesh, _time) = (budgets, cluster, mesh, time);
+        _sent = new byte[budgets.All.Count];
+        _timer = time.CreateTimer(_ => Refresh(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        foreach ((int index, StateBudget budget) in budgets.All.Index())
+        {
+            budget.Filled += () => Arm(isUrgent: (byte)budget.LocalLevel > _sent[index]);
+            budget.Refused += message => Log(logger, budget, message);
+        }
+
+        mesh.Handle(Method, (peer, body, _) =>
+        {
+            lock (_gate)
+            {
+                _reports[peer.Broker] = (body.ToArray(), time.GetTimestamp());
+                ApplyReports();
+            }
+
+            return new(ReadOnlyMemory<byte>.Empty);
+        });
+        Refresh();
+    }
+
+    public void Register(BrokerMeter meter, HealthConditions health)
+    {
+        meter.Gauges(
+            "broker.state.used", "By", "Estimated memory of the state that clients create, by budget.",
+            () => meter.By("budget", _budgets.All.Select(budget => (budget.Name, budget.Used))));
+        meter.Gauges(
+            "broker.state.limit", "By", "Size of each state budget.",
+            () => meter.By("budget", _budgets.All.Select(budget => (budget.Name, budget.Limit))));
+        meter.Counters(
+            "broker.state.refusals", null, "Operations refused because a state budget was full.",
+            () => meter.By("budget", _budgets.All.Select(budget => (budget.Name, budget.Refusals))));
+        foreach (StateBudget budget in _budgets.All)
+        {
+            health.Add("budget_nearly_used", Severity.Warning, () => budget.IsNearlyFull
+                ? $"The {budget.Name} budget, or one partition's part of it, is over 80% used ({budget.Used} of "
+                    + $"{budget.Limit} bytes). A full budget refuses new entries. {budget.Remedy}"
+                : null);
+        }
+    }
+
+    /// <summary>Measuring takes time in proportion to the image, so a burst of changes is measured once.</summary>
+    public void MetadataChanged() => Arm();
+
+    public void Dispose()
+    {
+        lock (_gate)
+            _isDisposed = true;
+        _timer.Dispose();
+    }
+
+    private void Arm(bool isUrgent = false)
+    {
+        lock (_gate)
+        {
+            if (!_isDisposed && (isUrgent || !_isArmed))
+                _timer.Change(isUrgent ? TimeSpan.Zero : Interval, Timeout.InfiniteTimeSpan);
+            _isArmed = true;
+        }
+    }
+
+    private void Refresh()
+    {
+        ClusterImage image;
+        byte[] levels;
+        bool isDue;
+        lock (_gate)
+        {
+            (_isArmed, image) = (false, _cluster.Image);
+            if (!ReferenceEquals(image, _measured))
+                new MetadataBudget(_budgets).Measure(_measured = image, _cluster.Self);
+            ApplyReports();
+            levels = [.. _budgets.All.Select(budget => (byte)budget.LocalLevel)];
+            isDue = levels.Concat(_sent).Any(level => level > 0);
+            _sent = levels;
+        }
+
+        if (!isDue)
+            return;
+        Arm();
+        foreach (BrokerId peer in image.Level >= FeatureLevel.StateBudgets ? image.Brokers.Keys : [])
+        {
+            if (peer != _cluster.Self)
+                _ = SendAsync(peer, levels);
+        }
+    }
+
+    private async Task SendAsync(BrokerId peer, byte[] levels) =>
+        await _mesh.CallAsync(peer, Method, levels, Interval, CancellationToken.None);
+
+    private void ApplyReports()
+    {
+        foreach ((BrokerId peer, (_, long at)) in _reports.ToArray())
+        {
+            if (_time.GetElapsedTime(at) > ReportLifetime)
+                _reports.Remove(peer);
+        }
+
+        foreach ((int index, StateBudget budget) in _budgets.All.Index())
+        {
+            budget.PeerLevel = (BudgetLevel)_reports.Values
+                .Select(report => report.Levels.ElementAtOrDefault(index)).DefaultIfEmpty().Max();
+        }
+
+        if (_reports.Count > 0)
+            Arm();
+    }
+
+    private void Log(ILogger logger, StateBudget budget, string message)
+    {
+        lock (_gate)
+        {
+            if (_loggedAt.TryGetValue(budget, out long at) && _time.GetElapsedTime(at) < LogInterval)
+                return;
+            _loggedAt[budget] = _time.GetTimestamp();
+        }
+
+        LogRefused(logger, message);
+    }
+
+    [LoggerMessage(2390, LogLevel.Warning, "Refusing requests with POLICY_VIOLATION. {Reason}")]
+    private static partial void LogRefused(ILogger logger, string reason);
+}
