@@ -12,6 +12,7 @@ using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
 using Broker.Server.Recovery;
 using Broker.Server.Services;
+using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -23,6 +24,7 @@ namespace Broker.Server;
 //   peers                      others can reach us; nothing is promised yet
 //   the metadata group         founded or joined; the cluster's id is known
 //   registration               the cluster knows this process, and our image holds everything before it
+//   the cluster time           before anything is stamped or expired
 //   replicas                   only now: an old image would take what it does not know for stray
 //   clients                    from here on; ready when every partition that we lead can answer
 
@@ -31,6 +33,7 @@ public sealed class BrokerNode
 {
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
+    private readonly ClusterClock _clock;
     private readonly ILogger _logger;
     private readonly PartitionLoggers _loggers;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -48,7 +51,8 @@ public sealed class BrokerNode
             environment.Loggers,
             new PartitionNames(() => Cluster?.Image ?? ClusterImage.Empty),
             environment.SummarizesLogs ? new LogBursts(environment.Time) : null);
-        _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers };
+        _clock = new ClusterClock(environment.Time);
+        _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers, Time = _clock };
         Disk = new DiskMonitor(
             options.Id, options.DiskStallTimeout, environment.Time, environment.Scheduler,
             environment.Loggers.CreateLogger("Broker.Storage"));
@@ -157,7 +161,9 @@ public sealed class BrokerNode
             Listeners = listeners.Advertised,
         };
         var recovery = new StartupRecovery(_options.Id, directory, storage.Resources, _environment);
-        await using var peers = new NodePeers(identity, recovery.Cluster, _options, _environment);
+        await using var peers = new NodePeers(identity, recovery.Cluster, _options, _environment, Security.PeerKeys);
+        var clock = new ClockSync(_clock, peers.Mesh, _options, metrics.ObserveClock(health, _logger));
+        metrics.ObservePeerPort(peers, health, _logger);
         peers.Mesh.ObserveClusters(fence.Observe);
         HostAndPort bound = peers.Start(_options.PeerBind);
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
@@ -169,7 +175,8 @@ public sealed class BrokerNode
             peers.Channel, Fail, stop);
         try
         {
-            await ServeAsync(new NodeParts(identity, directory, storage, peers, listeners, log, metrics, health), stop);
+            await ServeAsync(
+                new NodeParts(identity, directory, storage, peers, listeners, log, metrics, health, clock), stop);
         }
         finally
         {
@@ -238,6 +245,7 @@ public sealed class BrokerNode
         while (!await control.View.BarrierAsync(TimeSpan.FromSeconds(5), stop))
             NodeLog.WaitsForMetadataLeader(_logger);
 
+        await parts.Clock.StartAsync(parts.Log, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time, stop);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);

@@ -48,6 +48,7 @@ internal static class ClusterConfigs
             ["group.min.session.timeout.ms"] = "1000",
             ["group.consumer.heartbeat.interval.ms"] = "200",
             ["disk.reserve.bytes"] = "0",
+            ["clock.step.delay.ms"] = "0",
         };
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Broker.Model;
 using MessagePack;
 
@@ -24,9 +25,10 @@ internal static class Handshake
     /// <summary>What the listening side answers: no refusal text means welcome.</summary>
     public readonly record struct Welcome(PeerIdentity From, int Version, string? Refusal);
 
-    public static PeerFrame WriteHello(PeerFrame frame, PeerIdentity self, BrokerId target, PeerLane lane)
+    public static byte[] WriteHello(PeerIdentity self, BrokerId target, PeerLane lane)
     {
-        var writer = new MessagePackWriter(frame);
+        var header = new ArrayBufferWriter<byte>();
+        var writer = new MessagePackWriter(header);
         writer.WriteArrayHeader(HelloFields);
         writer.Write(Magic);
         WriteIdentity(ref writer, self);
@@ -35,19 +37,20 @@ internal static class Handshake
         writer.Write(OldestVersion);
         writer.Write(NewestVersion);
         writer.Flush();
-        return frame.Seal();
+        return header.WrittenSpan.ToArray();
     }
 
-    public static PeerFrame WriteWelcome(PeerFrame frame, in Welcome welcome)
+    public static byte[] WriteWelcome(in Welcome welcome)
     {
-        var writer = new MessagePackWriter(frame);
+        var header = new ArrayBufferWriter<byte>();
+        var writer = new MessagePackWriter(header);
         writer.WriteArrayHeader(WelcomeFields);
         writer.Write(Magic);
         WriteIdentity(ref writer, welcome.From);
         writer.Write(welcome.Version);
         writer.Write(welcome.Refusal);
         writer.Flush();
-        return frame.Seal();
+        return header.WrittenSpan.ToArray();
     }
 
     public static PeerFrame WriteIdentity(PeerFrame frame, PeerIdentity self)
@@ -58,7 +61,7 @@ internal static class Handshake
         return frame.Seal();
     }
 
-    public static Hello ReadHello(in ReceivedFrame frame, string remote) =>
+    public static Hello ReadHello(in HandshakeFrame frame, string remote) =>
         Guarded(frame, remote, PeerFrameKind.Hello, reader =>
     {
         Expect(ref reader, HelloFields);
@@ -71,7 +74,7 @@ internal static class Handshake
             reader.ReadInt32());
     });
 
-    public static Welcome ReadWelcome(in ReceivedFrame frame, string remote) => Guarded(
+    public static Welcome ReadWelcome(in HandshakeFrame frame, string remote) => Guarded(
         frame, remote, PeerFrameKind.Welcome, reader =>
         {
             Expect(ref reader, WelcomeFields);
@@ -79,7 +82,7 @@ internal static class Handshake
         });
 
     public static PeerIdentity ReadIdentity(in ReceivedFrame frame, string remote) => Guarded(
-        frame, remote, PeerFrameKind.Identity, reader => ReadIdentity(ref reader));
+        new(frame.Kind, frame.Header.ToArray(), []), remote, PeerFrameKind.Identity, reader => ReadIdentity(ref reader));
 
     /// <summary>Why the listening side does not talk to this one; null if it does.</summary>
     public static string? Refusal(PeerIdentity self, in Hello hello)
@@ -121,7 +124,7 @@ internal static class Handshake
 
     private delegate T Reading<T>(MessagePackReader reader);
 
-    private static T Guarded<T>(in ReceivedFrame frame, string remote, PeerFrameKind kind, Reading<T> read)
+    private static T Guarded<T>(in HandshakeFrame frame, string remote, PeerFrameKind kind, Reading<T> read)
     {
         if (frame.Kind != kind)
             throw Foreign(remote, null);

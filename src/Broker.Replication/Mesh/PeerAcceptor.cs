@@ -7,6 +7,9 @@ namespace Broker.Replication;
 /// <summary>Takes what peers dial: greets, refuses by name, and serves each connection by its lane.</summary>
 internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory directory) : IPeerChannelReceiver
 {
+    /// <summary>Slows down guessing, as after a failed SASL login.</summary>
+    private static readonly TimeSpan RejectionDelay = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _gate = new();
     private readonly List<IPeerConnection> _open = [];
     private int _handshakes;
@@ -126,28 +129,36 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
     private async Task<Handshake.Hello?> GreetAsync(IPeerConnection connection)
     {
         using var expiry = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Time);
-        PeerFrame? answer = null;
+        var frames = new HandshakeFrames(connection, context.Frames, expiry.Token);
         try
         {
-            if (await connection.ReceiveAsync(Handshake.MaxLength, expiry.Token) is not { } frame)
+            HandshakeFrame first = await frames.ReceiveAsync();
+            Handshake.Hello hello = Handshake.ReadHello(first, connection.Remote);
+            (PeerProof proof, PeerChallenge? challenge) =
+                connection.IsAuthenticated ? (PeerProof.Verified, null) : await ChallengeAsync(frames, first);
+            PeerIdentity shown = context.Self;
+            string? refusal = context.Authenticator?.Admit(context.Self, hello.From, proof);
+            if (refusal is null)
+            {
+                context.ClusterObserver?.Invoke(context.Self.Cluster, hello.From.Cluster);
+                refusal = RefusalOf(hello);
+            }
+            else
+            {
+                shown = IdentityForRejected(hello.From);
+                await Task.Delay(RejectionDelay, context.Time, expiry.Token);
+            }
+
+            byte[] welcome = Handshake.WriteWelcome(
+                new Handshake.Welcome(shown, Math.Min(hello.Newest, Handshake.NewestVersion), refusal));
+            if (refusal is not null && context.Refusals.IsNews(hello.From.Process, refusal))
+                context.Log.Refused(hello.From, connection.Remote, refusal);
+            await frames.SendAsync(PeerFrameKind.Welcome, welcome, challenge?.ProveListener(welcome) ?? []);
+            if (refusal is not null)
                 return null;
 
-            Handshake.Hello hello = ReadHello(connection, frame);
-            context.ClusterObserver?.Invoke(context.Self.Cluster, hello.From.Cluster);
-            string? refusal = Handshake.Refusal(context.Self, hello)
-                ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From);
-            if (refusal is null && hello.Lane == PeerLane.Metadata && directory.Streams is null)
-                refusal = "the metadata quorum is not running on this broker";
-
-            answer = context.Frames.Begin(PeerFrameKind.Welcome);
-            Handshake.WriteWelcome(
-                answer, new Handshake.Welcome(context.Self, Math.Min(hello.Newest, Handshake.NewestVersion), refusal));
-            await connection.SendAsync([answer], expiry.Token);
-            if (refusal is null)
-                directory.HeardOf(hello.From.Broker);
-            else if (context.Refusals.IsNews(hello.From.Process, refusal))
-                context.Log.Refused(hello.From, connection.Remote, refusal);
-            return refusal is null ? hello : null;
+            directory.HeardOf(hello.From.Broker);
+            return hello;
         }
         catch (OperationCanceledException)
         {
@@ -156,21 +167,35 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         finally
         {
             Interlocked.Decrement(ref _handshakes);
-            if (answer is not null)
-                context.Frames.Return(answer);
         }
     }
 
-    private static Handshake.Hello ReadHello(IPeerConnection connection, in ReceivedFrame frame)
+    private async Task<(PeerProof, PeerChallenge?)> ChallengeAsync(HandshakeFrames frames, HandshakeFrame hello)
     {
-        try
-        {
-            return Handshake.ReadHello(frame, connection.Remote);
-        }
-        finally
-        {
-            frame.Release();
-        }
+        if (context.Authenticator is not { } authenticator || hello.Payload.Length != PeerChallenge.NonceBytes)
+            return (PeerProof.None, null);
+
+        byte[] nonce = authenticator.NewNonce(PeerChallenge.NonceBytes);
+        var challenge = new PeerChallenge(authenticator.GetKeys(), [.. hello.Header, .. hello.Payload], nonce);
+        await frames.SendAsync(PeerFrameKind.Challenge, [], nonce);
+        HandshakeFrame response = await frames.ReceiveAsync();
+        bool isVerified = response.Kind == PeerFrameKind.Proof && challenge.VerifyDialer(response.Payload);
+        return (isVerified ? PeerProof.Verified : PeerProof.Unverified, challenge);
+    }
+
+    private string? RefusalOf(in Handshake.Hello hello) =>
+        Handshake.Refusal(context.Self, hello)
+        ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From)
+        ?? (hello.Lane == PeerLane.Metadata && directory.Streams is null
+            ? "the metadata quorum is not running on this broker"
+            : null);
+
+    // With the incarnation, the caller could pose as this broker. Where brokers may lack credentials, the cluster id
+    // must still fence one that a recovery left out.
+    private PeerIdentity IdentityForRejected(PeerIdentity caller)
+    {
+        bool showsCluster = context.Authenticator is { RequiresProof: false } && !caller.Cluster.IsEmpty;
+        return new(showsCluster ? context.Self.Cluster : ClusterId.Empty, context.Self.Broker, default, default);
     }
 
     private static bool HandOver(PeerIdentity peer, IPeerConnection connection, Action<PeerIdentity, Stream>? streams)

@@ -44,35 +44,43 @@ internal sealed class PeerDialer(PeerMeshContext context)
     {
         using var expiry = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, token);
-        PeerFrame hello = Handshake.WriteHello(context.Frames.Begin(PeerFrameKind.Hello), context.Self, target, lane);
+        var frames = new HandshakeFrames(connection, context.Frames, either.Token);
+        byte[] hello = Handshake.WriteHello(context.Self, target, lane);
+        byte[] nonce = context.Authenticator?.NewNonce(PeerChallenge.NonceBytes) ?? [];
         try
         {
-            await connection.SendAsync([hello], either.Token);
-            if (await connection.ReceiveAsync(Handshake.MaxLength, either.Token) is not { } frame)
-                throw new PeerConnectionException(PeerConnectionError.Reset, $"{address}: closed during the handshake");
+            await frames.SendAsync(PeerFrameKind.Hello, hello, nonce);
+            HandshakeFrame frame = await frames.ReceiveAsync();
+            PeerProof proof = connection.IsAuthenticated ? PeerProof.Verified : PeerProof.None;
+            if (frame.Kind == PeerFrameKind.Challenge && context.Authenticator is { } authenticator)
+            {
+                var challenge = new PeerChallenge(authenticator.GetKeys(), [.. hello, .. nonce], frame.Payload);
+                await frames.SendAsync(PeerFrameKind.Proof, [], challenge.ProveDialer());
+                frame = await frames.ReceiveAsync();
+                bool isVerified = challenge.VerifyListener(frame.Header, frame.Payload);
+                proof = isVerified ? PeerProof.Verified : PeerProof.Unverified;
+            }
 
-            try
-            {
-                return Accept(Handshake.ReadWelcome(frame, connection.Remote), target, address);
-            }
-            finally
-            {
-                frame.Release();
-            }
+            return Accept(Handshake.ReadWelcome(frame, connection.Remote), proof, target, address);
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
             throw new PeerConnectionException(PeerConnectionError.Unreachable, $"{address}: the handshake timed out");
         }
-        finally
-        {
-            context.Frames.Return(hello);
-        }
     }
 
-    private PeerIdentity Accept(in Handshake.Welcome welcome, BrokerId target, HostAndPort address)
+    private PeerIdentity Accept(in Handshake.Welcome welcome, PeerProof proof, BrokerId target, HostAndPort address)
     {
-        context.ClusterObserver?.Invoke(context.Self.Cluster, welcome.From.Cluster);
+        if (welcome.Refusal is null && context.Authenticator?.Admit(context.Self, welcome.From, proof) is { } reason)
+        {
+            if (context.Refusals.IsNews(welcome.From.Process, reason))
+                context.Log.Refused(welcome.From, $"{address}", reason);
+            throw new PeerConnectionException(PeerConnectionError.Protocol, $"{address}: {reason}");
+        }
+
+        // The observer can fence this broker permanently.
+        if (proof == PeerProof.Verified || context.Authenticator is not { RequiresProof: true })
+            context.ClusterObserver?.Invoke(context.Self.Cluster, welcome.From.Cluster);
         string? refusal = welcome.Refusal;
         if (refusal is null && target != BrokerId.None && welcome.From.Broker != target)
             refusal = $"the address belongs to broker {welcome.From.Broker}, not broker {target}";

@@ -117,11 +117,17 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     /// Opens a connection of the metadata lane to whoever listens there; the stream is the caller's to dispose.
     /// </summary>
     /// <exception cref="PeerConnectionException">Nobody is there, or it refused.</exception>
-    public async ValueTask<(
-        PeerIdentity Peer, Stream Stream)> OpenStreamAsync(HostAndPort address, CancellationToken token)
+    public ValueTask<(
+        PeerIdentity Peer, Stream Stream)> OpenStreamAsync(HostAndPort address, CancellationToken token) =>
+        OpenStreamAsync(BrokerId.None, address, token);
+
+    /// <summary>Opens a connection of the metadata lane to one broker. The caller disposes the stream.</summary>
+    /// <exception cref="PeerConnectionException">That broker is not there, or refused the connection.</exception>
+    public async ValueTask<(PeerIdentity Peer, Stream Stream)> OpenStreamAsync(
+        BrokerId broker, HostAndPort address, CancellationToken token)
     {
         (IPeerConnection connection, PeerIdentity peer) =
-            await new PeerDialer(_context).DialAsync(BrokerId.None, address, PeerLane.Metadata, token);
+            await new PeerDialer(_context).DialAsync(broker, address, PeerLane.Metadata, token);
         return (peer, connection.DetachStream());
     }
 

@@ -19,7 +19,7 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
 
     public PeerFramePool Frames { get; } = new();
 
-    /// <summary>Receives this broker's and the peer's cluster id at every handshake, refused or not.</summary>
+    /// <summary>Receives this broker's and the peer's cluster id at every handshake that passes authentication.</summary>
     public Action<ClusterId, ClusterId>? ClusterObserver { get; set; }
 
     /// <summary>Of the open connections on which peers send their replication traffic.</summary>
@@ -30,6 +30,8 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
     public PeerMetrics Metrics { get; } = new(self.Broker, environment.NewMeter("Broker.Replication"));
 
     public IPeerNetwork Network => environment.Network;
+
+    public IPeerAuthenticator? Authenticator => environment.Authenticator;
 
     public TimeProvider Time => environment.Time;
 

@@ -9,4 +9,7 @@ public sealed record PeerMeshEnvironment(
 {
     /// <summary>Makes a meter of a name.</summary>
     public Func<string, Meter> NewMeter { get; init; } = name => new Meter(name);
+
+    /// <summary>Null admits every peer that the network connects.</summary>
+    public IPeerAuthenticator? Authenticator { get; init; }
 }

@@ -12,6 +12,9 @@ public interface IPeerConnection : IAsyncDisposable
     /// <summary>Whether bytes have arrived that this process has not read yet. Any thread.</summary>
     bool HasUnreadData => false;
 
+    /// <summary>Whether the transport has authenticated both brokers. Valid after the first frame.</summary>
+    bool IsAuthenticated => false;
+
     /// <summary>
     /// Sends the frames in order, as few system calls as possible. The caller keeps them and releases them afterwards,
     /// whatever the outcome.

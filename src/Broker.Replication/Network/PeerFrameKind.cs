@@ -19,4 +19,10 @@ public enum PeerFrameKind : byte
 
     /// <summary>A sign of life of the sender's groups, all of them; nothing else.</summary>
     Beat = 10,
+
+    /// <summary>The listener's nonce. Sent only in response to a Hello that carries one.</summary>
+    Challenge = 11,
+
+    /// <summary>The dialer's response to a challenge.</summary>
+    Proof = 12,
 }

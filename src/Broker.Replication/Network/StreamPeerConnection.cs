@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Numerics;
 using System.Runtime.CompilerServices;
@@ -21,6 +22,8 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
     public string Remote => inner.Remote;
 
     public bool HasUnreadData => inner.HasUnreadData;
+
+    public bool IsAuthenticated => _stream is SslStream { IsMutuallyAuthenticated: true };
 
     /// <summary>Called if the other side closes the connection before its first frame.</summary>
     public Action? Rejected { get; init; }

@@ -83,6 +83,9 @@ public sealed record BrokerOptions
     /// <summary>The maximum size of the shared journal; 0 disables it.</summary>
     public long JournalBytes { get; init; } = 64L << 20;
 
+    /// <summary>How long a jump of the system clock must last before a broker without peers accepts it.</summary>
+    internal TimeSpan ClockStepDelay { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>What was written, by key; what is left at its default is not listed.</summary>
     public required IReadOnlyDictionary<string, string> Given { get; init; }
 

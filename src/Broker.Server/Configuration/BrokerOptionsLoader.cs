@@ -85,6 +85,7 @@ public static class BrokerOptionsLoader
             Metrics = MonitoringSettings.Read(values),
             LogFormat = values.Get(MonitoringSettings.Format),
             Security = new SecurityOptionsReader(values, errors).Read(),
+            ClockStepDelay = values.Get(Settings.ClockStepDelay),
             TailCacheBytes = values.Get(Settings.TailCacheBytes),
             TrimsPageCache = values.Get(Settings.PageCacheTrim),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),

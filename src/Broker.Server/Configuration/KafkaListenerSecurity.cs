@@ -28,14 +28,17 @@ internal static class KafkaListenerSecurity
             .OfType<string>()];
         errors.AddRange(clients.Union(peers).Except(map.Keys).Select(name =>
             $"{MapKey}: no protocol for listener {Upper(name)}; add {Upper(name)}:SSL or another protocol."));
+        bool hasSecret = settings.All.Any(text => text is { Key: "peer.secret" or "peer.secret.file", Value: not "" });
         foreach (string name in peers.Where(name => map.GetValueOrDefault(name, Plaintext) != Plaintext))
         {
+            bool allowsSecret = map[name] == "SASL_PLAINTEXT";
             if (map[name] == "SSL")
                 settings.AddDefault(source, PeerKey, "SSL");
-            if (Upper(settings.Find(PeerKey)?.Value ?? Plaintext) == Plaintext)
+            if (Upper(settings.Find(PeerKey)?.Value ?? Plaintext) == Plaintext && !(allowsSecret && hasSecret))
             {
                 errors.Add($"{PeerKey}: listener {Upper(name)} uses {map[name]} between nodes. "
-                    + $"Brokers authenticate each other with certificates: set {PeerKey}=SSL.");
+                    + $"Brokers authenticate each other with certificates: set {PeerKey}=SSL."
+                    + (allowsSecret ? " Without TLS, set peer.secret instead." : ""));
             }
         }
 

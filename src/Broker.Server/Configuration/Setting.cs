@@ -12,7 +12,7 @@ public sealed class Setting<T>(
         bool => TopicConfigType.Boolean,
         int => TopicConfigType.Int,
         long or TimeSpan => TopicConfigType.Long,
-        _ when key.EndsWith(".password", StringComparison.Ordinal) => TopicConfigType.Password,
+        _ when key.Split('.') is [_, .., "password" or "secret"] => TopicConfigType.Password,
         _ => TopicConfigType.String,
     };
 

@@ -92,6 +92,10 @@ public static class Settings
         "producer.id.expiration.ms", 86_400_000, 1, long.MaxValue / TimeSpan.TicksPerMillisecond,
         "How long a partition keeps an idle idempotent producer's state for detecting duplicates.");
 
+    public static readonly Setting<TimeSpan> ClockStepDelay = SettingKind.Milliseconds(
+        "clock.step.delay.ms", 300_000, 0, int.MaxValue,
+        "How long a jump of the system clock must last before a single broker expires data by the new time.");
+
     public static readonly Setting<int> SegmentBytes = SettingKind.Integer(
         "log.segment.bytes", MaxFrame, 1 << 20, MaxFrame,
         "The size at which a new log segment is rolled. Topics can override it.");
@@ -346,7 +350,7 @@ public static class Settings
         BrokerId, Rack, ReplicaSelector, DataDirectory, PeerBind, PeerAdvertised, HttpBind, Rehearsal,
         Voters, FoundingLevel,
         Partitions, ReplicationFactor, MinInSyncReplicas, AutoCreateTopics, TopicNameLength,
-        RetentionTime, RetentionBytes, RetentionCheckInterval, ProducerIdExpiration,
+        RetentionTime, RetentionBytes, RetentionCheckInterval, ProducerIdExpiration, ClockStepDelay,
         SegmentBytes, SegmentTime, ScrubInterval, ScrubBytes,
         CompactionInterval, CompactionBytes, CompactionTableBytes, MessageBytes,
         .. TopicDefaultSetting.All, .. SettingAlias.All,

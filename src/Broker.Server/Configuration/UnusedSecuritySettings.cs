@@ -31,6 +31,8 @@ internal static class UnusedSecuritySettings
             ["sasl", ..] when !listeners.Any(each => each.Mechanisms.Count > 0) =>
                 "listener.security.protocol.map does not enable SASL",
             ["peer", "ssl", "principals"] when security.Peers is null => "security.inter.broker.protocol is not SSL",
+            ["peer", "secret", ..] when security.RequiresPeerTls => "brokers authenticate with mutual TLS",
+            ["peer", "secret", "migration"] when !security.HasPeerSecret => "no peer secret is set",
             ["super", "users"] or ["allow", "everyone", ..] when !options.Authorization.IsEnabled =>
                 "authorizer.class.name is not set",
             _ => null,

@@ -12,9 +12,12 @@ namespace Broker.Server.Monitoring;
 /// </summary>
 internal sealed partial class BrokerReports(PeerMesh mesh, Func<BrokerUsage> measure, MetadataElections elections)
 {
-    private static readonly PeerMethod UsageMethod = new(150);
+    public static readonly PeerMethod UsageMethod = new(150);
     private static readonly PeerMethod ElectionsMethod = new(151);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+
+    public static BrokerUsage? DecodeUsage(ReadOnlySpan<byte> response) =>
+        JsonSerializer.Deserialize(response, ReportJson.Default.BrokerUsage);
 
     public void Serve()
     {

@@ -14,7 +14,7 @@ internal sealed class TrafficHistory(TimeProvider time)
     private const int Buckets = 104;
 
     private readonly Interval?[] _ring = new Interval?[Capacity + 1];
-    private readonly long _first = NumberAt(time);
+    private readonly long _started = time.GetTimestamp();
 
     public void Produced(long bytes, int records, TimeSpan latency)
     {
@@ -32,8 +32,9 @@ internal sealed class TrafficHistory(TimeProvider time)
     {
         const double Seconds = IntervalMs / 1000.0;
         List<TrafficSample> samples = [];
-        long now = NumberAt(time);
-        for (long number = Math.Max(_first, now - Capacity); number < now; number++)
+        long now = NumberAt(time.GetUtcNow());
+        long first = NumberAt(time.GetUtcNow() - time.GetElapsedTime(_started));
+        for (long number = Math.Max(first, now - Capacity); number < now; number++)
         {
             long end = (number + 1) * IntervalMs;
             samples.Add(Volatile.Read(ref _ring[number % _ring.Length]) is { } found && found.Number == number
@@ -45,12 +46,11 @@ internal sealed class TrafficHistory(TimeProvider time)
         return samples;
     }
 
-    private static long NumberAt(TimeProvider time) =>
-        Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds()) / IntervalMs;
+    private static long NumberAt(DateTimeOffset moment) => Math.Max(0, moment.ToUnixTimeMilliseconds()) / IntervalMs;
 
     private Interval Current()
     {
-        long number = NumberAt(time);
+        long number = NumberAt(time.GetUtcNow());
         ref Interval? slot = ref _ring[number % _ring.Length];
         Interval? seen = Volatile.Read(ref slot);
         if (seen?.Number == number)

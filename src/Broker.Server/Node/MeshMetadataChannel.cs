@@ -16,13 +16,7 @@ internal sealed class MeshMetadataChannel(PeerMesh mesh, Func<BrokerId, HostAndP
             ?? throw new IOException($"The peer address of broker {voter} is unknown.");
         try
         {
-            (PeerIdentity peer, Stream stream) = await mesh.OpenStreamAsync(address, cancellation);
-            if (peer.Broker == voter)
-                return stream;
-
-            await stream.DisposeAsync();
-            throw new IOException(
-                $"{address} belongs to broker {peer.Broker}, not broker {voter}. Check metadata.voters.");
+            return (await mesh.OpenStreamAsync(voter, address, cancellation)).Stream;
         }
         catch (PeerConnectionException refused)
         {

@@ -7,6 +7,7 @@ using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
 using Broker.Server.Transactions;
 using Broker.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
 
@@ -41,6 +42,11 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
                 new("condition", each.Kind),
                 new("severity", each.Severity == Severity.Failure ? "failure" : "warning")));
         });
+
+    public ClockMonitor ObserveClock(HealthConditions health, ILogger logger) => new(health, _meter, logger);
+
+    public void ObservePeerPort(NodePeers peers, HealthConditions health, ILogger logger) =>
+        PeerPortMonitor.Register(peers.Admission, health, _meter, logger);
 
     public void ObserveReplicas(NodePeers peers, NodeControl control, NodeReplicas replicas)
     {

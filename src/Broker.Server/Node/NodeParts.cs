@@ -13,4 +13,5 @@ internal sealed record NodeParts(
     NodeListeners Listeners,
     IMetadataLog Log,
     NodeMetrics Metrics,
-    HealthConditions Health);
+    HealthConditions Health,
+    ClockSync Clock);

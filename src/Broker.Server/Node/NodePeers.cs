@@ -4,6 +4,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Network;
+using Broker.Server.Security.Peers;
 
 namespace Broker.Server.Node;
 
@@ -17,8 +18,9 @@ internal sealed class NodePeers : IAsyncDisposable
     private readonly HostAndPort _advertised;
 
     public NodePeers(
-        NodeIdentity identity, ClusterId cluster, BrokerOptions options, BrokerEnvironment environment)
+        NodeIdentity identity, ClusterId cluster, BrokerOptions options, BrokerEnvironment environment, PeerKeys? keys)
     {
+        Admission = keys is null ? null : new PeerAdmission(options, keys, broker => Mesh!.SessionWith(broker));
         Mesh = new PeerMesh(
             new PeerIdentity(cluster, identity.Broker, identity.Incarnation, identity.Process),
             MeshOptionsOf(PeerMeshOptions.Default, options),
@@ -26,6 +28,7 @@ internal sealed class NodePeers : IAsyncDisposable
                 environment.PeerNetwork, environment.Time, new Random(environment.Random.Next()), environment.Loggers)
             {
                 NewMeter = environment.NewMeter,
+                Authenticator = Admission,
             });
         Gone = new GoneProcesses();
         Silent = new SilentBrokers(environment.Time, options.Raft.BrokerSession);
@@ -33,12 +36,15 @@ internal sealed class NodePeers : IAsyncDisposable
         Mesh.Observe(Silent);
         Mesh.Handle(Presence, (_, _, _) => ValueTask.FromResult(ReadOnlyMemory<byte>.Empty));
         _book = new PeerBook(Mesh, options.MetadataVoters);
-        _discovery = new PeerDiscovery(Mesh, _book, environment.Time);
+        _discovery = new PeerDiscovery(Mesh, _book, Admission, environment.Time);
         _advertised = options.PeerAdvertised;
         Channel = new MeshMetadataChannel(Mesh, _book.AddressOf);
     }
 
     public PeerMesh Mesh { get; }
+
+    /// <summary>Null if peers are not challenged.</summary>
+    public PeerAdmission? Admission { get; }
 
     public GoneProcesses Gone { get; }
 
@@ -64,7 +70,11 @@ internal sealed class NodePeers : IAsyncDisposable
     }
 
     /// <summary>Keeps the connections as the image has the brokers. One caller at a time.</summary>
-    public void Follow(ClusterImage image) => _book.Update(image);
+    public void Follow(ClusterImage image)
+    {
+        Admission?.Follow(image);
+        _book.Update(image);
+    }
 
     public bool HasSession(BrokerId broker) => Mesh.SessionWith(broker) is not null;
 

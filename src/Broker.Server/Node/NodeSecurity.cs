@@ -6,6 +6,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Broker.Server.Controller;
 using Broker.Server.Security;
+using Broker.Server.Security.Peers;
 using Broker.Server.Security.Sasl;
 using Broker.Server.Security.Tls;
 using Microsoft.Extensions.Logging;
@@ -30,7 +31,7 @@ internal sealed partial class NodeSecurity
         (_time, _logger) = (environment.Time, environment.Loggers.CreateLogger("Broker.Security"));
         Audit = new AuditLog(environment.Loggers.CreateLogger(AuditLog.Category));
         TokenValidator? tokens = security.Tokens is { } oidc ? new(oidc, new SigningKeys(oidc, _time, _logger)) : null;
-        Authenticator = new Authenticator(() => cluster().Image, ReadBootstrapUser(security), tokens)
+        Authenticator = new Authenticator(() => cluster().Image, BootstrapUser.Read(security), tokens)
         {
             CatchUpAsync = async () => await cluster().BarrierAsync(CatchUpTimeout, CancellationToken.None),
         };
@@ -39,6 +40,7 @@ internal sealed partial class NodeSecurity
 
         Http = Open("http", security.Http);
         PeerNetwork = TlsPeerNetwork.Over(environment.PeerNetwork, security.Peers, _time, environment.Loggers);
+        PeerKeys = security.ChallengesPeers ? new PeerKeys(security, _time, _logger) : null;
         if (PeerNetwork is TlsPeerNetwork peers)
             _endpoints.Add(peers.Endpoint);
         if (_endpoints.Count > 0)
@@ -57,6 +59,9 @@ internal sealed partial class NodeSecurity
 
     public IPeerNetwork PeerNetwork { get; }
 
+    /// <summary>Null if peers are not challenged.</summary>
+    public PeerKeys? PeerKeys { get; }
+
     /// <summary>The ports that other hosts can use without authenticating.</summary>
     public static IEnumerable<string> OpenPorts(BrokerOptions options)
     {
@@ -69,29 +74,12 @@ internal sealed partial class NodeSecurity
             }
         }
 
-        if (!IsLoopback(options.PeerBind) && options.Security.Peers is not { AcceptsPlaintext: false })
+        if (!IsLoopback(options.PeerBind) && options.Security is { RequiresPeerTls: false, RequiresPeerSecret: false })
             yield return $"the peer port ({options.PeerBind})";
     }
 
     private static bool IsLoopback(HostAndPort bind) =>
         IPAddress.TryParse(bind.Host, out IPAddress? ip) ? IPAddress.IsLoopback(ip) : bind.Host == "localhost";
-
-    private static (string, string)? ReadBootstrapUser(SecurityOptions options)
-    {
-        if (options.BootstrapUser is not { } user)
-            return null;
-
-        try
-        {
-            string password = options.BootstrapPassword
-                ?? File.ReadAllText(options.BootstrapPasswordFile!).TrimEnd('\r', '\n');
-            return password.Length > 0 ? (user, password) : throw new IOException("The file is empty.");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new ConfigurationException([$"{SecuritySettings.BootstrapPasswordFile.Key}: {e.Message}"]);
-        }
-    }
 
     private TlsEndpoint? Open(string name, EndpointTlsOptions? options)
     {

@@ -2,6 +2,7 @@ using System.Text;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Security.Peers;
 
 namespace Broker.Server.Node;
 
@@ -18,14 +19,15 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
 
     private readonly PeerMesh _mesh;
     private readonly PeerBook _book;
+    private readonly PeerAdmission? _admission;
     private readonly TimeProvider _time;
     private readonly SortedSet<BrokerId> _unconfirmed = [];
     private volatile byte[] _announcement = [];
     private ITimer? _timer;
 
-    public PeerDiscovery(PeerMesh mesh, PeerBook book, TimeProvider time)
+    public PeerDiscovery(PeerMesh mesh, PeerBook book, PeerAdmission? admission, TimeProvider time)
     {
-        (_mesh, _book, _time) = (mesh, book, time);
+        (_mesh, _book, _admission, _time) = (mesh, book, admission, time);
         mesh.Handle(Method, (caller, body, _) => ValueTask.FromResult(Respond(caller.Broker, body.Span)));
         mesh.Observe(this);
     }
@@ -79,7 +81,10 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
         foreach (string line in Encoding.UTF8.GetString(reply.Body.Span).Split('\n'))
         {
             if (MetadataVoter.TryParse(line, out MetadataVoter? peer))
+            {
+                _admission?.Relay(peer.Id);
                 _book.Relay(peer.Id, peer.Address);
+            }
         }
     }
 

@@ -13,4 +13,14 @@ public static class SecurityCheck
         _ = new NodeSecurity(options, environment, () => throw new InvalidOperationException("No broker is running."));
         return [.. NodeSecurity.OpenPorts(options)];
     }
+
+    /// <summary>Describes, for an operator, how other brokers authenticate.</summary>
+    public static string DescribePeerAuthentication(BrokerOptions options) => options.Security switch
+    {
+        { RequiresPeerTls: true } => "mutual TLS",
+        { RequiresPeerSecret: true } => "shared secret",
+        { HasPeerSecret: true } => "only for unknown brokers; remove peer.secret.migration once all have the secret",
+        { ChallengesPeers: true } => "only for unknown brokers; set peer.secret or use TLS (see docs/security.md)",
+        _ => "off",
+    };
 }

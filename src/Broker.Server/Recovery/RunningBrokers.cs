@@ -2,7 +2,9 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Security.Peers;
 using Broker.Server.Security.Tls;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Recovery;
 
@@ -15,10 +17,25 @@ internal static class RunningBrokers
         Random random = environment.Random;
         IPeerNetwork network =
             TlsPeerNetwork.Over(environment.PeerNetwork, options.Security.Peers, environment.Time, environment.Loggers);
+        var incarnation = Incarnation.New(random);
+        PeerAdmission? admission = null;
+        if (options.Security.ChallengesPeers)
+        {
+            ILogger logger = environment.Loggers.CreateLogger("Broker.Security");
+            admission = new PeerAdmission(options, new PeerKeys(options.Security, environment.Time, logger), _ => null);
+            admission.Follow(image);
+
+            // Without a shared key, the other brokers recognize this one by its data directory.
+            incarnation = image.Brokers.GetValueOrDefault(options.Id)?.Incarnation ?? incarnation;
+        }
+
         await using var mesh = new PeerMesh(
-            new PeerIdentity(ClusterId.Empty, options.Id, Incarnation.New(random), ProcessIncarnation.New(random)),
+            new PeerIdentity(ClusterId.Empty, options.Id, incarnation, ProcessIncarnation.New(random)),
             PeerMeshOptions.Default,
-            new PeerMeshEnvironment(network, environment.Time, random, environment.Loggers));
+            new PeerMeshEnvironment(network, environment.Time, random, environment.Loggers)
+            {
+                Authenticator = admission,
+            });
         Task<PeerIdentity?>[] probes = [.. options.MetadataVoters.Select(voter => (voter.Id, voter.Address))
             .Union(image.Brokers.Values.Select(broker => (broker.Id, Address: broker.Peer)))
             .Where(peer => peer.Id != options.Id)

@@ -118,6 +118,8 @@ public sealed class KafkaPropertiesTests
     [InlineData("listeners=SECURE://:1,CONTROLLER://:9093", "no protocol for listener SECURE")]
     [InlineData(Map + "CONTROLER:SSL", "no protocol for listener CONTROLLER")]
     [InlineData(Map + "CONTROLLER:SASL_SSL", "set security.inter.broker.protocol=SSL")]
+    [InlineData(Map + "CONTROLLER:SASL_SSL\npeer.secret.file=f", "set security.inter.broker.protocol=SSL")]
+    [InlineData(Map + "CONTROLLER:SASL_PLAINTEXT", "set peer.secret")]
     [InlineData(Map + "CONTROLLER:SSL\nsecurity.inter.broker.protocol=PLAINTEXT", "uses SSL between nodes")]
     [InlineData("process.roles=controller\nlisteners=CONTROLLER://:9093\nsuper.users=User:a", "no client listener")]
     public void Unsafe_or_ambiguous_settings_are_errors(string lines, string message)

@@ -98,7 +98,7 @@ public sealed class SettingEffectTests
             ? new[] { number - 1, number + 1, number / 2, 3 }
                 .Select(each => each.ToString(CultureInfo.InvariantCulture))
             : [.. setting.Allowed.Split(' ', ','), "3", "200000000", "c:1", "3@c:1",
-                "c:SSL", "file:/k", "RULE:a/b/"];
+                "c:SSL", "file:/k", "RULE:a/b/", "0123456789abcdef"];
 
     /// <summary>A security setting applies only where TLS or SASL is on.</summary>
     private static string[] Prerequisites(string key) =>

@@ -38,6 +38,7 @@ internal sealed class CheckConfigCommand : Command
         foreach (ListenerOptions listener in options.Listeners)
             Console.WriteLine($"listener {listener.Name}: {listener.Bind}, advertised as {listener.Advertised}");
         Console.WriteLine($"peer listener: {options.PeerBind}, advertised as {options.PeerAdvertised}");
+        Console.WriteLine($"peer authentication: {SecurityCheck.DescribePeerAuthentication(options)}");
         Console.WriteLine($"HTTP: {options.HttpBind?.ToString() ?? "off"}");
         Console.WriteLine($"metadata voters: {string.Join(',', options.MetadataVoters)}");
         Console.WriteLine($"ACLs: {(options.Authorization.IsEnabled ? "on" : "off")}");

@@ -20,6 +20,22 @@ internal sealed class SecurityOptions
 
     public string? BootstrapPasswordFile { get; init; }
 
+    public string[] PeerSecrets { get; init; } = [];
+
+    public string? PeerSecretFile { get; init; }
+
+    public bool PeerSecretMigration { get; init; }
+
+    public bool HasPeerSecret => PeerSecrets.Length > 0 || PeerSecretFile is not null;
+
+    public bool RequiresPeerSecret => HasPeerSecret && !PeerSecretMigration;
+
+    public bool RequiresPeerTls => Peers is { AcceptsPlaintext: false };
+
+    /// <summary>Whether plaintext peers are possible and have to be challenged.</summary>
+    public bool ChallengesPeers => !RequiresPeerTls
+        && (HasPeerSecret || RequiresAuthentication || Http is { ClientAuth: ClientAuth.Required });
+
     /// <summary>True if any Kafka listener requires it: HTTP must not be a way around that listener.</summary>
     public bool RequiresAuthentication =>
         Listeners.Values.Any(each => each is { Mechanisms.Count: > 0 } or { Tls.ClientAuth: ClientAuth.Required });

@@ -26,6 +26,9 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
                 + $"or {BootstrapPasswordFile.Key}.");
         }
 
+        if (Text(PeerSecret) is not null && Text(PeerSecretFile) is not null)
+            errors.Add($"{PeerSecret.Key}: set either it or {PeerSecretFile.Key}, not both.");
+
         Dictionary<string, ListenerProtocol> listeners = ReadListeners();
         bool usesTokens = (Text(Issuer) ?? Text(KeysUrl)) is not null
             || listeners.Values.Any(listener => listener.Mechanisms.Contains("OAUTHBEARER"));
@@ -33,6 +36,9 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
         {
             Listeners = listeners,
             Peers = ReadPeers(),
+            PeerSecrets = ParsePeerSecrets(Text(PeerSecret) ?? "") ?? [],
+            PeerSecretFile = Text(PeerSecretFile),
+            PeerSecretMigration = values.Get(PeerSecretMigration),
             Http = values.Get(Https) ? ReadTls(Http, OwnClientAuth(Http)) : null,
             Tokens = usesTokens ? ReadTokens() : null,
             BootstrapUser = Text(BootstrapUser),

@@ -4,6 +4,7 @@ namespace Broker.Server.Configuration.Authentication;
 internal static class SecuritySettings
 {
     public const string ListenerPrefix = "listener.name.";
+    public const string PeerSecretRule = "one or two secrets of at least 16 characters";
 
     public static readonly string[] Protocols = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
@@ -69,6 +70,17 @@ internal static class SecuritySettings
     public static readonly Setting<bool> PeerMigration = SettingKind.Flag(
         "peer.ssl.migration", false, "Accept both TLS and plaintext from brokers, while a cluster is being secured.");
 
+    public static readonly Setting<string> PeerSecret = new(
+        "peer.secret", "", $"{PeerSecretRule}, separated by a comma, or empty",
+        "Brokers without mutual TLS must prove that they share one of these secrets.",
+        text => text.Length == 0 || ParsePeerSecrets(text) is not null ? text : null);
+
+    public static readonly Setting<string> PeerSecretFile = Text(
+        "peer.secret.file", "a path", "A file with the peer secrets, one per line. Changes apply without a restart.");
+
+    public static readonly Setting<bool> PeerSecretMigration = SettingKind.Flag(
+        "peer.secret.migration", false, "Accept known brokers without the secret, while a cluster is being secured.");
+
     public static readonly Setting<string> HostNameCheck = new(
         "ssl.endpoint.identification.algorithm", "https", "https, or empty",
         "Empty: do not check the host name in another broker's certificate.",
@@ -121,7 +133,8 @@ internal static class SecuritySettings
 
     public static IReadOnlyList<SettingDefinition> All { get; } =
     [
-        ProtocolMap, .. PerListener, PeerProtocol, PeerSubjects, PeerMigration, HostNameCheck, Https,
+        ProtocolMap, .. PerListener, PeerProtocol, PeerSubjects, PeerMigration,
+        PeerSecret, PeerSecretFile, PeerSecretMigration, HostNameCheck, Https,
         BootstrapUser, BootstrapPassword, BootstrapPasswordFile,
         Issuer, Audience, KeysUrl, KeysRefresh, ClockSkew, SubjectClaim, RolesClaim,
     ];
@@ -133,6 +146,13 @@ internal static class SecuritySettings
         return Array.Find(PerListener, each => rest.EndsWith("." + each.Key, StringComparison.Ordinal)) is { } setting
             ? (rest[..^(setting.Key.Length + 1)], setting)
             : null;
+    }
+
+    /// <summary>Null unless the text follows <see cref="PeerSecretRule"/>.</summary>
+    public static string[]? ParsePeerSecrets(string text)
+    {
+        string[] all = text.Split([',', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return all.Length is 1 or 2 && all.All(secret => secret.Length >= 16) ? all : null;
     }
 
     public static bool IsWebUrl(string? text) =>

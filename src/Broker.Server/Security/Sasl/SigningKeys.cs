@@ -15,10 +15,13 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
+    private readonly long _created = time.GetTimestamp();
     private IList<SecurityKey> _keys = [];
     private Task _refresh = Task.CompletedTask;
-    private DateTimeOffset _attemptedAt;
-    private DateTimeOffset _loadedAt;
+    private TimeSpan _attemptedAt = -MinInterval;
+    private TimeSpan _loadedAt;
+
+    private TimeSpan Now => time.GetElapsedTime(_created);
 
     /// <summary>The current keys, refreshed first if they are stale or lack this id.</summary>
     public async Task<IList<SecurityKey>> GetAsync(string? keyId)
@@ -27,7 +30,7 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
         lock (_gate)
         {
             bool isKnown = _keys.Any(key => string.IsNullOrEmpty(keyId) || key.KeyId == keyId);
-            if (isKnown && time.GetUtcNow() - _loadedAt < options.KeysRefresh)
+            if (isKnown && Now - _loadedAt < options.KeysRefresh)
                 return _keys;
 
             refresh = _refresh.IsCompleted ? _refresh = RefreshAsync() : _refresh;
@@ -44,7 +47,7 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
 
     private async Task RefreshAsync()
     {
-        if (time.GetUtcNow() - _attemptedAt < MinInterval)
+        if (Now - _attemptedAt < MinInterval)
             await Task.Delay(MinInterval, time);
 
         IList<SecurityKey>? keys = null;
@@ -59,7 +62,7 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
 
         lock (_gate)
         {
-            _attemptedAt = time.GetUtcNow();
+            _attemptedAt = Now;
             if (keys is not null)
                 (_keys, _loadedAt) = (keys, _attemptedAt);
         }

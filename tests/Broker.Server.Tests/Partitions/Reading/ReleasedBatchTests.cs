@@ -68,6 +68,35 @@ public sealed class ReleasedBatchTests : IDisposable
     }
 
     [Fact]
+    public void A_file_time_from_a_slow_system_clock_does_not_shorten_retention()
+    {
+        string directory = Directory.CreateTempSubdirectory().FullName;
+        using var disk = new PosixFileSystem();
+        using var files = new OpenFiles(disk);
+        LogResources resources = _resources with { FileSystem = disk, OpenFiles = files };
+        try
+        {
+            _time.SetUtcNow(TimeProvider.System.GetUtcNow().AddDays(30));
+            OpenOnDisk();
+            Append(-1);
+            _time.Advance(TimeSpan.FromDays(3));
+            Append(-1);
+            OpenOnDisk();
+            Assert.False(IsExpired());
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+
+        void OpenOnDisk()
+        {
+            _log.Dispose();
+            _log = PartitionLog.Open(resources, directory, ScriptedGroup.Id, Life, LogOptions.Default);
+        }
+    }
+
+    [Fact]
     public void A_future_timestamp_expires_by_append_time()
     {
         Append(Now + (3650 * Day));

@@ -1,0 +1,140 @@
+using System.Buffers.Binary;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Monitoring;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Node;
+
+/// <summary>
+/// Reads the other brokers' clocks and updates the <see cref="ClusterClock"/>. A response holds two little-endian UTC
+/// tick counts: the system clock, and the cluster time or -1 if no majority has confirmed it.
+/// </summary>
+internal sealed class ClockSync : IPeerObserver
+{
+    private const int ResponseBytes = 2 * sizeof(long);
+    private static readonly PeerMethod Method = new(200);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly ClusterClock _clock;
+    private readonly PeerMesh _mesh;
+    private readonly BrokerOptions _options;
+    private readonly ClockMonitor _monitor;
+    private readonly ClockAgreement _agreement;
+    private readonly Pulse _connected = new();
+    private readonly TaskCompletionSource _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isAgreed;
+
+    /// <summary>Call before the mesh starts: peers take an unknown method for an older release.</summary>
+    public ClockSync(ClusterClock clock, PeerMesh mesh, BrokerOptions options, ClockMonitor monitor)
+    {
+        (_clock, _mesh, _options, _monitor) = (clock, mesh, options, monitor);
+        _agreement = new ClockAgreement(options.ClockStepDelay);
+        mesh.Handle(Method, (_, _, _) => new(Respond()));
+        mesh.Observe(this);
+    }
+
+    /// <summary>Completes once the clock may be used for stored timestamps. The image must be current.</summary>
+    public async Task StartAsync(IMetadataLog log, NodeWork work, CancellationToken stop)
+    {
+        work.Add(cancellation => RunAsync(log, cancellation));
+        while (!await _known.Task.WithinAsync(TimeSpan.FromSeconds(10), _clock, stop))
+            _monitor.LogWaiting();
+    }
+
+    void IPeerObserver.SessionUp(PeerIdentity peer) => _connected.Fire();
+
+    void IPeerObserver.SessionDown(PeerIdentity peer)
+    {
+    }
+
+    void IPeerObserver.ProcessGone(BrokerId broker, ProcessIncarnation process)
+    {
+    }
+
+    private async Task RunAsync(IMetadataLog log, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            Task connected = _connected.Next;
+            await CompareAsync(PeersOf(log), cancellation);
+            await connected.WithinAsync(Interval, _clock, cancellation);
+
+            // Releases the continuation of a wait that timed out.
+            _connected.Fire();
+        }
+    }
+
+    // Voters count even while they are down, or the first broker of a cold start would be a majority by itself.
+    private BrokerId[] PeersOf(IMetadataLog log) =>
+    [
+        .. log.Image.Brokers.Values.Where(broker => broker.IsAlive || _mesh.SessionWith(broker.Id) is not null)
+            .Select(broker => broker.Id)
+            .Union((log as IMetadataVoters)?.Voters ?? _options.MetadataVoters.Select(voter => voter.Id))
+            .Where(id => id != _options.Id).Order(),
+    ];
+
+    private async Task CompareAsync(BrokerId[] peers, CancellationToken cancellation)
+    {
+        TimeSpan began = _clock.Uptime;
+        ClockOffset own = _clock.OffsetOf(_clock.SystemNow, began);
+        Task<ClockReading?>[] calls = [.. peers.Select(peer => ReadAsync(peer, cancellation))];
+        List<ClockReading> readings = [];
+        foreach (Task<ClockReading?> call in calls)
+        {
+            if (await call is { } reading)
+                readings.Add(reading);
+        }
+
+        _agreement.Update(began, own, readings, peers.Length + 1);
+        _clock.Update(_agreement.Offset, began);
+        _isAgreed = _agreement.IsAgreed;
+        if (!_agreement.IsKnown)
+            return;
+
+        _monitor.Update(own.AheadOf(_agreement.Offset), _agreement.Offset.Width);
+        _known.TrySetResult();
+    }
+
+    private async Task<ClockReading?> ReadAsync(BrokerId peer, CancellationToken cancellation)
+    {
+        TimeSpan sent = _clock.Uptime;
+        PeerReply reply = await _mesh.CallAsync(peer, Method, default, CallTimeout, cancellation);
+        if (reply.Status == PeerCallStatus.UnknownMethod)
+            return await ReadOlderReleaseAsync(peer, cancellation);
+
+        return reply is { IsOk: true, Body.Length: >= ResponseBytes } ? new(Decode(0), Decode(sizeof(long))) : null;
+
+        ClockOffset? Decode(int position) =>
+            BinaryPrimitives.ReadInt64LittleEndian(reply.Body.Span[position..]) is >= 0 and long ticks
+            && ticks <= DateTimeOffset.MaxValue.UtcTicks
+                ? _clock.OffsetOf(new DateTimeOffset(ticks, TimeSpan.Zero), sent)
+                : null;
+    }
+
+    // The last traffic sample ends less than one sampling interval before the peer's time.
+    private async Task<ClockReading?> ReadOlderReleaseAsync(BrokerId peer, CancellationToken cancellation)
+    {
+        TimeSpan since = _clock.Uptime - TimeSpan.FromMilliseconds(TrafficHistory.IntervalMs);
+        PeerReply reply = await _mesh.CallAsync(peer, BrokerReports.UsageMethod, default, CallTimeout, cancellation);
+        if (reply.Status == PeerCallStatus.UnknownMethod)
+            return new ClockReading(SystemClock: null);
+
+        return reply.IsOk && BrokerReports.DecodeUsage(reply.Body.Span) is { Traffic: [.., { } last] }
+            ? new ClockReading(_clock.OffsetOf(DateTimeOffset.FromUnixTimeMilliseconds(last.Time), since))
+            : null;
+    }
+
+    private byte[] Respond()
+    {
+        byte[] response = new byte[ResponseBytes];
+        long agreed = _isAgreed ? _clock.GetUtcNow().UtcTicks : -1;
+        BinaryPrimitives.WriteInt64LittleEndian(response, _clock.SystemNow.UtcTicks);
+        BinaryPrimitives.WriteInt64LittleEndian(response.AsSpan(sizeof(long)), agreed);
+        return response;
+    }
+}

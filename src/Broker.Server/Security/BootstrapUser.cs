@@ -1,0 +1,26 @@
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Authentication;
+
+namespace Broker.Server.Security;
+
+internal static class BootstrapUser
+{
+    /// <summary>The configured first user, if there is one.</summary>
+    /// <exception cref="ConfigurationException">The password file is unreadable or empty.</exception>
+    public static (string User, string Password)? Read(SecurityOptions options)
+    {
+        if (options.BootstrapUser is not { } user)
+            return null;
+
+        try
+        {
+            string password = options.BootstrapPassword
+                ?? File.ReadAllText(options.BootstrapPasswordFile!).TrimEnd('\r', '\n');
+            return password.Length > 0 ? (user, password) : throw new IOException("The file is empty.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new ConfigurationException([$"{SecuritySettings.BootstrapPasswordFile.Key}: {e.Message}"]);
+        }
+    }
+}
