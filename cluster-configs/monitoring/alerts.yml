@@ -152,3 +152,27 @@ groups:
         annotations:
           summary: "A TLS certificate of broker {{ $labels.broker }} expires within 14 days"
           description: Replace the keystore file.
+
+      - alert: ClockSkew
+        expr: abs(broker_clock_skew_seconds) + broker_clock_uncertainty_seconds >= 3
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of broker {{ $labels.broker }} disagrees with the other brokers' or has jumped"
+          description: Check NTP. See clock_skew in docs/runbooks.md.
+
+      - alert: PeerPortOpen
+        expr: broker_peer_port_open == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} does not require other brokers to authenticate"
+          description: Set peer.secret or use TLS between brokers. See peer_port_open in docs/runbooks.md.
+
+      - alert: PeerAuthenticationFailures
+        expr: rate(broker_peer_authentication_failures_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} keeps rejecting a peer without valid credentials"
+          description: Find its address in the broker's log. See peer_port_open in docs/runbooks.md.

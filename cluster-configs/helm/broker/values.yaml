@@ -17,6 +17,9 @@ security:
   tlsSecret: ""
   # A secret whose key "password" is the initial password of the user admin. Empty: RELEASE-admin.
   adminSecret: ""
+  # A secret whose key "secret" authenticates brokers to each other. Set it if you turn off TLS between brokers, with
+  # enabled: false or in config.
+  peerSecret: ""
 
 # Broker settings with dotted keys, such as log.retention.hours: 72. They override the chart's.
 config: {}

@@ -33,6 +33,9 @@ sasl.bootstrap.password.file: /etc/broker/admin.password
 authorizer.class.name: StandardAuthorizer
 super.users: User:admin
 {{- end }}
+{{- if .Values.security.peerSecret }}
+peer.secret.file: /etc/broker/peer.secret
+{{- end }}
 {{- end }}
 
 {{- define "broker.config" -}}

@@ -108,6 +108,11 @@ spec:
                   name: {{ .Values.security.adminSecret | default (print .Release.Name "-admin") }}
                   items: [{ key: password, path: admin.password }]
               {{- end }}
+              {{- with .Values.security.peerSecret }}
+              - secret:
+                  name: {{ . }}
+                  items: [{ key: secret, path: peer.secret }]
+              {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
