@@ -18,6 +18,8 @@ internal sealed class ClusterView(
 {
     public BrokerId Self => self;
 
+    public FormerLeaders FormerLeaders { get; } = new();
+
     public ClusterImage Image => watch.Image;
 
     public BrokerId Controller
@@ -37,13 +39,16 @@ internal sealed class ClusterView(
     {
         PartitionImage image = topic.Partitions[partition];
         var known = new LeaderView(image.Leader, image.Term);
-        if (ownReplica(new PartitionId(topic.Id, partition)) is { } own
+        var id = new PartitionId(topic.Id, partition);
+        if (ownReplica(id) is { } own
             && (own.Epoch > known.Epoch || (own.Epoch == known.Epoch && known.Leader == BrokerId.None)))
         {
             known = own;
         }
 
-        return IsAlive(known.Leader) ? known : known with { Leader = BrokerId.None };
+        return IsAlive(known.Leader) && !FormerLeaders.Contains(known.Leader, id, known.Epoch)
+            ? known
+            : known with { Leader = BrokerId.None };
     }
 
     public LeaderView ReaderOf(TopicImage topic, int partition)

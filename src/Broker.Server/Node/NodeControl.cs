@@ -52,6 +52,9 @@ internal sealed class NodeControl
         peers.Gone.Lost += Settling.Lost;
         View = new ClusterView(
             identity.Broker, Watch, peers.Gone, peers.Silent, Settling, id => hosted()?.Find(id)?.Leader);
+        Announcer = new FormerLeaderAnnouncer(
+            peers.Mesh, Watch, View.FormerLeaders, id => hosted()?.Find(id)?.Leader, time);
+        Watch.Changed += Announcer.Changed;
         Reporter = new LeadershipReporter(id => ReportOf(hosted()?.Find(id))) { Led = () => hosted()?.Led() ?? [] };
         Watch.LeaderTold += (partition, leader) => Reporter.Told(partition, leader == identity.Broker);
         Lifecycle = new BrokerLifecycle(
@@ -77,12 +80,15 @@ internal sealed class NodeControl
 
     public LeadershipReporter Reporter { get; }
 
+    public FormerLeaderAnnouncer Announcer { get; }
+
     public BrokerLifecycle Lifecycle { get; }
 
     /// <summary>The own replica of a partition has changed its role, its leader or its replicas in sync.</summary>
     public void StatusChanged(PartitionId partition)
     {
         Reporter.Changed(partition);
+        Announcer.Changed();
         Settling.Changed();
     }
 
