@@ -29,6 +29,7 @@ RootCommand root = new(
         new AddPartitionsCommand(),
         new DeleteTopicCommand(),
         new DeleteRecordsCommand(),
+        new AcceptStateLossCommand(),
     },
     new ProduceCommand(),
     new ConsumeCommand(),

@@ -225,6 +225,16 @@ public sealed partial class RaftCore
         _role.Persisted();
     }
 
+    /// <summary>
+    /// Another replica knows this entry to be committed. If the log has it, all entries up to it match that replica's
+    /// (3.5) and are committed too. Ignored while a leader is known, which reports the commit index itself.
+    /// </summary>
+    public void LearnCommitted(LogIndex index, Term term)
+    {
+        if (Leader == BrokerId.None && index <= PersistedIndex && Log.TermOf(index) == term)
+            CommitTo(index);
+    }
+
     /// <summary>Term and vote are durable.</summary>
     public void HardStatePersisted(HardState hard)
     {

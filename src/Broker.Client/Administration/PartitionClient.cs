@@ -10,6 +10,9 @@ namespace Broker.Client.Administration;
 /// <summary>Looks up the offsets of partitions and elects their leaders. Thread-safe.</summary>
 public sealed class PartitionClient
 {
+    private const sbyte PreferredElection = 0;
+    private const sbyte UncleanElection = 1;
+
     private readonly AdminClient _admin;
     private readonly Func<Isolation, OffsetLookup> _lookup;
 
@@ -38,10 +41,23 @@ public sealed class PartitionClient
     /// <summary>Moves leadership to the first replica of the given partitions, or of all for null.</summary>
     /// <returns>The partitions whose leader changed.</returns>
     /// <exception cref="RequestException">An election failed. The others were still attempted.</exception>
-    public async Task<IReadOnlyList<TopicPartition>> ElectPreferredLeadersAsync(
-        IEnumerable<TopicPartition>? partitions = null, CancellationToken token = default)
+    public Task<IReadOnlyList<TopicPartition>> ElectPreferredLeadersAsync(
+        IEnumerable<TopicPartition>? partitions = null, CancellationToken token = default) =>
+        ElectAsync(partitions, PreferredElection, token);
+
+    /// <summary>
+    /// Brings a partition online whose checkpoint is lost on every reachable replica. Its records stay, but queue
+    /// positions and the sequence numbers of idle producers may be lost for good.
+    /// </summary>
+    /// <returns>False if the partition already had a leader, and nothing changed.</returns>
+    /// <exception cref="RequestException">The partition does not exist, or is offline for another reason.</exception>
+    public async Task<bool> AcceptStateLossAsync(TopicPartition partition, CancellationToken token = default) =>
+        (await ElectAsync([partition], UncleanElection, token).ConfigureAwait(false)).Count > 0;
+
+    private async Task<IReadOnlyList<TopicPartition>> ElectAsync(
+        IEnumerable<TopicPartition>? partitions, sbyte type, CancellationToken token)
     {
-        ElectLeadersRequest request = new() { TimeoutMs = _admin.TimeoutMs };
+        ElectLeadersRequest request = new() { TimeoutMs = _admin.TimeoutMs, ElectionType = type };
         if (partitions is null)
             request.TopicPartitions = null;
         foreach (var byTopic in (partitions ?? []).Distinct().GroupBy(each => each.Topic, each => each.Partition))

@@ -19,6 +19,7 @@ internal sealed class CompactionLane : IDisposable
     private readonly LaneServices _services;
     private readonly ILogger _log;
     private readonly TimeSpan _interval;
+    private readonly TimeSpan _shortInterval;
     private readonly CatchUpPace _pace;
     private readonly ILoop _loop;
     private readonly ITimer _wake;
@@ -29,6 +30,8 @@ internal sealed class CompactionLane : IDisposable
 
     private long _restedAt;
     private bool _rests = true;
+    private bool _trimsSoon;
+    private bool _hasFailed;
     private volatile Task<LogIndex>? _asked;
     private Replica? _chosen;
     private CompactionPass? _pass;
@@ -42,6 +45,7 @@ internal sealed class CompactionLane : IDisposable
         _services = services;
         _log = log;
         _interval = options.CompactionInterval;
+        _shortInterval = _interval < options.FullDiskRetry ? _interval : options.FullDiskRetry;
         _pace = new CatchUpPace(options.CompactionBytesPerSecond, services.Time);
         _restedAt = services.Time.GetTimestamp();
         _loop = scheduler.CreateLoop("compaction", LoopKind.Disk, Round);
@@ -50,6 +54,9 @@ internal sealed class CompactionLane : IDisposable
 
     /// <summary>Any thread.</summary>
     public void Pace(long bytesPerSecond) => _pace.BytesPerSecond = bytesPerSecond;
+
+    /// <summary>Any thread. The disk has filled up, which shortens the current rest.</summary>
+    public void Wake() => _loop.Signal();
 
     public void Dispose()
     {
@@ -82,7 +89,8 @@ internal sealed class CompactionLane : IDisposable
             return asked.IsCompleted ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
         if (!_rests)
             return TimeSpan.Zero;
-        TimeSpan left = _interval - _services.Time.GetElapsedTime(_restedAt);
+        bool isUrgent = (_trimsSoon || _services.Reserve.IsShort) && !_hasFailed;
+        TimeSpan left = (isUrgent ? _shortInterval : _interval) - _services.Time.GetElapsedTime(_restedAt);
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
@@ -99,7 +107,7 @@ internal sealed class CompactionLane : IDisposable
     private void Choose()
     {
         if (_rests)
-            _targets.PrepareIdleLogs();
+            (_trimsSoon, _hasFailed) = (_targets.PrepareIdleLogs(), false);
         _rests = false;
         _chosen = _targets.Dirtiest(_done);
         if (_chosen is { } chosen)
@@ -152,16 +160,21 @@ internal sealed class CompactionLane : IDisposable
 
             _record.Count(step);
             _pace.Spent(Math.Max(step.BytesRead + step.BytesWritten, LeastCost));
-            if (step.BytesWritten > 0 && !_services.Reserve.TryTake(step.BytesWritten, fromReserve: false))
+            if (step.BytesWritten > 0 && !TryTakeSpace(pass, step.BytesWritten))
                 throw new StorageFullException("not enough disk space for the compacted segment");
         }
         catch (StorageException failure) when (failure is not FlushFailedException)
         {
             _log.CompactionFailed(pass.Replica.Id, failure.Message);
             _record.Ended(failed: true);
+            _hasFailed = true;
             Leave(pass);
         }
     }
+
+    private bool TryTakeSpace(CompactionPass pass, long bytes) => pass.IsTrim || pass.Replica.Log.IsCoordinator
+        ? _services.Reserve.TryTakeForProgress(bytes, freesSpace: true)
+        : _services.Reserve.TryTake(bytes, fromReserve: false);
 
     private void End(CompactionPass pass)
     {

@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// A pass over one log. Its loop steps it; files that are ready take their places on the disk loop that writes the log,
 /// and the pass waits for that.
 /// </summary>
-internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompactionPolicy policy, Action wake)
+internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompactionPolicy? policy, Action wake)
     : IDisposable
 {
     private volatile bool _isWaiting;
@@ -15,6 +15,9 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
     public Replica Replica => replica;
 
     public LogCompaction Work => work;
+
+    /// <summary>The pass only removes records before the log start.</summary>
+    public bool IsTrim => policy is null;
 
     /// <summary>Until it wakes its loop.</summary>
     public bool IsWaiting => _isWaiting;
@@ -46,7 +49,7 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
     public void Dispose()
     {
         work.Dispose();
-        policy.Dispose();
+        policy?.Dispose();
     }
 
     private async Task AdoptAsync(CompactedSegment ready)

@@ -5,32 +5,47 @@ namespace Broker.Replication;
 
 /// <summary>Finds the log that gains most by being compacted, and begins a pass over it.</summary>
 internal sealed class CompactionTargets(
-    Func<IReadOnlyList<Replica>> replicas, ICompactedLogs logs, CleanPoints points)
+    Func<IReadOnlyList<Replica>> replicas, ICompactedLogs logs, CleanPoints points, DiskReserve reserve)
 {
     /// <summary>
     /// Compaction needs a closed segment that a checkpoint covers. Writes bring about both; this does so for idle logs.
     /// </summary>
-    public void PrepareIdleLogs()
+    /// <returns>Whether a log can be trimmed as soon as its checkpoint is written.</returns>
+    public bool PrepareIdleLogs()
     {
+        bool trimsSoon = false;
         foreach (Replica replica in replicas())
         {
-            if (logs.TermsOf(replica.Id) is not { } terms)
-                continue;
-            if (replica.Log.HasUncoveredSegment(replica.CommitIndex))
+            CompactionTerms? terms = TermsOf(replica);
+            bool trims = NeedsTrim(replica);
+            if ((trims || terms is not null) && replica.Log.HasUncoveredSegment(replica.CommitIndex))
+            {
                 replica.Tell(owner => owner.CheckpointForCompaction());
-            if (replica.Status.IsLeaderReady && replica.Log.HasDirtyRecordsSince(terms.OverdueBefore, active: true))
+                trimsSoon |= trims;
+            }
+
+            if (terms is not null && replica.Status.IsLeaderReady
+                && replica.Log.HasDirtyRecordsSince(terms.OverdueBefore, active: true))
+            {
                 replica.Tell(owner => owner.RollAgedSegments());
+            }
         }
+
+        return trimsSoon;
     }
 
-    /// <summary>The dirtiest log, by its own commit index; null if none is dirty enough.</summary>
+    /// <summary>A log to trim, or else the dirtiest by its own commit index; null if none is due.</summary>
     public Replica? Dirtiest(IReadOnlySet<PartitionId> but)
     {
         Replica? dirtiest = null;
         double most = 0;
         foreach (Replica replica in replicas())
         {
-            if (but.Contains(replica.Id) || logs.TermsOf(replica.Id) is not { } terms)
+            if (but.Contains(replica.Id))
+                continue;
+            if (NeedsTrim(replica))
+                return replica;
+            if (TermsOf(replica) is not { } terms)
                 continue;
             double ratio = replica.Log.NeedOfCompaction(replica.CommitIndex, terms.OlderThan, terms.Before).Ratio;
             if (ratio > most && IsDue(replica, terms, ratio))
@@ -46,9 +61,11 @@ internal sealed class CompactionTargets(
     /// <summary>Null: up to the clean point there is not enough to do, or the topic is compacted no longer.</summary>
     public CompactionPass? Begin(Replica replica, LogIndex cleanPoint, Action wake)
     {
-        if (logs.TermsOf(replica.Id) is not { } terms)
-            return null;
         LogIndex notAbove = LogIndex.Min(cleanPoint, replica.CommitIndex);
+        if (NeedsTrim(replica) && replica.Log.BeginTrim(notAbove) is { } trim)
+            return new CompactionPass(replica, trim, null, wake);
+        if (TermsOf(replica) is not { } terms)
+            return null;
         CompactionNeed need = replica.Log.NeedOfCompaction(notAbove, terms.OlderThan, terms.Before);
         if (need.DirtyBytes == 0 || !IsDue(replica, terms, need.Ratio))
             return null;
@@ -58,6 +75,23 @@ internal sealed class CompactionTargets(
             return new CompactionPass(replica, work, policy, wake);
         policy.Dispose();
         return null;
+    }
+
+    // On a full disk, the reserve is only for the passes that are certain to return it.
+    private CompactionTerms? TermsOf(Replica replica) =>
+        reserve.IsShort && !replica.Log.IsCoordinator ? null : logs.TermsOf(replica.Id);
+
+    private bool NeedsTrim(Replica replica)
+    {
+        try
+        {
+            return logs.AllowsTrimming && !replica.Owner.Unflushed.IsRelaxed && replica.Log.NeedsTrim();
+        }
+        catch (StorageException failure) when (failure is not FlushFailedException)
+        {
+            // The segment is unreadable, which reads and the scrub report.
+            return false;
+        }
     }
 
     private static bool IsDue(Replica replica, CompactionTerms terms, double ratio) =>

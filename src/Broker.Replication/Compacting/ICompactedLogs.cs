@@ -7,4 +7,7 @@ public interface ICompactedLogs
 {
     /// <summary>Null: it is not, or not now.</summary>
     CompactionTerms? TermsOf(PartitionId id);
+
+    /// <summary>Whether every broker can read the compacted segment that removing deleted records leaves.</summary>
+    bool AllowsTrimming => false;
 }

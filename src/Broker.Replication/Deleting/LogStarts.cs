@@ -1,7 +1,6 @@
 using Broker.Model;
 using Broker.Raft;
 using Broker.Storage;
-using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
@@ -12,8 +11,15 @@ namespace Broker.Replication;
 /// begins anew when it can. What clients wish gone is hidden from them at once, whoever lacks it; its files go by and
 /// by, as retention finds that all have them. OWNER only.
 /// </summary>
-internal sealed class LogStarts(GroupOwner owner, RaftCore core, int patienceTicks, ILogger log)
+internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext context)
 {
+    /// <summary>How long a stalled member delays deletion and compaction while the group is out of space.</summary>
+    private static readonly TimeSpan FullDiskDelay = TimeSpan.FromSeconds(5);
+
+    private bool _isFetching;
+
+    private bool IsUrgent => context.Reserve.IsKept && owner.Room.RefusesRecords;
+
     /// <summary>Where the log begins for clients: committed, and applied here.</summary>
     public Offset Now => owner.Log.Log.LogStartOffset;
 
@@ -23,7 +29,8 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, int patienceTic
     /// group is relaxed, and what is committed may go back.
     /// </summary>
     public LogIndex CleanPoint => core.IsLeaderReady && !owner.Unflushed.IsRelaxed
-        ? LogIndex.Min(LowestMatch(static progress => progress.HeardAt, out _), owner.Log.Applied)
+        ? LogIndex.Min(
+            IsUrgent ? HeldUpTo(out _) : LowestMatch(static progress => progress.HeardAt, out _), owner.Log.Applied)
         : LogIndex.Zero;
 
     public void Retain(long olderThan, long maxBytes, Offset? keepFrom = null)
@@ -70,10 +77,29 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, int patienceTic
         return null;
     }
 
+    /// <summary>A full follower cannot reach the entry that would free its disk, so it asks the leader.</summary>
+    public void FetchIfBlocked()
+    {
+        if (_isFetching || !owner.Room.IsBlocked || core.Leader == BrokerId.None || core.Leader == core.Self)
+            return;
+
+        _isFetching = true;
+        _ = context.Lookups.FetchLogStartAsync(owner, core.Leader);
+    }
+
+    /// <summary>Applies the leader's log start, as far as this replica has applied the log.</summary>
+    public void Fetched(LogIndex index, Offset offset)
+    {
+        _isFetching = false;
+        owner.Log.MoveLogStart(
+            LogIndex.Min(index, LogIndex.Min(owner.Log.Applied, core.PersistedIndex) + 1),
+            Offset.Max(Now, Offset.Min(offset, owner.Log.HighWatermark)));
+    }
+
     private void Hold(BrokerId holder, LogIndex heldAt, Epoch? wanted)
     {
         if (holder != BrokerId.None && holder != owner.Replica.LogStartHolder)
-            log.LogStartHeld(owner.Id, holder, heldAt, wanted!.Value.FirstIndex);
+            context.Log.LogStartHeld(owner.Id, holder, heldAt, wanted!.Value.FirstIndex);
         owner.Replica.PublishLogStartHolder(holder);
     }
 
@@ -82,12 +108,14 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, int patienceTic
     /// <summary>Of all whose last sign, of whichever kind, is not older than the patience with them.</summary>
     private LogIndex LowestMatch(Func<ReplicaProgress, long> signOf, out BrokerId holder)
     {
+        TimeSpan delay = context.Options.RebuildDelay;
+        int timeoutTicks = context.Options.InTicks(IsUrgent && FullDiskDelay < delay ? FullDiskDelay : delay);
         LogIndex lowest = core.PersistedIndex;
         holder = core.Self;
         foreach (BrokerId member in core.Configuration.Members)
         {
             if (core.Progress(member) is not { } progress || progress.Match >= lowest
-                || core.Now - signOf(progress) > patienceTicks)
+                || core.Now - signOf(progress) > timeoutTicks)
                 continue;
 
             lowest = progress.Match;

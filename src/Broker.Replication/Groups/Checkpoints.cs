@@ -70,14 +70,14 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
     }
 
     /// <summary>
-    /// What a replica begins anew from; null where this one does not lead. A leader that is not ready gives it too: it
-    /// may need that very replica to commit the first entry of its term, and all that it gives is committed.
+    /// A snapshot of the applied state, or null if this replica has no complete one. A leader that is not ready serves
+    /// it too: it may need that very replica to commit the first entry of its term.
     /// </summary>
     public LogBase? Base(RaftCore core)
     {
         PartitionLog log = owner.Log.Log;
         LogIndex index = owner.Log.Applied;
-        if (core.Role != RaftRole.Leader || log.TermOf(index) is not { } term || index < log.SendableIndex - 1)
+        if (owner.LostState.IsLost || log.TermOf(index) is not { } term || index < log.SendableIndex - 1)
             return null;
 
         var checkpoint = new LogCheckpoint(index, term, StateOf(core).WrittenMemory);

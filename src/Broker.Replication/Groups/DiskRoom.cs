@@ -4,24 +4,41 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-// While a group's disk is full, nothing is proposed, and:
+// While a group's disk is full, no records are proposed, and:
 //   a leader that knows of a follower with room steps down in its favour; one that knows of none stays, for its
 //     readers' sake
 //   a follower does not campaign, so that one with room leads; once there has been no leader for so long that there
 //     can be none with room, it does: the reserve has room for the entry that begins its term
+// A leader that has no majority without its full followers refuses records too, and reports itself as full. They then
+// store the records in flight from their reserve, so that deletions and acknowledgements can commit after them.
 
 /// <summary>
 /// Whether a group's disk refuses appends, and who may lead it then. Legal transitions: roomy → full when a round wrote
 /// less than it had or the broker's disk ran short; full → roomy when neither is so any more. OWNER only.
 /// </summary>
-internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTime leaderless)
+internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTime leaderless, PeerBeats beats)
 {
     private readonly List<BrokerId> _fullPeers = [];
     private readonly List<BrokerId> _roomyPeers = [];
     private bool _refusedWrite;
     private bool _mustNotLead;
+    private bool _needsFullFollower;
 
     public bool IsFull { get; private set; }
+
+    public bool RefusesRecords => IsFull || (_needsFullFollower && core.Role == RaftRole.Leader);
+
+    /// <summary>The share of the reserve for consumers' progress is used up.</summary>
+    public bool IsExhausted => reserve.IsExhausted;
+
+    /// <summary>False also if writes fail for another reason than the reserve's limit.</summary>
+    public bool AdmitsProgress => reserve.IsKept && !reserve.IsExhausted && (reserve.IsShort || !_refusedWrite);
+
+    /// <summary>Entries are waiting for disk space.</summary>
+    public bool IsBlocked => _refusedWrite && reserve.IsShort;
+
+    /// <summary>Any thread, approximate.</summary>
+    public bool HasFullMember { get; private set; }
 
     /// <summary>Nobody takes on more records, so those in hand may use what is kept for other entries.</summary>
     public bool MayUseReserve => IsFull
@@ -34,8 +51,11 @@ internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTim
     {
         (List<BrokerId> now, List<BrokerId> before) = isFull ? (_fullPeers, _roomyPeers) : (_roomyPeers, _fullPeers);
         before.Remove(peer);
-        if (!now.Contains(peer))
-            now.Add(peer);
+        if (now.Contains(peer))
+            return;
+
+        now.Add(peer);
+        CheckFollowers();
     }
 
     /// <summary>
@@ -72,6 +92,7 @@ internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTim
     {
         bool was = IsFull;
         IsFull = _refusedWrite || reserve.IsShort;
+        CheckFollowers();
         bool mustNotLead = IsFull
             && (core.Role == RaftRole.Leader ? SomebodyElseCould() : !leaderless.IsLong);
         if (mustNotLead != _mustNotLead)
@@ -84,6 +105,15 @@ internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTim
         }
 
         return IsFull != was;
+    }
+
+    private void CheckFollowers()
+    {
+        bool hasFullFollower = core.Role == RaftRole.Leader && _fullPeers.Count > 0
+            && _fullPeers.Exists(peer => core.Configuration.IsVoter(peer) && beats.IsHeard(peer));
+        HasFullMember = IsFull || hasFullFollower;
+        _needsFullFollower = hasFullFollower && reserve.IsKept
+            && !core.Configuration.IsAgreed(voter => voter == core.Self || (HasRoom(voter) && beats.IsHeard(voter)));
     }
 
     private bool HasRoom(BrokerId peer) => !_fullPeers.Contains(peer);

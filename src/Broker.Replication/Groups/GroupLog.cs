@@ -146,14 +146,23 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
     /// How many more bytes of proposals may be appended now. A group with nothing unwritten may overdraw the budget, so
     /// that busy partitions cannot starve it.
     /// </summary>
-    public long ProposalAllowance() =>
-        context.Unwritten.Limit + (_proposed.IsEmpty ? context.Unwritten.Limit / 2 : 0) - context.Unwritten.Used;
+    public long ProposalAllowance()
+    {
+        long limit = Math.Min(context.Unwritten.Limit, context.Reserve.MaxBytesInFlight);
+        return limit + (_proposed.IsEmpty ? limit / 2 : 0) - context.Unwritten.Used;
+    }
 
     /// <summary>Charges the entries up to <paramref name="last"/> to the budget until they are written.</summary>
     public void Proposed(LogIndex last, int bytes)
     {
         context.Unwritten.Take(bytes);
         _proposed.Hold(last, bytes);
+    }
+
+    public void RequestMaintenance()
+    {
+        _isDue = true;
+        _hasPending = true;
     }
 
     public void Written(LogIndex index)
@@ -195,7 +204,8 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
             machine.Truncated(from, next);
     }
 
-    private void MoveLogStart(LogIndex index, Offset offset)
+    /// <summary>Applies a committed log start.</summary>
+    public void MoveLogStart(LogIndex index, Offset offset)
     {
         // Behind a base come entries that were decided before it.
         if (offset <= log.LogStartOffset && index <= log.LogStartIndex)
@@ -203,8 +213,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
 
         log.SetLogStart(index, offset);
         machine.LogStartMoved(offset);
-        _isDue = true;
-        _hasPending = true;
+        RequestMaintenance();
     }
 
     private static CommitMarks.Mark MarkOf(in LogEntry entry)

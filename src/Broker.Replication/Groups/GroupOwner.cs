@@ -48,17 +48,16 @@ internal sealed partial class GroupOwner
         _inSync = new InSyncReplicas(
             _core, context.Options.InTicks(context.Options.LagLimit), 3 * context.Options.Raft.HeartbeatTicks);
         _leaderless = new LeaderlessTime(_core, LeaderlessElections * context.Options.Raft.ElectionTicks);
-        _room = new DiskRoom(_core, context.Reserve, _leaderless);
+        _room = new DiskRoom(_core, context.Reserve, _leaderless, loop.Beats);
         _avoidance = new LeaderAvoidance(_core, context, _room, _leaderless, loop.Random);
         _core.DeclinesLeadership = _avoidance.DeclinesLeadership;
         _proposals = new GroupProposals(_core, Log, replica.Quota, context.Metrics);
-        LogStarts = new LogStarts(
-            this, _core, context.Options.InTicks(context.Options.RebuildDelay), context.Log);
+        LogStarts = new LogStarts(this, _core, context);
         _core.AdmitsAppend = (peer, bytes) =>
             !_inSync.MayThrottle(peer) || context.CatchUp.Quota.TryCharge(Id, context.Self, peer, bytes);
         _checkpoints = new Checkpoints(this, context.Options);
         _beginningAnew = new BeginningAnew(this, _core, context);
-        LostState = new LostState(this, _core, _leaderless, context.Log);
+        LostState = new LostState(this, _core, _beginningAnew, _leaderless, context);
         _uncertainTicks = context.Options.InTicks(context.Options.UncertainLimit);
         _retryTicks = context.Options.InTicks(context.Options.FullDiskRetry);
         _markTicks = context.Options.InTicks(context.Options.MarkInterval);
@@ -84,6 +83,8 @@ internal sealed partial class GroupOwner
     public IReplicaStateMachine Machine { get; }
 
     public RaftCore Core => _core;
+
+    public DiskRoom Room => _room;
 
     public LogStarts LogStarts { get; }
 
@@ -158,10 +159,12 @@ internal sealed partial class GroupOwner
         _sender.Tick(_core);
         _avoidance.Tick();
         if (_room.IsFull && _core.Now % _retryTicks == 0)
+        {
             Lane.Enqueue(this);
+            LogStarts.FetchIfBlocked();
+        }
 
-        if (LostState.Tick() && _core.Now % _retryTicks == 0)
-            _beginningAnew.Ask();
+        LostState.Tick(isRetryDue: _core.Now % _retryTicks == 0);
         _checkpoints.Tick(_core);
         if (_core.Now % _markTicks == 0)
             RecordCommit();
@@ -185,7 +188,7 @@ internal sealed partial class GroupOwner
         _reads.Begin(_core);
         do
         {
-            _proposals.Append(_room.IsFull, _inSync.Count);
+            _proposals.Append(_room, _inSync.Count);
             if (!_core.HasReady)
                 break;
 
@@ -205,7 +208,31 @@ internal sealed partial class GroupOwner
     public ChangeAnswer Change(Configuration target, Term term) =>
         _stopped || _core.CurrentTerm != term ? ChangeAnswer.NotLeader : _core.ChangeConfiguration(target);
 
-    public LogBase? Base() => _stopped ? null : _checkpoints.Base(_core);
+    public LogBase? Base() => _stopped || _core.Role != RaftRole.Leader ? null : _checkpoints.Base(_core);
+
+    /// <summary>In any role: the state at or after an entry that the caller knows to be committed, or null.</summary>
+    public LogBase? StateFrom(LogIndex committed, Term term)
+    {
+        if (_stopped || _core.IsContradicted)
+            return null;
+
+        // After a crash, the commit index can lag behind the caller's log start, and no leader may exist to raise it.
+        _core.LearnCommitted(committed, term);
+        Settle();
+        return Log.Applied >= LogIndex.Max(committed, Log.KnownUpTo) ? _checkpoints.Base(_core) : null;
+    }
+
+    public void StateFetched(LogCheckpoint? state)
+    {
+        if (!_stopped)
+            LostState.Fetched(state);
+    }
+
+    public void LogStartFetched(LogIndex index, Offset offset)
+    {
+        if (!_stopped)
+            LogStarts.Fetched(index, offset);
+    }
 
     public void BaseCame(in ReceivedBase received)
     {
@@ -256,6 +283,7 @@ internal sealed partial class GroupOwner
             InSync = _inSync.Brokers,
             Abstains = _core.Abstains,
             LacksTail = _core.IsLastResort,
+            LacksState = LostState.IsLost,
             IsDamaged = _isDamaged,
             BeginsAnew = _beginningAnew.IsDone,
             IsStorageFull = _room.IsFull,
@@ -318,9 +346,9 @@ internal sealed partial class GroupOwner
         foreach (RaftMessage message in _ready.Messages)
         {
             if (message.Kind == MessageKind.Append && message.LastIndex > message.PrevIndex)
-                _sender.Send(message, _room.IsFull);
+                _sender.Send(message, _room.RefusesRecords);
             else
-                Loop.Outbox.Add(Id, message, _room.IsFull);
+                Loop.Outbox.Add(Id, message, _room.RefusesRecords);
         }
 
         if (_ready.Commit is { } commit)
@@ -347,6 +375,7 @@ internal sealed partial class GroupOwner
         _inSync.Refresh();
         if (_core.Role == RaftRole.Leader)
         {
+            LostState.Elected();
             _context.Metrics.CountElected();
             _context.Log.Elected(Id, _core.CurrentTerm);
             if (_core.WasElectedByAll)

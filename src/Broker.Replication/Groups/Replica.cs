@@ -45,6 +45,9 @@ public sealed class Replica
     /// <summary>Its group has had nothing to do for a while. It may wake at any moment.</summary>
     public bool IsAsleep => _owner is { IsAsleep: true };
 
+    /// <summary>This replica, or a follower while it leads, is out of disk space.</summary>
+    public bool HasFullMember => _owner is { Room.HasFullMember: true };
+
     internal ProposalQuota Quota { get; }
 
     internal GroupOwner Owner => _owner ?? throw new InvalidOperationException($"{Id} has not started yet.");
@@ -128,6 +131,31 @@ public sealed class Replica
     /// </summary>
     public void RequestCheckpoint() => Tell(owner => owner.TakeCheckpoint());
 
+    /// <summary>
+    /// Lets a replica with <see cref="ReplicaStatus.LacksState"/> win an election in the next 30 seconds, unless a
+    /// reachable member has the state. What the removed part of its log contributed to the state is then lost.
+    /// </summary>
+    public void AcceptStateLoss() => Tell(owner => owner.LostState.AcceptLoss());
+
+    /// <summary>Finishes a deletion that a lagging replica or a restart has delayed. Cheap if there is none.</summary>
+    public void ReclaimDeleted()
+    {
+        if (Status.IsLeaderReady && Log.LogStartOffset > Log.FirstOffset
+            && Log.RetentionCut(-1, -1, CommitIndex)?.FirstIndex > Log.LogStartIndex)
+        {
+            ApplyRetention(-1, -1);
+        }
+
+        if (Log.HasSegmentBelowStart)
+        {
+            Tell(owner =>
+            {
+                owner.Rouse();
+                owner.Log.RequestMaintenance();
+            });
+        }
+    }
+
     /// <summary>The checkpoint on the disk was found damaged: it is written anew.</summary>
     internal void RenewCheckpoint() => Tell(owner => owner.RenewCheckpoint());
 
@@ -141,11 +169,11 @@ public sealed class Replica
         return view.Task.OrCancelledAsync(token);
     }
 
-    /// <summary>Where another replica can begin anew; null where this one does not lead.</summary>
-    internal async Task<LogBase?> BaseAsync(CancellationToken token)
+    /// <summary>Takes a snapshot on the owner. Null if there is none, or the log is not flushed that far.</summary>
+    internal async Task<LogBase?> BaseAsync(Func<GroupOwner, LogBase?> take, CancellationToken token)
     {
         var begin = new TaskCompletionSource<LogBase?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Tell(owner => begin.TrySetResult(owner.Base()));
+        Tell(owner => begin.TrySetResult(take(owner)));
         LogBase? found = await begin.Task.OrCancelledAsync(token);
         bool isHeld = found is null || !Owner.Unflushed.IsRelaxed
             || await Owner.Lane.RunAsync(() => Checkpoints.HoldsFlushed(Owner, found.Checkpoint.Index));

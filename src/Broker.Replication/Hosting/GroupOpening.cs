@@ -24,6 +24,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
             environment.Storage, spec.Directory, spec.Id, context.Mesh.Self.Incarnation, spec.Log);
         try
         {
+            log.IsCoordinator = spec.IsCoordinator;
             GroupState known = context.Journal.Get(spec.Id);
             var groupLog = new GroupLog(log, machine, context);
             long replayed = Recover(log, groupLog, machine, known, out LogIndex commit);
@@ -54,7 +55,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
             var owner = new GroupOwner(context, replica, loop, lane, parts);
             replica.Begin(owner);
             if (groupLog.KnownUpTo < log.SendableIndex - 1)
-                owner.LostState.Begin();
+                owner.LostState.Begin(spec.IsCoordinator);
             log.DamageFound = damage => replica.Tell(owner => owner.Quarantine(damage));
             replica.PublishCommit(commit);
             return owner;

@@ -79,6 +79,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             Votes = _votes,
             CatchUp = _catchUp,
             Rebuilds = _rebuilds,
+            Lookups = new ReplicaLookups(mesh, Find, _log),
             Memory = memory,
             Unwritten = new PeerMemory(options.PeerMemoryBytes / 2),
             Reserve = environment.Storage.Reserve,
@@ -116,8 +117,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         if (_options.CompactionInterval > TimeSpan.Zero)
         {
             _compaction = new CompactionLane(
-                new CompactionTargets(() => Replicas, logs, _cleanPoints), _options, _environment.Scheduler, _services,
-                _log);
+                new CompactionTargets(() => Replicas, logs, _cleanPoints, _context.Reserve), _options,
+                _environment.Scheduler, _services, _log);
         }
     }
 
@@ -321,6 +322,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         if (_context.Reserve.IsShort != _wasShort)
         {
             _wasShort = !_wasShort;
+            _compaction?.Wake();
             Tell(ReplicaEvent.Rouse());
         }
 

@@ -37,4 +37,10 @@ public sealed record ReplicaSpec
 
     /// <summary>The metadata lists no other replica, so no leader can end <see cref="Abstains"/>.</summary>
     public bool IsOnlyReplica { get; init; }
+
+    /// <summary>
+    /// The log holds a coordinator's keyed records. They may use the disk reserve, and the compacted log is enough to
+    /// rebuild the state.
+    /// </summary>
+    public bool IsCoordinator { get; init; }
 }

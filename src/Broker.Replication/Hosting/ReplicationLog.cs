@@ -106,13 +106,19 @@ internal static partial class ReplicationLog
     public static partial void ScrubIsSlow(this ILogger log, TimeSpan elapsed, TimeSpan interval);
 
     [LoggerMessage(3130, LogLevel.Error,
-        "{Partition}: no checkpoint covers the entries before {First}; requesting a snapshot from the leader. Until "
-        + "then this replica leads only if no other can")]
+        "{Partition}: the checkpoint for the entries before {First} is missing or corrupt. This replica cannot lead "
+        + "until it has fetched the state from another. If no copy exists, run `broker topic accept-state-loss`")]
     public static partial void StateLost(this ILogger log, PartitionId partition, LogIndex first);
 
+    [LoggerMessage(3185, LogLevel.Information, "{Partition}: fetched the state at entry {Index} from broker {Peer}")]
+    public static partial void StateFetched(this ILogger log, PartitionId partition, BrokerId peer, LogIndex index);
+
+    [LoggerMessage(3186, LogLevel.Warning, "{Partition}: rebuilt the coordinator's state from the compacted log")]
+    public static partial void StateRebuilt(this ILogger log, PartitionId partition);
+
     [LoggerMessage(3131, LogLevel.Error,
-        "{Partition}: leading without the producer state before entry {First}, which no replica could supply. "
-        + "Records are intact, but retries of older batches may create duplicates")]
+        "{Partition}: leading without the state before entry {First}, as an operator accepted. Records are intact, "
+        + "but retries of older batches may create duplicates, and queues need `broker queue reset`")]
     public static partial void GoesOnWithoutState(this ILogger log, PartitionId partition, LogIndex first);
 
     [LoggerMessage(3126, LogLevel.Warning, "{Partition}: failed to read a segment for a new replica: {Reason}")]

@@ -43,6 +43,12 @@ internal sealed class ReplicationMetrics : IDisposable
             "broker.replication.abstaining", "{replica}", "Replicas that are corrupt or not yet re-replicated.",
             () => replicas().Count(replica => replica.Status.Abstains));
         Gauge(
+            "broker.replication.state.lost", "{replica}", "Replicas that cannot lead until their state is restored.",
+            () => replicas().Count(replica => replica.Status.LacksState));
+        Gauge(
+            "broker.replication.storage.full", "{replica}", "Replicas whose disk refuses records.",
+            () => replicas().Count(replica => replica.Status.IsStorageFull));
+        Gauge(
             "broker.replication.log.start.held", "{replica}", "Leaders whose retention is blocked by a replica.",
             () => replicas().Count(replica => replica.LogStartHolder != BrokerId.None));
         Gauge(

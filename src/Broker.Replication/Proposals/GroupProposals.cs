@@ -23,7 +23,7 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
     /// <summary>
     /// Appends what waits, if this replica leads. While it hands over, or has yet to begin its term, they wait.
     /// </summary>
-    public void Append(bool isFull, int inSync)
+    public void Append(DiskRoom room, int inSync)
     {
         if (_waiting.Count == 0)
             return;
@@ -34,17 +34,27 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
             return;
         }
 
-        if (isFull)
-            FailWaiting(ProposalFailure.StorageFull, static proposal => proposal.TakesRoomOfRecords);
+        if (room.RefusesRecords)
+        {
+            FailWaiting(ProposalFailure.StorageFull, room.AdmitsProgress
+                ? static proposal => proposal.TakesRoomOfRecords && !proposal.IsProgress
+                : static proposal => proposal.TakesRoomOfRecords);
+        }
 
         LogIndex before = log.Log.LastIndex;
 
         // Followers can commit without the leader's disk, so only this limit slows producers down to its speed. On a
         // full disk, the proposals that remain are those that help to free space.
-        long allowance = isFull ? long.MaxValue : log.ProposalAllowance();
+        long allowance = room.IsFull ? long.MaxValue : log.ProposalAllowance();
         long appended = 0;
-        while (_waiting.Count > 0 && appended <= allowance && core.BeginProposal() is { } index)
-            appended += Step(_waiting.Dequeue(), index, inSync);
+        for (int left = _waiting.Count; left > 0 && appended <= allowance && core.BeginProposal() is { } index; left--)
+        {
+            Proposal proposal = _waiting.Dequeue();
+            if (proposal.IsProgress && room.IsExhausted)
+                _waiting.Enqueue(proposal);
+            else
+                appended += Step(proposal, index, inSync);
+        }
 
         LogIndex last = log.Log.LastIndex;
         if (last == before)

@@ -18,6 +18,12 @@ public abstract class Proposal
     /// <summary>False: it is appended even where the disk has no room for records.</summary>
     public virtual bool TakesRoomOfRecords => true;
 
+    /// <summary>
+    /// It records a consumer's or transaction's progress, and may use a share of the reserve on a full disk. When that
+    /// is used up, it fails if <see cref="TakesRoomOfRecords"/>, and otherwise waits for disk space.
+    /// </summary>
+    public virtual bool IsProgress => false;
+
     /// <summary>What it occupies in memory; counts against the group's bound until it is answered.</summary>
     public abstract int Bytes { get; }
 

@@ -39,8 +39,7 @@ internal sealed class BeginningAnew(GroupOwner owner, RaftCore core, GroupContex
 
         if (!IsNeeded(begin))
         {
-            _ = WriteAsync(log => log.WriteCheckpoint(
-                begin.Checkpoint.Index, begin.Checkpoint.Term, begin.Checkpoint.State.Span));
+            Store(begin.Checkpoint);
             return;
         }
 
@@ -56,12 +55,25 @@ internal sealed class BeginningAnew(GroupOwner owner, RaftCore core, GroupContex
         _ = WriteAsync(log => log.BeginAnewFrom(begin));
     }
 
+    /// <summary>Replaces the lost checkpoint with another member's state.</summary>
+    public void Restore(LogCheckpoint state)
+    {
+        if (_isUnderWay || !IsMissing(state))
+            return;
+
+        _isUnderWay = true;
+        Store(state);
+    }
+
+    private void Store(LogCheckpoint state) =>
+        _ = WriteAsync(log => log.WriteCheckpoint(state.Index, state.Term, state.State.Span));
+
     private bool IsNeeded(LogBase begin) => core.IsContradicted
         || (begin.Index > core.CommitIndex && owner.Log.Log.TermOf(begin.Index) != begin.Term);
 
     // While what is not committed here differs from what the leader committed, it comes too early.
     private bool IsMissing(LogCheckpoint checkpoint) =>
-        owner.LostState.IsLost && owner.Log.Log.Fits(checkpoint);
+        owner.LostState.IsLost && owner.Log.Log.Fits(checkpoint) && checkpoint.Index >= owner.Log.Log.SendableIndex - 1;
 
     private async Task WriteAsync(Action<PartitionLog> write)
     {

@@ -1,47 +1,98 @@
 using Broker.Model;
 using Broker.Raft;
-using Microsoft.Extensions.Logging;
+using Broker.Storage;
 
 namespace Broker.Replication;
 
-// A log that begins later than at its first entry, or was compacted, and no checkpoint that says what came of the
-// entries before. What is left is whole, so the replica votes and acknowledges like any other. But it does not know
-// what the state machine knew, nor surely who votes, and so:
-//   it writes no checkpoint, which would pass for a whole one
-//   it stays back from leading, until nobody has led for so long that there may be nobody else, as where it votes alone
-//   it asks whoever leads for the state, puts it beside its log as a checkpoint, and is stopped and started
-
 /// <summary>
-/// Legal transitions: lost → known when it leads all the same; for the rest of it, only a start brings the state back.
-/// OWNER only.
+/// Repairs a replica whose log was shortened or compacted and has no checkpoint for the removed entries (decision
+/// 0009). The replica votes and acknowledges, but neither campaigns nor writes checkpoints. It fetches the state from
+/// the leader or, without one, from any member, and then reopens. OWNER only.
 /// </summary>
-internal sealed class LostState(GroupOwner owner, RaftCore core, LeaderlessTime leaderless, ILogger log)
+internal sealed class LostState(
+    GroupOwner owner, RaftCore core, BeginningAnew repair, LeaderlessTime leaderless, GroupContext context)
 {
+    /// <summary>An unused acceptance expires, so that it cannot beat a copy that returns much later.</summary>
+    private static readonly TimeSpan AcceptanceTimeout = TimeSpan.FromSeconds(30);
+
+    private bool _canRebuild;
+    private bool _isFetching;
+    private bool _foundNoCopy;
+    private bool _needsCheckpoint;
+    private long _acceptedUntil;
+
     public bool IsLost { get; private set; }
 
-    public void Begin()
+    private PartitionLog Log => owner.Log.Log;
+
+    private bool MayLead => _foundNoCopy && (_canRebuild || core.Now < _acceptedUntil)
+        && (leaderless.IsLong || core.Configuration.Members.Length == 1);
+
+    /// <summary>DISK, while the replica opens.</summary>
+    /// <param name="isCoordinator">Compaction keeps the last record of every key, which is all of its state.</param>
+    public void Begin(bool isCoordinator)
     {
-        IsLost = true;
-        core.StaysBack = !IsAlone;
-        log.StateLost(owner.Id, owner.Log.Log.SendableIndex);
+        IsLost = core.StaysBack = true;
+        _canRebuild = isCoordinator && Log.LogStartOffset == Offset.Zero;
+        _acceptedUntil = Log.IsStateLossAccepted() ? long.MaxValue : 0;
+        context.Log.StateLost(owner.Id, Log.SendableIndex);
     }
 
-    /// <summary>True when somebody leads who can be asked for the state.</summary>
-    public bool Tick()
+    /// <summary>Lets the replica campaign without its state, unless a reachable member has a copy.</summary>
+    public void AcceptLoss()
     {
-        if (!IsLost)
-            return false;
+        _foundNoCopy = false;
+        _acceptedUntil = core.Now + context.Options.InTicks(AcceptanceTimeout);
+    }
 
-        if (core.Role == RaftRole.Leader)
+    public void Tick(bool isRetryDue)
+    {
+        if (_needsCheckpoint && core.IsLeaderReady)
         {
-            IsLost = core.StaysBack = false;
-            log.GoesOnWithoutState(owner.Id, owner.Log.Log.SendableIndex);
-            return false;
+            _needsCheckpoint = false;
+            _ = owner.TakeCheckpoint();
         }
 
-        core.StaysBack = !IsAlone && !leaderless.IsLong;
-        return core.Leader != BrokerId.None;
+        if (!IsLost)
+            return;
+
+        core.StaysBack = !MayLead;
+        if (!isRetryDue)
+            return;
+
+        if (core.Leader != BrokerId.None)
+        {
+            _foundNoCopy = false;
+            repair.Ask();
+        }
+        else if (!_isFetching)
+        {
+            _isFetching = true;
+            BrokerId[] peers =
+                [.. core.Configuration.Members.Where(peer => peer != core.Self && owner.Loop.Beats.IsHeard(peer))];
+            _ = context.Lookups.FetchStateAsync(owner, peers);
+        }
     }
 
-    private bool IsAlone => core.Configuration.AllVoters.Length == 1;
+    /// <param name="state">Null if no member had a usable copy.</param>
+    public void Fetched(LogCheckpoint? state)
+    {
+        (_isFetching, _foundNoCopy) = (false, state is null);
+        if (IsLost && state is not null)
+            repair.Restore(state);
+    }
+
+    /// <summary>From here on, what the remaining log yields is the partition's state.</summary>
+    public void Elected()
+    {
+        if (!IsLost)
+            return;
+
+        IsLost = core.StaysBack = false;
+        _needsCheckpoint = true;
+        if (_canRebuild)
+            context.Log.StateRebuilt(owner.Id);
+        else
+            context.Log.GoesOnWithoutState(owner.Id, Log.SendableIndex);
+    }
 }

@@ -104,7 +104,9 @@ internal sealed class Rebuilds
     public void End() => _ended.Cancel();
 
     private static async ValueTask<ReadOnlyMemory<byte>> GiveAsync(Replica? replica, CancellationToken token) =>
-        replica is not null && await replica.BaseAsync(token) is { } begin ? begin.ToBytes() : default;
+        replica is not null && await replica.BaseAsync(static owner => owner.Base(), token) is { } begin
+            ? begin.ToBytes()
+            : default;
 
     private async Task<bool> FetchAllAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {

@@ -47,6 +47,9 @@ public sealed record ReplicaStatus
     /// <summary>Whoever runs the replica stops and starts it.</summary>
     public bool MustReopen => IsDamaged || BeginsAnew;
 
+    /// <summary>The checkpoint was lost: the replica votes, but cannot lead until it has its state again.</summary>
+    public bool LacksState { get; init; }
+
     /// <summary>The disk refuses appends.</summary>
     public bool IsStorageFull { get; init; }
 
@@ -61,7 +64,7 @@ public sealed record ReplicaStatus
     public bool Equals(ReplicaStatus? other) =>
         other is not null && Role == other.Role && Term == other.Term && Leader == other.Leader
         && IsLeaderReady == other.IsLeaderReady && Abstains == other.Abstains && IsDamaged == other.IsDamaged
-        && BeginsAnew == other.BeginsAnew && LacksTail == other.LacksTail
+        && BeginsAnew == other.BeginsAnew && LacksTail == other.LacksTail && LacksState == other.LacksState
         && IsStorageFull == other.IsStorageFull && InSync.SequenceEqual(other.InSync)
         && IsConfigurationCommitted == other.IsConfigurationCommitted && Equals(Configuration, other.Configuration);
 

@@ -16,6 +16,8 @@ internal sealed class CompactedLogs(
     TimeSpan producerExpiration,
     TimeProvider time) : ICompactedLogs
 {
+    public bool AllowsTrimming => image().Level >= FeatureLevel.Compaction;
+
     public CompactionTerms? TermsOf(PartitionId id)
     {
         // An older broker could neither read what a pass leaves nor fetch it.

@@ -49,6 +49,8 @@ internal sealed class CoordinatorProposal : Proposal
 
     public override int RequiredReplicas => _requiredReplicas;
 
+    public override bool IsProgress => true;
+
     public override int Bytes => EntryFrame.HeaderSize + _length;
 
     /// <param name="deadline">Then the outcome is told as not known.</param>

@@ -13,4 +13,12 @@ public interface IElections
     /// </summary>
     Task<ImmutableArray<ElectionOutcome>> ElectPreferredAsync(
         ImmutableArray<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>
+    /// Lets leaderless partitions elect a replica that has lost its checkpoint. Returns one outcome per partition:
+    /// Elected, TimedOut, or NotNeeded if no reachable replica is waiting for its state.
+    /// </summary>
+    Task<ImmutableArray<ElectionOutcome>> ElectWithoutStateAsync(
+        ImmutableArray<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        Task.FromResult(ImmutableArray.CreateRange(partitions, _ => ElectionOutcome.NotNeeded));
 }

@@ -7,20 +7,22 @@ using Broker.Replication;
 namespace Broker.Server.Elections;
 
 /// <summary>Wishes as calls between brokers, over the connections that replication has anyway.</summary>
-internal sealed class MeshElectionTransport(PeerMesh mesh) : IElectionTransport
+internal sealed class MeshElectionTransport(PeerMesh mesh, PeerMethod method) : IElectionTransport
 {
-    private static readonly PeerMethod Method = new(103);
+    public static readonly PeerMethod Transfer = new(103);
+    public static readonly PeerMethod AcceptStateLoss = new(187);
 
     /// <summary>Answers what other brokers ask from now on.</summary>
-    public static void Serve(PeerMesh mesh, LedHere led) => mesh.Handle(
-        Method,
+    public void Serve(
+        Func<ImmutableArray<Handover>, CancellationToken, Task<ImmutableArray<ElectionOutcome>>> elect) => mesh.Handle(
+        method,
         async (_, body, cancellation) => ElectionJson.Encode(
-            await led.GiveAsync(ElectionJson.DecodeWishes(body.Span), cancellation)));
+            await elect(ElectionJson.DecodeWishes(body.Span), cancellation)));
 
     public async ValueTask<ImmutableArray<ElectionOutcome>?> CallAsync(
         BrokerId leader, ImmutableArray<Handover> wishes, TimeSpan patience, CancellationToken cancellation)
     {
-        PeerReply reply = await mesh.CallAsync(leader, Method, ElectionJson.Encode(wishes), patience, cancellation);
+        PeerReply reply = await mesh.CallAsync(leader, method, ElectionJson.Encode(wishes), patience, cancellation);
         if (!reply.IsOk)
             return null;
         try

@@ -8,8 +8,17 @@ namespace Broker.Server.Elections;
 
 /// <inheritdoc cref="IElections"/>
 internal sealed class PreferredElections(
-    IClusterView view, MetadataWatch watch, LedHere led, IElectionTransport transport, TimeProvider time) : IElections
+    IClusterView view,
+    MetadataWatch watch,
+    LedHere led,
+    IElectionTransport transport,
+    StateLossElections stateLoss,
+    TimeProvider time) : IElections
 {
+    public Task<ImmutableArray<ElectionOutcome>> ElectWithoutStateAsync(
+        ImmutableArray<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        stateLoss.ElectAsync(partitions, timeout, cancellation);
+
     public async Task<ImmutableArray<ElectionOutcome>> ElectPreferredAsync(
         ImmutableArray<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation)
     {

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
 using Broker.Replication;
@@ -24,6 +25,7 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
             CampaignAtOnce = assignment.IsPreferred,
             Abstains = assignment.LostItsPast,
             IsOnlyReplica = assignment.IsOnlyReplica,
+            IsCoordinator = InternalTopics.IsInternal(assignment.Topic),
             IsRelaxed = assignment.Settings.IsRelaxed,
         };
         return new ReplicaPort(await host.StartAsync(spec, machines.MachineOf(assignment, partition)));

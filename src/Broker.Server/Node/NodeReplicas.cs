@@ -86,6 +86,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         EnableJournalAtItsLevel(control);
         Leaders = NewLeaders(control, logger);
         Elections = NewElections(parts.Peers.Mesh, control);
+        Health.StorageConditions.Register(parts.Health, _host, parts.Storage.Resources.Reserve);
     }
 
     public HostedPartitions Partitions { get; }
@@ -275,8 +276,12 @@ internal sealed class NodeReplicas : IAsyncDisposable
     private PreferredElections NewElections(PeerMesh mesh, NodeControl control)
     {
         var led = new LedHere(_host.Find);
-        MeshElectionTransport.Serve(mesh, led);
-        return new PreferredElections(control.View, control.Watch, led, new MeshElectionTransport(mesh), _time);
+        var transfers = new MeshElectionTransport(mesh, MeshElectionTransport.Transfer);
+        var losses = new MeshElectionTransport(mesh, MeshElectionTransport.AcceptStateLoss);
+        var stateLoss = new StateLossElections(control.View, _host.Find, losses, _time);
+        transfers.Serve(led.GiveAsync);
+        losses.Serve(stateLoss.AcceptAsync);
+        return new PreferredElections(control.View, control.Watch, led, transfers, stateLoss, _time);
     }
 
     internal static ReplicaHostOptions OptionsOf(ReplicaHostOptions unset, BrokerOptions options) => unset with

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions.Reading;
 using Broker.Storage;
@@ -9,6 +10,11 @@ namespace Broker.Server.Node;
 /// <summary>A broker's data directory and what all of its logs share.</summary>
 internal sealed class NodeStorage : IDisposable
 {
+    /// <summary>A larger disk holds a longer backlog, so consumers get 1% of it, up to this many reserves.</summary>
+    private const int HeadroomReserves = 16;
+
+    private const int SegmentsPerDisk = 32;
+
     private readonly DataDirectory _directory;
     private readonly VoteJournal _votes;
     private readonly OpenFiles _openFiles;
@@ -20,6 +26,8 @@ internal sealed class NodeStorage : IDisposable
         Power = directory.BeginWriting(environment.BootId, _votes);
         int files = options.Resources.LogFiles;
         _openFiles = new OpenFiles(environment.Files, Math.Min(files, OpenFiles.DefaultCapacity)) { Limit = files };
+        long capacity = environment.Files.TotalBytes(directory.Root);
+        long headroom = Math.Min(capacity / 100 / HeadroomReserves, options.DiskReserveBytes) * HeadroomReserves;
         Resources = new LogResources
         {
             FileSystem = environment.Files,
@@ -30,7 +38,9 @@ internal sealed class NodeStorage : IDisposable
             Journal = _votes,
             MaxTimestampOf = new BatchTimestamps(options.Resources).MaxOf,
             Former = directory.Former,
-            Reserve = DiskReserve.Open(environment.Files, directory.Root, options.DiskReserveBytes),
+            Reserve = DiskReserve.Open(environment.Files, directory.Root, options.DiskReserveBytes, headroom),
+            MaxSegmentBytes = capacity > 0 ? Math.Max(capacity / SegmentsPerDisk, 1 << 20) : long.MaxValue,
+            IsMarker = static batch => RecordBatchHeader.Read(batch.Span).Attributes.IsControl,
             StartupFlush = StartupFlush.Run(environment.Files, directory.Root, directory.Partitions()),
             Time = environment.Time,
             Logger = environment.Loggers.CreateLogger("Broker.Storage"),

@@ -18,6 +18,8 @@ internal sealed class ShareWrite(Term term, Func<byte[]> takeChanges) : Proposal
 
     public override int RequiredReplicas => 1;
 
+    public override bool IsProgress => true;
+
     public override int Bytes => 0;
 
     /// <summary>Consumers can drain a queue on a full disk.</summary>

@@ -34,7 +34,7 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
         ImmutableArray<PartitionId> ids = [.. partitions.Select(
             each => new PartitionId(image.FindTopic(each.Topic)?.Id ?? TopicId.Empty, each.Partition))];
         IEnumerable<(ErrorCode Code, string? Message)> results = type == Unclean
-            ? ids.Select(id => OfUnclean(image, id, isCurrent))
+            ? await ElectUncleanAsync(call, image, ids, isNamed: wanted is not null, isCurrent)
             : (await elections.ElectPreferredAsync(ids, call.Timeout, AuditLog.Uncancelled))
                 .Select(outcome => Of(outcome, isCurrent));
         if (type == Preferred)
@@ -42,6 +42,26 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
         return (ErrorCode.None, [.. partitions.Zip(results)
             .Where(each => wanted is not null || authorizer.CanSeeTopic(call, each.First.Topic))
             .Where(each => wanted is not null || each.Second.Code != ErrorCode.ElectionNotNeeded)]);
+    }
+
+    // The only loss that an election can accept is that of a checkpoint, and only for partitions that are named.
+    private async Task<IEnumerable<(ErrorCode Code, string? Message)>> ElectUncleanAsync(
+        CallContext call, ClusterImage image, ImmutableArray<PartitionId> ids, bool isNamed, bool isCurrent)
+    {
+        if (!isNamed)
+            return ids.Select(id => OfUnclean(image, id, isCurrent));
+
+        ImmutableArray<ElectionOutcome> outcomes =
+            await elections.ElectWithoutStateAsync(ids, call.Timeout, AuditLog.Uncancelled);
+        if (outcomes.Count(outcome => outcome != ElectionOutcome.NotNeeded) is > 0 and int count)
+            audit.Changed(call, "ElectLeaders", Resource.Cluster, ErrorCode.None, $"unclean partitions={count}");
+        return ids.Zip(outcomes, (id, outcome) => outcome switch
+        {
+            ElectionOutcome.NotNeeded => OfUnclean(image, id, isCurrent),
+            ElectionOutcome.TimedOut => (
+                ErrorCode.EligibleLeadersNotAvailable, "No leader was elected: start a majority of the replicas."),
+            _ => Of(outcome, isCurrent),
+        });
     }
 
     // Nothing is elected: a partition either has a leader or has no replica that may become one.

@@ -5,6 +5,7 @@ namespace Broker.Storage;
 //   - records may be written only while what would be left still suffices to hold the whole reserve;
 //   - a part of it is held in a file of written bytes, because others may fill the disk to its last block. When less
 //     than a slice is free, a slice of that file is given up; when there is plenty again, it is taken back.
+// Each other use stops while a fixed share of the reserve is left (decision 0033). The last quarter is never given out.
 
 /// <summary>Room on a broker's disk that records may not take. Any thread; what blocks is marked DISK.</summary>
 public sealed class DiskReserve : IDisposable
@@ -12,7 +13,7 @@ public sealed class DiskReserve : IDisposable
     public const string FileName = "reserve";
 
     /// <summary>Keeps nothing: the disk itself says when it is full.</summary>
-    public static readonly DiskReserve None = new(null, "", 0);
+    public static readonly DiskReserve None = new(null, "", 0, 0);
 
     private const int Slices = 8;
     private const int WrittenAtOnce = 1 << 20;
@@ -25,15 +26,18 @@ public sealed class DiskReserve : IDisposable
     private readonly IFileSystem? _files;
     private readonly string _directory;
     private readonly long _size;
+    private readonly long _headroom;
     private readonly Lock _gate = new();
     private IFile? _file;
     private long _free;
     private long _held;
     private long _measured;
+    private long _spare;
     private volatile bool _isShort;
 
-    private DiskReserve(IFileSystem? files, string directory, long size)
+    private DiskReserve(IFileSystem? files, string directory, long size, long headroom)
     {
+        _headroom = headroom;
         _files = files;
         _directory = directory;
         _size = size;
@@ -43,6 +47,21 @@ public sealed class DiskReserve : IDisposable
     public bool IsShort => _isShort;
 
     public bool IsKept => _size > 0;
+
+    /// <summary>The bytes that consumers' progress may still take, as last measured. Zero without a reserve.</summary>
+    public long RoomForProgress => Volatile.Read(ref _spare);
+
+    /// <summary>Leaders refuse joins, offset commits, acknowledgements and transaction markers too.</summary>
+    public bool IsExhausted => _isShort && RoomForProgress == 0;
+
+    /// <summary>
+    /// The most that this broker's leaders may append ahead of the disk. Entries that not even the reserve can store
+    /// would block the deletions after them. Other brokers' leaders write to this disk too.
+    /// </summary>
+    public long MaxBytesInFlight => IsKept ? (RoomForRecords / 4) + (Slice / 2) : long.MaxValue;
+
+    /// <summary>On a full disk, coordinators roll at this size, so that compaction can return the space.</summary>
+    internal long CoordinatorSegmentBytes => Math.Max(_size / 256, 4 << 10);
 
     /// <summary>
     /// How many bytes of records may still be written, as it was last measured; 0 while they are refused. Waits for
@@ -65,12 +84,17 @@ public sealed class DiskReserve : IDisposable
     private long Slice => _size / Slices;
 
     /// <summary>What records may still take.</summary>
-    private long Room => _free - (_size - _held);
+    private long Room => Left - _size - _headroom;
+
+    private long Left => _free + _held;
 
     /// <summary>DISK. Takes the reserve, or as much of it as there is.</summary>
-    public static DiskReserve Open(IFileSystem files, string directory, long size)
+    public static DiskReserve Open(IFileSystem files, string directory, long size) => Open(files, directory, size, 0);
+
+    /// <summary>DISK. Also keeps records out of so many more bytes, which are not preallocated.</summary>
+    public static DiskReserve Open(IFileSystem files, string directory, long size, long headroom)
     {
-        var reserve = new DiskReserve(files, directory, size);
+        var reserve = new DiskReserve(files, directory, size, headroom);
         string path = Path.Combine(directory, FileName);
         if (size == 0)
         {
@@ -133,14 +157,37 @@ public sealed class DiskReserve : IDisposable
             // What else is written beside the records: indexes, names.
             long wanted = bytes + (Slice / 2);
             _free -= bytes;
-            if (_isShort || _free < (Far * _size) + wanted)
+            if (_isShort || _free < (Far * _size) + _headroom + wanted)
                 Measure();
+            Volatile.Write(ref _measured, Math.Max(0, Room));
             if (Room >= wanted && !_isShort)
                 return true;
 
             _isShort = true;
-            GiveUpFor(fromReserve ? wanted : Slice);
-            return fromReserve && Room + (_size / 2) >= wanted;
+            bool fits = fromReserve && Left - (_size / 2) >= wanted;
+            GiveUpFor(fits ? wanted : Slice);
+            return fits;
+        }
+    }
+
+    /// <summary>DISK. Whether so many bytes of consumers' progress, or of a compacted file, may be written.</summary>
+    /// <param name="freesSpace">The write is needed to delete or compact records, and may go deeper.</param>
+    public bool TryTakeForProgress(long bytes, bool freesSpace)
+    {
+        lock (_gate)
+        {
+            if (_file is null)
+                return true;
+
+            _free -= bytes;
+            if (!_isShort && _free >= (Far * _size) + _headroom)
+                return true;
+
+            Measure();
+            bool fits = Left - bytes >= (2 * Slice) + (freesSpace ? 0 : Slice / 2);
+            GiveUpFor(fits ? bytes + Slice : Slice);
+            Judge();
+            return fits;
         }
     }
 
@@ -157,6 +204,7 @@ public sealed class DiskReserve : IDisposable
     {
         _isShort = Room < (_isShort ? 2 * Slice : Slice);
         Volatile.Write(ref _measured, Math.Max(0, Room));
+        Volatile.Write(ref _spare, Math.Max(0, Left - (3 * Slice)));
     }
 
     private void GiveUpFor(long wanted)

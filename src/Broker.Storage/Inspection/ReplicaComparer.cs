@@ -41,6 +41,9 @@ internal sealed class ReplicaComparer : IDisposable
         for (int i = 0; i < _walks.Length; i++)
             Step(i);
         LogIndex first = new(_walks.Max(static walk => walk.FirstIndex.Value));
+
+        // Each replica removes deleted records from its first segment in its own time.
+        var start = new Offset(_replicas.Max(replica => replica.Known.LogStartOffset.Value));
         bool areAllThere = true;
         while (_isThere.Contains(true))
         {
@@ -59,8 +62,12 @@ internal sealed class ReplicaComparer : IDisposable
             {
                 if (!Has(i, index))
                     continue;
-                if (counts && _views.Length > 0 && _walks[i].Entry.Kind is EntryKind.Data)
-                    _views[i].Take(_walks[i].Entry);
+                if (counts && _views.Length > 0 && _walks[i].Entry is { Kind: EntryKind.Data } entry
+                    && entry.NextOffset > start)
+                {
+                    _views[i].Take(entry);
+                }
+
                 Step(i);
             }
         }

@@ -15,6 +15,16 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
     private const int HeaderSize = 40;
 
     private readonly string _path = Path.Combine(directory, Name);
+    private readonly string _lossAccepted = Path.Combine(directory, Name + ".loss-accepted");
+
+    /// <summary>Whether a recovery has given up the missing checkpoint, and none was written since.</summary>
+    public bool IsLossAccepted() => fileSystem.FileExists(_lossAccepted);
+
+    public void AcceptLoss()
+    {
+        fileSystem.Open(_lossAccepted, FileMode.OpenOrCreate).Dispose();
+        fileSystem.FlushDirectory(directory);
+    }
 
     public void Write(LogIndex index, Term term, ReadOnlySpan<byte> state)
     {
@@ -36,6 +46,8 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
         }
 
         fileSystem.Rename(fresh, _path);
+        if (IsLossAccepted())
+            fileSystem.DeleteFile(_lossAccepted);
         fileSystem.FlushDirectory(directory);
     }
 

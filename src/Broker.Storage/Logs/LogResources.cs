@@ -30,6 +30,12 @@ public sealed record LogResources
     /// <summary>Room that records may not take.</summary>
     public DiskReserve Reserve { get; init; } = DiskReserve.None;
 
+    /// <summary>Caps every log's segment size, because disk space is freed a segment at a time.</summary>
+    public long MaxSegmentBytes { get; init; } = long.MaxValue;
+
+    /// <summary>Returns whether a data payload ends a transaction, and so may use the reserve.</summary>
+    public Func<ReadOnlyMemory<byte>, bool>? IsMarker { get; init; }
+
     /// <summary>Returns the largest record timestamp in a data payload. If null, frames are trusted.</summary>
     public Func<ReadOnlyMemory<byte>, long>? MaxTimestampOf { get; init; }
 

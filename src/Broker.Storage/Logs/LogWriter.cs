@@ -24,9 +24,9 @@ internal sealed class LogWriter
     private bool _mustCut;
 
     public LogWriter(
-        LogFiles files, LogState state, LogMarks marks, LogOptions options, DiskReserve reserve, CacheTrim trim)
+        LogFiles files, LogState state, LogMarks marks, LogOptions options, LogResources resources, CacheTrim trim)
     {
-        Room = new RecordRoom(reserve);
+        Room = new RecordRoom(resources);
         _files = files;
         _state = state;
         _marks = marks;
@@ -38,6 +38,8 @@ internal sealed class LogWriter
     public LogOptions Options { get; set; }
 
     public RecordRoom Room { get; }
+
+    private long SegmentBytes => Math.Min(Options.SegmentBytes, Room.MaxSegmentBytes);
 
     public JournalLink Journal { get; } = new();
 
@@ -118,6 +120,19 @@ internal sealed class LogWriter
         return Begin(active);
     }
 
+    /// <summary>Rolls, or keeps the active segment if the disk has no space for another.</summary>
+    public Segment? TryRoll()
+    {
+        try
+        {
+            return Roll();
+        }
+        catch (StorageFullException)
+        {
+            return _state.Active;
+        }
+    }
+
     /// <summary>Before what stands in front of it goes: or a power cut could leave no segment at all.</summary>
     public void SecureBeginning()
     {
@@ -195,11 +210,9 @@ internal sealed class LogWriter
             if (SegmentFor(_batch[at]) is not { } segment)
                 return bytes;
             IndexRecord end = segment.End;
-            while (at < count && Fits(segment, end, _batch[at]))
-            {
-                end = Place(segment, end, _batch[at]);
-                at++;
-            }
+            do
+                end = Place(segment, end, _batch[at++]);
+            while (at < count && Fits(segment, end, _batch[at]) && !DeletesFrom(segment, _batch[at]));
 
             bool followsDurable = !_isDirty || Journal.CoversSegment;
             MarkDirty();
@@ -216,7 +229,12 @@ internal sealed class LogWriter
     }
 
     private bool Fits(Segment segment, in IndexRecord end, in LogEntry entry) => segment.Header.Cleaned is null
-        && (end.Index == segment.FirstIndex || end.Position + entry.Length <= Options.SegmentBytes);
+        && (end.Index == segment.FirstIndex || end.Position + entry.Length <= SegmentBytes);
+
+    // Such an entry starts a new segment on every replica. Otherwise it would itself keep the old one on disk.
+    private static bool DeletesFrom(Segment segment, in LogEntry entry) =>
+        entry is { Kind: EntryKind.LogStart, Payload.Length: LogStartPayload.Size }
+        && LogStartPayload.Read(entry) is var (index, offset) && (offset > segment.FirstOffset || index == entry.Index);
 
     /// <summary>Where an entry goes; null if the log was truncated below it meanwhile.</summary>
     private Segment? SegmentFor(in LogEntry entry)
@@ -225,7 +243,7 @@ internal sealed class LogWriter
         if (active is null)
             return Begin(null);
         if (Fits(active, active.End, entry) && (active.IsEmpty || !_files.IsOlder(active, Options.RollAgeOf(active))))
-            return active;
+            return DeletesFrom(active, entry) ? TryRoll() : active;
         return Roll();
     }
 

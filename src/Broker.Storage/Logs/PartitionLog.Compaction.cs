@@ -52,7 +52,25 @@ public sealed partial class PartitionLog
                 return null;
             LogIndex from = LogIndex.Max(mapped + 1, _state.FirstIndex);
             return new LogCompaction(
-                _files, _state, OnDamage, policy, segments, from, _writer.Options.SegmentBytes);
+                _files, _state, OnDamage, policy, segments, from,
+                Math.Min(_writer.Options.SegmentBytes, _resources.MaxSegmentBytes));
+        }
+    }
+
+    /// <summary>Any thread, may block. Whether the first segment holds enough deleted records to rewrite it.</summary>
+    public bool NeedsTrim() => _retention.FindTrimmable() is not null;
+
+    /// <summary>Any thread, may block. Begins that rewrite; null if it is not needed or not yet possible.</summary>
+    /// <param name="notAbove">The clean point.</param>
+    public LogCompaction? BeginTrim(LogIndex notAbove)
+    {
+        if (_retention.FindTrimmable() is not { } first)
+            return null;
+
+        lock (_state.Gate)
+        {
+            return Compactable(notAbove, long.MaxValue, null).FirstOrDefault() != first ? null : new LogCompaction(
+                _files, _state, OnDamage, new DeletedPrefix(_state.LogStartOffset), [first], first.FirstIndex, 0);
         }
     }
 

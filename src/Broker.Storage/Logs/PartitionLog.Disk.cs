@@ -20,6 +20,17 @@ public sealed partial class PartitionLog
         set => _writer.Room.MayUseReserve = value;
     }
 
+    /// <summary>Whether the records are a coordinator's, and may use the reserve. Set before writing.</summary>
+    public bool IsCoordinator
+    {
+        get => _writer.Room.IsCoordinator;
+        set => _writer.Room.IsCoordinator = value;
+    }
+
+    /// <summary>Any thread. Whether <see cref="Maintain"/> has a segment to delete.</summary>
+    public bool HasSegmentBelowStart => Locked(
+        static state => state.Segments is [{ IsEmpty: false } first, ..] && first.LastIndex < state.LogStartIndex);
+
     /// <summary>DISK. Cuts what was truncated, then writes what waits, a bounded amount of it.</summary>
     public WriteOutcome WritePending()
     {
@@ -67,7 +78,7 @@ public sealed partial class PartitionLog
         start = LogIndex.Min(start, covered);
 
         if (segments.Length > 0 && segments[^1] is { IsEmpty: false } last && last.LastIndex < start)
-            TryRoll();
+            _writer.TryRoll();
         DeleteBelow(start);
         _writer.LetGo();
     }
@@ -92,8 +103,9 @@ public sealed partial class PartitionLog
             _resources.Journal.Flush();
         }
 
-        if (AwaitsCheckpoint)
-            _resources.Reserve.EnsureSlice();
+        // Deletion waits for checkpoints. One that exceeds its share may still fit into the free slice.
+        if (AwaitsCheckpoint || _resources.Reserve.IsShort)
+            _resources.Reserve.TryTakeForProgress(state.Length, freesSpace: true);
         _checkpoint.Write(index, term, state);
         CoveredIndex = LogIndex.Max(CoveredIndex, index);
     }
@@ -117,18 +129,6 @@ public sealed partial class PartitionLog
     {
         _resources.Logger.CheckpointDamaged(Group);
         new DamagedFiles(_resources.FileSystem, _resources.OpenFiles, _files.Directory).Move(CheckpointFile.Name);
-    }
-
-    // Without room for the next segment this one stays, until there is.
-    private void TryRoll()
-    {
-        try
-        {
-            _writer.Roll();
-        }
-        catch (StorageFullException)
-        {
-        }
     }
 
     private void DeleteBelow(LogIndex start)

@@ -69,13 +69,13 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>Whether time retention waits for <see cref="VerifyTimestamps"/>. Memory only.</summary>
-    public bool HasUnverifiedTimestamps(long olderThan) => _recordTimes.FirstUnverified(olderThan) is not null;
+    public bool HasUnverifiedTimestamps(long olderThan) => _retention.FirstUnverified(olderThan) is not null;
 
     /// <summary>Reads the segments that were appended recently although their frames carry expired times.</summary>
     public void VerifyTimestamps(long olderThan, CancellationToken cancellation)
     {
         Segment? previous = null;
-        while (!cancellation.IsCancellationRequested && _recordTimes.FirstUnverified(olderThan) is { } segment
+        while (!cancellation.IsCancellationRequested && _retention.FirstUnverified(olderThan) is { } segment
             && segment != previous && _recordTimes.TryScan(segment))
         {
             previous = segment;
@@ -83,40 +83,14 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Where the log could begin if segments were deleted: behind all leading closed segments that are older than a
-    /// time or more than a size allows, or hold nothing that is still served, and that end at or below an index. Memory
-    /// only. Null if all stays.
+    /// Where the log could start: after the leading segments that have expired, exceed the size or hold only deleted
+    /// records, or inside the next one if that frees a third of the log. Memory only. Null if everything stays.
     /// </summary>
     /// <param name="olderThan">Segments whose every record is older than this go (Unix milliseconds; −1: none).</param>
     /// <param name="maxBytes">As many go as must for the rest to fit (−1: any size fits).</param>
     /// <param name="notAbove">The last entry that may go: every live voter has it, and it is committed.</param>
-    public Epoch? RetentionCut(long olderThan, long maxBytes, LogIndex notAbove)
-    {
-        lock (_state.Gate)
-        {
-            Segment[] segments = _state.Segments;
-            long size = 0;
-            foreach (Segment segment in segments)
-                size += segment.Length;
-            int gone = 0;
-            for (; gone < segments.Length && segments[gone].LastIndex <= notAbove && !segments[gone].IsEmpty; gone++)
-            {
-                Segment segment = segments[gone];
-                bool isOld = _recordTimes.NewestTime(segment) < olderThan;
-                bool isLast = gone == segments.Length - 1;
-                bool isTooMuch = maxBytes >= 0 && !isLast && size - segment.Length >= maxBytes;
-                bool isHidden = !isLast && segment.NextOffset <= _state.LogStartOffset;
-                if (!isOld && !isTooMuch && !isHidden)
-                    break;
-                size -= segment.Length;
-            }
-
-            if (gone == 0)
-                return null;
-            LogIndex index = segments[gone - 1].LastIndex + 1;
-            return new Epoch(_state.TermOf(index) ?? _state.LastTerm, index, segments[gone - 1].NextOffset);
-        }
-    }
+    public Epoch? RetentionCut(long olderThan, long maxBytes, LogIndex notAbove) =>
+        _retention.Cut(olderThan, maxBytes, notAbove);
 
     /// <summary>
     /// DISK. All entries from one on, in order, for applying them again at a start. An entry is good until the next

@@ -49,7 +49,7 @@ public sealed partial class PartitionLog
     /// </summary>
     /// <exception cref="StorageException">There is no room for it, or the disk refuses.</exception>
     public bool Stage(BaseSegment segment, long position, ReadOnlyMemory<byte> piece) =>
-        _staged.TryAdd(segment, position, piece);
+        _staged.TryAdd(segment, position, piece, IsCoordinator);
 
     /// <summary>DISK. What has come of a base's segment can't be completed.</summary>
     public void Unstage(BaseSegment segment) => _staged.Drop(segment);

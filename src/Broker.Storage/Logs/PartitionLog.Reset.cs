@@ -13,6 +13,8 @@ public sealed partial class PartitionLog
     {
         if (ReadCheckpoint()?.Index > LastIndex)
             SetCheckpointAside();
+        if (isTakenIn && (ReadCheckpoint()?.Index ?? LogIndex.Zero) < SendableIndex - 1)
+            _checkpoint.AcceptLoss();
 
         // The index holds flush marks beyond the end of the log. The next opening rebuilds it.
         if (Damage is not null && _state.Segments is [.., var last])
@@ -35,4 +37,7 @@ public sealed partial class PartitionLog
             IsTakenIn = isTakenIn,
         });
     }
+
+    /// <summary>DISK. Whether <see cref="AcceptLoss"/> found no checkpoint, and none was written since.</summary>
+    public bool IsStateLossAccepted() => _checkpoint.IsLossAccepted();
 }

@@ -22,6 +22,7 @@ public sealed partial class PartitionLog : IDisposable
     private readonly CacheTrim _trim;
     private readonly TimeIndex _times;
     private readonly RecordTimes _recordTimes;
+    private readonly LogRetention _retention;
     private readonly LogScrub _scrub;
     private readonly LogMarks _marks;
     private readonly CheckpointFile _checkpoint;
@@ -54,10 +55,11 @@ public sealed partial class PartitionLog : IDisposable
         Recovery = new LogRecovery(resources, _files, _state, group, incarnation).Run();
         Report(resources.Time.GetElapsedTime(started));
         _trim = new CacheTrim(_files, _state, resources, options.KeptInPageCache);
-        _writer = new LogWriter(_files, _state, _marks, options, resources.Reserve, _trim);
+        _writer = new LogWriter(_files, _state, _marks, options, resources, _trim);
         _reader = new LogReader(_files, _state, OnDamage);
         _consumerReads = new ConsumerReads(_reader, _state, _trim, resources);
         _recordTimes = new RecordTimes(resources, _files, _state);
+        _retention = new LogRetention(_files, _state, _recordTimes, resources.Reserve);
         _times = new TimeIndex(_files, _state, _recordTimes, OnDamage);
         _scrub = new LogScrub(_files, _state, OnDamage);
         _pieces = new SegmentPieces(_files, _state, OnDamage);

@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
-/// <summary>What of a log's entries may be written when the disk runs short: its own, but no more records.</summary>
-internal sealed class RecordRoom(DiskReserve reserve)
+/// <summary>Decides which of a log's entries may be written when the disk runs short.</summary>
+internal sealed class RecordRoom(LogResources resources)
 {
     private bool _mayUseReserve;
 
@@ -12,15 +12,40 @@ internal sealed class RecordRoom(DiskReserve reserve)
         set => Volatile.Write(ref _mayUseReserve, value);
     }
 
-    /// <summary>DISK. How many entries may be written: all, or those before the first that has records.</summary>
+    /// <inheritdoc cref="PartitionLog.IsCoordinator"/>
+    public bool IsCoordinator { get; set; }
+
+    /// <summary>The size at which segments roll, even if the topic allows larger ones.</summary>
+    public long MaxSegmentBytes => IsCoordinator && resources.Reserve.IsShort
+        ? resources.Reserve.CoordinatorSegmentBytes
+        : resources.MaxSegmentBytes;
+
+    /// <summary>DISK. How many of the leading entries may be written. Raft's own always may.</summary>
     public int Count(List<LogEntry> batch)
     {
-        long records = 0;
+        long records = 0, progress = 0;
+        bool hasControlEntry = false;
         foreach (LogEntry entry in batch)
-            records += entry.Kind == EntryKind.Data ? entry.Length : 0;
-        return records == 0 || reserve.TryTake(records, MayUseReserve)
-            ? batch.Count
-            : batch.FindIndex(static entry => entry.Kind == EntryKind.Data);
+        {
+            if (IsProgress(entry))
+                progress += entry.Length;
+            else if (entry.Kind == EntryKind.Data)
+                records += entry.Length;
+            else
+                hasControlEntry = true;
+        }
+
+        // Progress that a leader has appended must not block a new term or the deletion that follows it.
+        bool takesRecords = records == 0 || resources.Reserve.TryTake(records, MayUseReserve);
+        bool takesProgress = progress == 0 || resources.Reserve.TryTakeForProgress(progress, hasControlEntry);
+        int count = takesRecords && takesProgress ? batch.Count : 0;
+        while (count < batch.Count
+            && (IsProgress(batch[count]) ? takesProgress : takesRecords || batch[count].Kind != EntryKind.Data))
+        {
+            count++;
+        }
+
+        return count;
     }
 
     public static StorageFullException Full(string directory) =>
@@ -30,6 +55,9 @@ internal sealed class RecordRoom(DiskReserve reserve)
     public void Failed(StorageException failure)
     {
         if (failure is StorageFullException)
-            reserve.Look();
+            resources.Reserve.Look();
     }
+
+    private bool IsProgress(in LogEntry entry) => entry.Kind == EntryKind.ShareState
+        || (entry.Kind == EntryKind.Data && (IsCoordinator || resources.IsMarker?.Invoke(entry.Payload) == true));
 }

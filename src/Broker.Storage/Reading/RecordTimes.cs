@@ -62,6 +62,11 @@ internal sealed class RecordTimes
         }
     }
 
+    /// <summary>Whether the index has the real timestamps before a position. Call under the log's gate.</summary>
+    public bool IsExactBefore(Segment segment, long position) => !segment.Times.HasUnset
+        && (!MayUnderstate(segment) || (segment.Times.Scan is { HasUntimed: false } scan
+            && scan.Truncations == _state.Truncations && scan.End.Position >= position));
+
     /// <summary>Whether records at or after the timestamp are missing from the segment's index. May read it.</summary>
     public bool HasUnindexed(Segment segment, long timestamp)
     {

@@ -23,11 +23,14 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
         return SegmentHeader.Read(file, out _)?.Checksum == segment.Checksum ? file.Length : 0;
     }
 
-    public bool TryAdd(BaseSegment segment, long position, ReadOnlyMemory<byte> piece)
+    public bool TryAdd(BaseSegment segment, long position, ReadOnlyMemory<byte> piece, bool mayUseReserve)
     {
         if (piece.IsEmpty || position + piece.Length > segment.Length || (position > 0 && !IsWhole(piece.Span)))
             return false;
-        if (!resources.Reserve.TryTake(piece.Length, fromReserve: false))
+        bool fits = mayUseReserve
+            ? resources.Reserve.TryTakeForProgress(piece.Length, freesSpace: false)
+            : resources.Reserve.TryTake(piece.Length, fromReserve: false);
+        if (!fits)
             throw RecordRoom.Full(files.Directory);
 
         using IFile file = _fileSystem.Open(PathOf(segment), FileMode.OpenOrCreate);

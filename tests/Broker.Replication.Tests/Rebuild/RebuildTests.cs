@@ -84,7 +84,7 @@ public sealed class RebuildTests
     }
 
     [Fact]
-    public async Task A_group_of_one_that_lost_its_checkpoint_goes_on_with_its_records()
+    public async Task A_group_of_one_that_lost_its_checkpoint_goes_on_once_the_loss_is_accepted()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(ShortLogs with { Brokers = 1, Voters = 1 });
         TestBroker alone = await cluster.LeaderAsync();
@@ -93,6 +93,9 @@ public sealed class RebuildTests
         File.Delete(Path.Combine(alone.DirectoryOf(TestCluster.Group()), "checkpoint"));
 
         await cluster.RestartAsync(alone);
+        Replica replica = alone.ReplicaOf(TestCluster.Group());
+        await Eventually.BecomesTrue(() => replica.Status is { LacksState: true, IsLeader: false });
+        replica.AcceptStateLoss();
 
         await cluster.ProposeAsync(1000, 10);
         Assert.Equal(0, alone.MachineOf(TestCluster.Group()).Restored);

@@ -145,7 +145,7 @@ public sealed class PartitionLogTests : IDisposable
     }
 
     [Fact]
-    public void Segments_that_hold_nothing_that_is_served_are_retained_no_longer_but_for_the_last()
+    public void Segments_that_hold_nothing_that_is_served_are_retained_no_longer()
     {
         using var bench = new LogBench(_files, _root, LogOptions.Default with { SegmentBytes = 10_000 });
         for (int i = 0; i < 30; i++)
@@ -158,7 +158,7 @@ public sealed class PartitionLogTests : IDisposable
         Assert.Equal(new LogIndex(10), bench.Log.RetentionCut(-1, -1, new LogIndex(12))?.FirstIndex);
 
         bench.Log.SetLogStart(new LogIndex(1), new Offset(30));
-        Assert.Equal(new LogIndex(28), bench.Log.RetentionCut(-1, -1, new LogIndex(30))?.FirstIndex);
+        Assert.Equal(new LogIndex(31), bench.Log.RetentionCut(-1, -1, new LogIndex(30))?.FirstIndex);
     }
 
     [Fact]

@@ -20,6 +20,8 @@ internal sealed class ForcedAbort(Partition partition, ProducerId producer, shor
 
     public override int RequiredReplicas => 1;
 
+    public override bool IsProgress => true;
+
     public override int Bytes => EntryFrame.HeaderSize + _length;
 
     /// <summary>Completes when the marker is committed or rejected.</summary>

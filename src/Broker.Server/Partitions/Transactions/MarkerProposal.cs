@@ -34,6 +34,8 @@ internal sealed class MarkerProposal : Proposal
     /// <summary>A quorum: what it ends must not wait for more replicas than the decision needed.</summary>
     public override int RequiredReplicas => 1;
 
+    public override bool IsProgress => true;
+
     public override int Bytes => EntryFrame.HeaderSize + _length;
 
     public Task<EndOutcome> Begin(IPartitionReplica replica)

@@ -45,7 +45,7 @@ internal sealed class TestMachine(ReplicaRecord record, InvariantSet invariants)
     {
         bool leads = status.Role == RaftRole.Leader;
         if (leads && record.IsStateLost)
-            Grant();
+            throw new InvalidOperationException($"{record} leads without its state.");
         if (leads && (!record.IsLeader || record.Term != status.Term))
             invariants.Leads(record, status.Term);
         if (!status.Abstains)
@@ -83,12 +83,5 @@ internal sealed class TestMachine(ReplicaRecord record, InvariantSet invariants)
         }
 
         invariants.Started(record);
-    }
-
-    // It leads because nobody else could: from here on what it makes of the entries is the state.
-    private void Grant()
-    {
-        record.IsStateLost = false;
-        record.StateHash = record.Group.HashAt(record.Commit);
     }
 }

@@ -1,0 +1,37 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Cli.Commands.Topics;
+
+/// <summary><c>broker topic accept-state-loss</c></summary>
+internal sealed class AcceptStateLossCommand : ClientCommand
+{
+    private readonly Argument<string> _partition = new("partition") { Description = PartitionName.Description };
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    public AcceptStateLossCommand()
+        : base("accept-state-loss", "Bring a partition online without the queue and producer state that it has lost")
+    {
+        Arguments.Add(_partition);
+        Options.Add(_format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        (string topic, int index) = PartitionName.Parse(parsed.GetRequiredValue(_partition));
+        bool elected = await client.Partitions.AcceptStateLossAsync(new TopicPartition(topic, index), token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject { ["topic"] = topic, ["partition"] = index, ["elected"] = elected });
+            return;
+        }
+
+        Console.WriteLine(elected
+            ? $"{topic}/{index} is online. For each queue on it, run "
+                + $"`broker queue reset GROUP --topic {topic} --to earliest`, or waiting jobs may be skipped"
+            : $"{topic}/{index} already has a leader; nothing changed");
+    }
+}

@@ -1,0 +1,31 @@
+using Broker.Model;
+using Broker.Replication;
+using Broker.Storage;
+
+namespace Broker.Server.Health;
+
+/// <summary>Reports a full disk, and replicas that wait for the state of a lost checkpoint.</summary>
+internal static class StorageConditions
+{
+    private const string FreeSpace = "Delete records or topics, lower retention, or grow the disk.";
+
+    public static void Register(HealthConditions health, ReplicaHost host, DiskReserve reserve)
+    {
+        health.Add("disk_full", Severity.Failure, () =>
+            reserve.IsShort ? $"The disk is full, so new records are refused. {FreeSpace}"
+            : host.Replicas.Any(replica => replica.Status.IsStorageFull)
+                ? "The disk is full or refuses writes. Free disk space, and check the broker's log."
+                : null);
+        health.Add("disk_reserve_exhausted", Severity.Failure, () => reserve.IsExhausted
+            ? $"The disk reserve is used up, so consumers cannot join, commit or acknowledge. {FreeSpace}"
+            : null);
+        health.Add("state_lost", Severity.Failure, () =>
+            host.Replicas.Count(IsWaiting) is > 0 and int count
+                ? $"{count} partition(s) without a leader lost their checkpoint on this broker. Start their other "
+                    + "replicas. If no copy exists, run `broker topic accept-state-loss`."
+                : null);
+    }
+
+    private static bool IsWaiting(Replica replica) =>
+        replica.Status is { LacksState: true } status && status.Leader == BrokerId.None;
+}
