@@ -9,7 +9,7 @@ internal sealed record Order(string Id, long Cents)
     public static ISerde<Order> Serde { get; } = Serdes.Json<Order>();
 }
 
-internal sealed record Payment(Order Order, string Worker)
+internal sealed record Payment(Guid Id, string OrderId, long Cents)
 {
     public const string Topic = "payments";
 

@@ -1,33 +1,50 @@
 using Broker.Client;
+using Broker.Client.EntityFrameworkCore;
+using Broker.Client.Hosting;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Orders;
 
+internal sealed class PaymentsDb(string folder) : DbContext
+{
+    public DbSet<Payment> Payments => Set<Payment>();
+
+    protected override void OnConfiguring(DbContextOptionsBuilder options) =>
+        options.UseSqlite($"Data Source={Path.Combine(folder, "payments.db")}");
+
+    protected override void OnModelCreating(ModelBuilder model) => model.AddInbox().AddOutbox();
+}
+
 /// <summary>
-/// Pays orders as one member of a group. Payments and consumed offsets are committed in one transaction, so the next
-/// owner of a partition starts at its first unpaid order. A real bank would need the order id as an idempotency key.
+/// Pays orders as one member of a group. An order can arrive twice after a crash, and the inbox applies it once. A call
+/// to a real bank is outside the transaction, and would need the order id as an idempotency key.
 /// </summary>
-internal static class PaymentWorker
+internal sealed class PaymentWorker(PaymentsDb db, IInbox inbox, IOutbox outbox) : IRecordHandler<string, Order>
 {
     public const string Group = "payment";
 
-    public static async Task RunAsync(string servers, string name, double rate, CancellationToken token)
+    public static Task RunAsync(string servers, string folder, double rate, CancellationToken token)
     {
-        await using var client = BrokerClient.Create(ClientOptions.For(servers) with { ClientId = name });
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddScoped(_ => new PaymentsDb(folder)).AddBroker(servers)
+            .AddSerde(Order.Serde)
+            .AddSerde(Payment.Serde)
+            .AddInbox<PaymentsDb>()
+            .AddOutbox<PaymentsDb>(options => options with { LeaseDuration = TimeSpan.FromSeconds(2) })
+            .AddHandler<string, Order, PaymentWorker>(
+                Order.Topic, Group, options => options with { RateLimit = rate, MaxConcurrency = 1 });
+        return builder.Build().RunAsync(token);
+    }
 
-        // Half a second of work per transaction. A dead worker's transaction blocks readers until it times out.
-        await using var orders = client.CreateConsumer<string, Order>(
-            new() { GroupId = Group, AutoCommit = false, MaxBatchRecords = (int)Math.Clamp(rate / 2, 1, 500) },
-            values: Order.Serde);
-        await using var payments = client.CreateProducer<string, Payment>(
-            new() { TransactionalId = name, TransactionTimeout = TimeSpan.FromSeconds(3) }, values: Payment.Serde);
+    public Task HandleAsync(ConsumedRecord<string, Order> record, CancellationToken token) =>
+        inbox.ApplyOnceAsync(db, Group, record, () => PayAsync(record.Value, token), token);
 
-        orders.Subscribe(Order.Topic);
-        await orders.TransformAsync(payments, PayAsync, token);
-
-        async ValueTask PayAsync(ConsumedRecord<string, Order> order, CancellationToken cancel)
-        {
-            await Task.Delay(TimeSpan.FromSeconds(1 / rate), cancel); // The call to the bank.
-            await payments.PostAsync(Payment.Topic, order.Key, new Payment(order.Value, name), cancel);
-        }
+    private async Task PayAsync(Order order, CancellationToken token)
+    {
+        Payment payment = new(Guid.NewGuid(), order.Id, order.Cents);
+        await db.Payments.AddAsync(payment, token);
+        outbox.Add(db, Payment.Topic, order.Id, payment);
     }
 }

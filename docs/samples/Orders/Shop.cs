@@ -1,15 +1,16 @@
 using System.Diagnostics;
 using Broker.Client;
 using Broker.Client.Hosting;
-using Broker.Model;
 using Broker.Testing;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Orders;
 
 /// <summary>Runs the services on a temporary cluster, injects the faults and checks the payments.</summary>
-internal sealed class Shop(TestCluster cluster, IServiceProvider services, WorkerProcess[] workers)
+internal sealed class Shop(TestCluster cluster, IServiceProvider services, ServiceProcess[] workers)
 {
     private const int Partitions = 6;
     private const double BarWidth = 34;
@@ -19,31 +20,69 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Worke
 
     public static async Task<int> RunAsync(int count, double rate, CancellationToken token)
     {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("orders-");
+        try
+        {
+            return await RunAsync(folder.FullName, count, rate, token) ? 0 : 1;
+        }
+        finally
+        {
+            SqliteConnection.ClearAllPools();
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static async Task<bool> RunAsync(string folder, int count, double rate, CancellationToken token)
+    {
         Console.WriteLine($"Starting three brokers, and three workers that each pay {rate} orders per second...");
         await using TestCluster cluster = await TestCluster.StartAsync(
             new TestClusterOptions { Settings = { ["group.consumer.session.timeout.ms"] = "3000" } }, token);
         await cluster.CreateTopicAsync(Order.Topic, Partitions, token);
         await cluster.CreateTopicAsync(Payment.Topic, Partitions, token);
+        await using OrdersDb orders = new(folder);
+        await using PaymentsDb payments = new(folder);
+        await orders.Database.EnsureCreatedAsync(token);
+        await payments.Database.EnsureCreatedAsync(token);
 
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<Analytics>().AddBroker(cluster.BootstrapServers)
             .AddSerde(Order.Serde)
             .AddSerde(Payment.Serde)
-            .AddProducer<string, Order>()
             .AddHandler<string, Order, Analytics>(Order.Topic, "analytics")
             .AddHandler<string, Payment, Analytics>(Payment.Topic, "ledger");
         using IHost host = builder.Build();
         await host.StartAsync(token);
 
-        using WorkerProcess first = Start("payment-1"), second = Start("payment-2"), third = Start("payment-3");
+        using ServiceProcess first = StartWorker(1), second = StartWorker(2), third = StartWorker(3);
         Shop shop = new(cluster, host.Services, [first, second, third]);
         await shop.WaitForWorkersAsync(token);
-        Order[] orders = await shop.PlaceOrdersAsync(count, token);
+
+        using ServiceProcess killed = StartOrderService();
+        await WaitForOrdersAsync(killed, (count + 2) / 3);
+        killed.Kill();
+        Console.WriteLine($"  ✗ The order service is killed (SIGKILL) after {orders.Orders.Count():N0} orders.");
+        using ServiceProcess restarted = StartOrderService();
+        await WaitForOrdersAsync(restarted, count);
+        Console.WriteLine($"  • It has restarted, and {count:N0} orders are saved.");
+
         await shop.WatchAsync(count, timeoutSeconds: 90 + (2.0 * count / rate), token);
         await host.StopAsync(token);
-        return await shop.AuditAsync(orders, token) ? 0 : 1;
+        return shop.Audit([.. orders.Orders], [.. payments.Payments]);
 
-        WorkerProcess Start(string name) => new(name, cluster.BootstrapServers, rate);
+        ServiceProcess StartWorker(int number) =>
+            new($"payment-{number}", "worker", cluster.BootstrapServers, folder, "--rate", $"{rate}");
+
+        ServiceProcess StartOrderService() =>
+            new("the order service", "order-service", cluster.BootstrapServers, folder, "--orders", $"{count}");
+
+        async Task WaitForOrdersAsync(ServiceProcess service, int saved)
+        {
+            while (await orders.Orders.CountAsync(token) < saved)
+            {
+                service.ThrowIfFailed();
+                await Task.Delay(20, token);
+            }
+        }
     }
 
     private async Task WaitForWorkersAsync(CancellationToken token)
@@ -57,19 +96,6 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Worke
         }
     }
 
-    private async Task<Order[]> PlaceOrdersAsync(int count, CancellationToken token)
-    {
-        Random prices = new(count);
-        Order[] orders = [.. Enumerable.Range(1, count).Select(n => new Order($"order-{n}", prices.Next(500, 20_000)))];
-        var producer = services.GetRequiredService<IBrokerProducer<string, Order>>();
-        var watch = Stopwatch.StartNew();
-        foreach (Order order in orders)
-            await producer.PostAsync(Order.Topic, order.Id, order, token);
-        await producer.FlushAsync(token);
-        Console.WriteLine($"  • {count:N0} orders were acknowledged in {watch.ElapsedMilliseconds} ms.");
-        return orders;
-    }
-
     private async Task WatchAsync(int count, double timeoutSeconds, CancellationToken token)
     {
         Console.WriteLine("\n   time  analytics     paid  waiting");
@@ -78,7 +104,6 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Worke
         bool isDone = false;
         for (int tick = 0; !isDone && watch.Elapsed.TotalSeconds < timeoutSeconds; tick++)
         {
-            // Sampled before the pause, so that a kill falls inside the next transaction.
             (int ordered, int paid) = (_analytics.Ordered, _analytics.Paid);
             await Task.Delay(100, token);
             Array.ForEach(workers, worker => worker.ThrowIfFailed());
@@ -101,32 +126,19 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Worke
         }
     }
 
-    private async Task<bool> AuditAsync(Order[] orders, CancellationToken token)
+    private bool Audit(Order[] orders, Payment[] payments)
     {
-        List<Order> paid = await ReadPaidOrdersAsync(Isolation.ReadCommitted, token);
-        int aborted = (await ReadPaidOrdersAsync(Isolation.ReadUncommitted, token)).Count - paid.Count;
-        int unpaid = orders.Except(paid).Count(), extra = paid.Count - (orders.Length - unpaid);
-        if (unpaid > 0 || extra > 0 || _analytics.Ordered != orders.Length)
+        int unpaid = orders.Except(payments.Select(payment => new Order(payment.OrderId, payment.Cents))).Count();
+        int extra = payments.Length - (orders.Length - unpaid);
+        if (unpaid > 0 || extra > 0 || _analytics.Ordered != orders.Length || _analytics.Paid != orders.Length)
         {
-            Console.Error.WriteLine(
-                $"FAILED: {unpaid} unpaid orders, {extra} extra payments, {_analytics.Ordered} orders in analytics.");
+            Console.Error.WriteLine($"FAILED: {unpaid} unpaid orders and {extra} extra payments. "
+                + $"Analytics got {_analytics.Ordered} orders and {_analytics.Paid} payments.");
             return false;
         }
 
-        Console.WriteLine($"\n  • Payments that were aborted with their transaction and made again: {aborted}.");
-        Console.WriteLine($"  ✓ Every order was paid, and none twice: {paid.Sum(order => order.Cents) / 100m:N2} €.");
+        Console.WriteLine($"\n  ✓ Every order was paid, and none twice: {payments.Sum(p => p.Cents) / 100m:N2} €.");
         Console.WriteLine($"  ✓ Analytics got all {_analytics.Ordered:N0} orders too.");
         return true;
-    }
-
-    private async Task<List<Order>> ReadPaidOrdersAsync(Isolation isolation, CancellationToken token)
-    {
-        await using var consumer =
-            _client.CreateConsumer<string, Payment>(new() { Isolation = isolation }, values: Payment.Serde);
-        Dictionary<TopicPartition, Offset> ends = [];
-        foreach (var partition in Enumerable.Range(0, Partitions).Select(n => new TopicPartition(Payment.Topic, n)))
-            ends[partition] = await consumer.ResolveAsync(partition, StartPosition.Latest, token);
-        await consumer.AssignAsync(ends.Keys, token);
-        return await consumer.ReadUntilAsync(ends, token).Select(record => record.Value.Order).ToListAsync(token);
     }
 }

@@ -12,7 +12,8 @@ public sealed class DemoTests
         string printed = await ChildProcess.RunAsync(
             Path.Combine(Tree.Scripts, "demo-orders"), ["--orders", "400"], "", TimeSpan.FromMinutes(3));
 
-        Assert.Contains("is killed (SIGKILL)", printed, StringComparison.Ordinal);
+        Assert.Contains("The order service is killed (SIGKILL)", printed, StringComparison.Ordinal);
+        Assert.Contains("payment-2 is killed (SIGKILL)", printed, StringComparison.Ordinal);
         Assert.Matches("Broker [123] is killed", printed);
         Assert.Contains("Every order was paid, and none twice", printed, StringComparison.Ordinal);
         Assert.Contains("Analytics got all 400 orders too", printed, StringComparison.Ordinal);

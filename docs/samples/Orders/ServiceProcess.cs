@@ -2,12 +2,11 @@ using System.Diagnostics;
 
 namespace Orders;
 
-/// <summary>A <see cref="PaymentWorker"/> in a child process, which exits when its standard input closes.</summary>
-internal sealed class WorkerProcess(string name, string servers, double rate) : IDisposable
+/// <summary>A service in a child process, which exits when its standard input closes.</summary>
+internal sealed class ServiceProcess(string name, params string[] arguments) : IDisposable
 {
     private readonly Process _process = Process.Start(
-        new ProcessStartInfo(
-            Path.Combine(AppContext.BaseDirectory, "Orders"), ["worker", servers, name, "--rate", $"{rate}"])
+        new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "Orders"), arguments)
         {
             RedirectStandardInput = true,
         })!;

@@ -1,0 +1,44 @@
+using Broker.Client.EntityFrameworkCore;
+using Broker.Client.Hosting;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Orders;
+
+internal sealed class OrdersDb(string folder) : DbContext
+{
+    public DbSet<Order> Orders => Set<Order>();
+
+    protected override void OnConfiguring(DbContextOptionsBuilder options) =>
+        options.UseSqlite($"Data Source={Path.Combine(folder, "orders.db")}");
+
+    protected override void OnModelCreating(ModelBuilder model) => model.AddOutbox();
+}
+
+/// <summary>Takes orders. Each is saved and published, or neither, wherever the process is killed.</summary>
+internal static class OrderService
+{
+    public static async Task RunAsync(string servers, string folder, int count, CancellationToken token)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddScoped(_ => new OrdersDb(folder)).AddBroker(servers)
+            .AddSerde(Order.Serde)
+            .AddOutbox<OrdersDb>(options => options with { LeaseDuration = TimeSpan.FromSeconds(2) });
+        using IHost host = builder.Build();
+        await host.StartAsync(token);
+
+        IOutbox outbox = host.Services.GetRequiredService<IOutbox>();
+        await using OrdersDb db = new(folder);
+        for (int number = await db.Orders.CountAsync(token) + 1; number <= count; number++)
+        {
+            Order order = new($"order-{number}", Random.Shared.Next(500, 20_000));
+            db.Orders.Add(order);
+            outbox.Add(db, Order.Topic, order.Id, order);
+            await db.SaveChangesAsync(token);
+            db.ChangeTracker.Clear();
+        }
+
+        await host.WaitForShutdownAsync(token);
+    }
+}
