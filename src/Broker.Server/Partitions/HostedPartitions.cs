@@ -45,6 +45,9 @@ internal sealed class HostedPartitions(
     public void Remove(PartitionId id)
     {
         if (_partitions.TryRemove(id, out Partition? partition))
+        {
             partition.Budget.Close();
+            leadershipChanged(id);
+        }
     }
 }
