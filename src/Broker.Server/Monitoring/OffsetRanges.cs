@@ -15,9 +15,9 @@ internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions parti
 
     public void Serve() => mesh.Handle(Method, (_, body, _) => new(JsonSerializer.SerializeToUtf8Bytes(
         Array.ConvertAll(
-            JsonSerializer.Deserialize(body.Span, Json.Default.KeyArray) ?? [],
+            JsonSerializer.Deserialize(body.Span, RangeJson.Default.KeyArray) ?? [],
             key => Local(new PartitionId(new TopicId(key.Topic), key.Index))),
-        Json.Default.BoundsArray!)));
+        RangeJson.Default.BoundsArray!)));
 
     public Bounds? Local(PartitionId id) => partitions.Find(id) is { IsAttached: true, Status.Abstains: false } found
         ? new Bounds(found.Replica.LogStart.Value, found.HighWatermark.Value)
@@ -30,11 +30,11 @@ internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions parti
         foreach (PartitionId[] ids in wanted.Chunk(PartitionsPerCall))
         {
             byte[] request = JsonSerializer.SerializeToUtf8Bytes(
-                Array.ConvertAll(ids, id => new Key(id.Topic.Value, id.Index)), Json.Default.KeyArray);
+                Array.ConvertAll(ids, id => new Key(id.Topic.Value, id.Index)), RangeJson.Default.KeyArray);
             PeerReply reply = await mesh.CallAsync(peer, Method, request, CallTimeout, CancellationToken.None);
             if (!reply.IsOk)
                 break;
-            Bounds?[] ranges = JsonSerializer.Deserialize(reply.Body.Span, Json.Default.BoundsArray) ?? [];
+            Bounds?[] ranges = JsonSerializer.Deserialize(reply.Body.Span, RangeJson.Default.BoundsArray) ?? [];
             foreach ((PartitionId id, Bounds? bounds) in ids.Zip(ranges))
             {
                 if (bounds is not null)
@@ -55,5 +55,5 @@ internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions parti
 
     [JsonSerializable(typeof(Key[]))]
     [JsonSerializable(typeof(Bounds[]))]
-    private sealed partial class Json : JsonSerializerContext;
+    private sealed partial class RangeJson : JsonSerializerContext;
 }
