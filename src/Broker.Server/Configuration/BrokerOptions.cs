@@ -89,6 +89,9 @@ public sealed record BrokerOptions
     /// <summary>What was written, by key; what is left at its default is not listed.</summary>
     public required IReadOnlyDictionary<string, string> Given { get; init; }
 
+    /// <summary>The configured sizes of state budgets, by name.</summary>
+    internal IReadOnlyDictionary<string, long>? BudgetBytes { get; init; }
+
     /// <summary>The limits that the defaults were derived from when the broker started.</summary>
     internal ResourceLimits Resources { get; init; } = ResourceLimits.Unlimited;
 

@@ -82,6 +82,7 @@ public static class BrokerOptionsLoader
             Transactions = Transactions(values),
             Groups = Groups(values),
             Authorization = AuthorizationSettings.Read(values),
+            BudgetBytes = BudgetSettings.Read(values),
             Metrics = MonitoringSettings.Read(values),
             LogFormat = values.Get(MonitoringSettings.Format),
             Security = new SecurityOptionsReader(values, errors).Read(),

@@ -367,6 +367,7 @@ public static class Settings
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,
         ConsumerMigration, .. ShareSettings.All,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
+        .. BudgetSettings.All,
         .. AuthorizationSettings.All, .. MonitoringSettings.All, .. HttpApiSettings.All,
         .. SecuritySettings.All,
     ];
