@@ -89,6 +89,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
         Health.StorageConditions.Register(parts.Health, _host, parts.Storage.Resources.Reserve);
     }
 
+    public ReplicaHost Host => _host;
+
     public HostedPartitions Partitions { get; }
 
     public GroupCoordinators Groups { get; }
