@@ -26,6 +26,7 @@ public static class TopicConfigPlanner
         Refusal? refusal = Draft(topic, wish, out ImmutableSortedDictionary<string, string> configs)
             ?? CheckFixed(topic, configs)
             ?? ExtendedTopicConfigs.Validate(image, configs)
+            ?? QueueConfigs.Validate(image, topic.Name, configs)
             ?? CheckInternal(topic, configs, defaults);
         if (refusal is not null)
         {
@@ -43,6 +44,13 @@ public static class TopicConfigPlanner
         configs = wish.ReplacesAll
             ? ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal)
             : topic.Configs;
+
+        // A tool that replaces all configs and does not know this one would expose unfinished jobs to retention.
+        if (topic.Settings.IsQueue)
+        {
+            configs = configs.SetItem(QueueConfigs.IsQueue, "true");
+        }
+
         HashSet<string> named = [];
         foreach (ConfigChange change in wish.Changes)
         {

@@ -38,10 +38,19 @@ public sealed record TopicSettings(
 
     public long SegmentJitterMs { get; init; }
 
+    /// <summary>Whether the topic is a work queue for the share group of the same name.</summary>
+    public bool IsQueue { get; init; }
+
+    /// <summary>The backlog at which a partition refuses writes.</summary>
+    public long MaxBacklogBytes { get; init; } = -1;
+
     /// <summary>Reads configs that were checked before they were committed.</summary>
     public static TopicSettings From(IReadOnlyDictionary<string, string> configs)
     {
-        string[] policies = Text(TopicConfigTable.CleanupPolicy).Split(',', StringSplitOptions.TrimEntries);
+        // A queue does not inherit the broker's default policy.
+        bool isQueue = Text(QueueConfigs.IsQueue) == "true";
+        string[] policies =
+            isQueue ? ["delete"] : Text(TopicConfigTable.CleanupPolicy).Split(',', StringSplitOptions.TrimEntries);
         string codec = Text(TopicConfigTable.CompressionType);
         long difference = Whole(TopicConfigTable.MessageTimestampDifferenceMaxMs);
         return new TopicSettings(
@@ -63,6 +72,8 @@ public sealed record TopicSettings(
             TimestampBeforeMaxMs = Math.Min(Whole(TopicConfigTable.MessageTimestampBeforeMaxMs), difference),
             TimestampAfterMaxMs = Math.Min(Whole(TopicConfigTable.MessageTimestampAfterMaxMs), difference),
             MaxCompactionLagMs = Whole(TopicConfigTable.MaxCompactionLagMs),
+            IsQueue = isQueue,
+            MaxBacklogBytes = Whole(QueueConfigs.MaxBacklogBytes),
             FlushMessages = Whole(TopicConfigTable.FlushMessages),
             FlushMs = Whole(TopicConfigTable.FlushMs),
             SegmentJitterMs = Whole(TopicConfigTable.SegmentJitterMs),

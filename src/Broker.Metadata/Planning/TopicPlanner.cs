@@ -23,6 +23,7 @@ public static class TopicPlanner
 
         Refusal? refusal = TopicConfigTable.Check(wish.Configs, out ImmutableSortedDictionary<string, string> configs)
             ?? ExtendedTopicConfigs.Validate(image, configs)
+            ?? QueueConfigs.Validate(image, wish.Name, configs)
             ?? CheckDurability(image, wish.Name, configs)
             ?? TopicNames.CheckCollision(image, wish.Name)
             ?? InternalTopics.CheckCreate(image, wish.Name);

@@ -70,6 +70,9 @@ public static class FeatureLevel
     /// <summary>Share groups, their configs and their delivery state are stored.</summary>
     public const int ShareGroups = 8;
 
+    /// <summary>Queue topics, backlog limits, and the partition counts with which share groups started.</summary>
+    public const int Queues = 9;
+
     /// <summary>The peer lane over which the HTTP API reaches other brokers.</summary>
     public const int ClientTunnels = 8;
 

@@ -19,7 +19,8 @@ internal sealed record ShareGroupOptions
     /// <summary>The defaults, overridden by the group's configs. Parses them, so cache the result per image.</summary>
     public ShareGroupConfig For(string group, ClusterImage image)
     {
-        IReadOnlyDictionary<string, string> configs = image.ConfigsOfGroup(group);
+        IReadOnlyDictionary<string, string> configs =
+            QueueConfigs.GroupDefaults(group, image).SetItems(image.ConfigsOfGroup(group));
         if (configs.Count == 0)
             return Defaults;
 

@@ -33,6 +33,10 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
     public List<(string Group, TopicPartition Partition, long Offset)> Commits() =>
         [.. table.Ids.SelectMany(table.OffsetsOf, (group, commit) => (group, commit.Key, commit.Value.Offset))];
 
+    /// <summary>Every topic that a share group reads.</summary>
+    public List<(string Group, string Topic)> SharedTopics() =>
+        [.. table.Ids.Select(table.ShareOf).SelectMany(each => each?.Topics ?? [], (each, topic) => (each!.Id, topic))];
+
     private ListedGroup ListedOf(string id)
     {
         if (table.ShareOf(id) is { } share)

@@ -24,7 +24,17 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
         Count("broker.queue.expired", "Records that expired.", DeliveryEvent.Expired);
         Count("broker.queue.dead.letters", "Records written to a dead-letter topic.", DeliveryEvent.DeadLettered);
         Count("broker.queue.removed", "Unfinished records deleted from the log.", DeliveryEvent.Removed);
+        Count("broker.queue.discarded", "Failed records that no dead letter contains.", DeliveryEvent.Discarded);
+        meter.Gauges("broker.queue.used.percent", null, "Use of the backlog limit in the fullest partition.", Usage);
     }
+
+    private IEnumerable<Measurement<long>> Usage() => (
+        from replica in replicas.Limited()
+        let limit = replica.Partition.Settings.MaxBacklogBytes
+        let percent = limit > 0 ? 100 * replica.Partition.BacklogBytes / limit : 100
+        orderby percent descending
+        select (replica.Topic, percent)).DistinctBy(each => each.Topic).Take(maxSeries)
+        .Select(each => meter.Measure(each.percent, new KeyValuePair<string, object?>("topic", each.Topic)));
 
     private void Sum(string name, string description, Func<ShareStateResult, long> figure) => meter.Gauges(
         name, null, description,

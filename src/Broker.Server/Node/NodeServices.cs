@@ -110,7 +110,7 @@ internal sealed class NodeServices
     public GroupService GroupService =>
         field ??= new(Cluster, Groups, ShareOffsetService, LiveOptions, Authorizer, Audit);
 
-    public ShareRegistrar ShareRegistrar => field ??= new(Options.Id, Groups);
+    public ShareRegistrar ShareRegistrar => field ??= new(Cluster, Groups);
 
     public ShareGroupService ShareGroupService => field ??= new(
         Cluster, ShareGroupFinder, CoordinatorTopics.Offsets, ShareRegistrar, Options.Groups.Share, Authorizer, Time);

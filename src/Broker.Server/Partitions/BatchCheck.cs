@@ -15,7 +15,8 @@ internal static class BatchCheck
         {
             MaxBufferBytes = limits.DecompressionBytes,
             RequiresKeys = settings.Compacts,
-            Schedule = new ScheduleRules(now, settings.Deletes ? settings.RetentionMs : -1, settings.LogAppendTime),
+            Schedule = new ScheduleRules(
+                now, settings.Deletes && !settings.IsQueue ? settings.RetentionMs : -1, settings.LogAppendTime),
             MinTimestamp = settings.LogAppendTime || settings.TimestampBeforeMaxMs == long.MaxValue
                 ? null
                 : now - settings.TimestampBeforeMaxMs,
@@ -59,6 +60,13 @@ internal static class BatchCheck
                 : $"the batch has {bytes} bytes, and this broker replicates at most {rules.MaxBatchBytes} "
                     + "(under 64 MiB, and 1/24 of its heap); send smaller records",
         };
+
+    public static ProduceOutcome Full(TopicSettings settings) => new(PartitionFault.BacklogFull)
+    {
+        Message = $"the {(settings.IsQueue ? "queue" : "topic")} is full: this partition has reached "
+            + $"{QueueConfigs.MaxBacklogBytes} ({settings.MaxBacklogBytes}); "
+            + $"{(settings.IsQueue ? "retry after its oldest jobs finish" : "delete records")}, or raise the limit",
+    };
 
     private static PartitionFault FaultOf(BatchFault fault) => fault switch
     {

@@ -19,6 +19,9 @@ internal interface IPartitionReplica
     /// <summary>The log's files.</summary>
     long SizeInBytes { get; }
 
+    /// <summary>An upper bound of the bytes in files from an offset on.</summary>
+    long BytesFrom(Offset offset) => SizeInBytes;
+
     /// <summary>Quick. False: the group has too much in hand, and the proposal hears nothing; else the owner calls it
     /// back.</summary>
     bool TryPropose(Proposal proposal);

@@ -30,6 +30,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     private volatile ReplicaStatus? _status;
     private long _highWatermark;
     private long _lastStable;
+    private long _backlogStart;
     private long _expireBefore;
     private int _ledTerm = -1;
 
@@ -70,6 +71,18 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     /// <summary>Before the first open transaction; never above the high watermark that is read after it.</summary>
     internal Offset LastStable => new(Volatile.Read(ref _lastStable));
+
+    /// <summary>The committed start offset of the share group that has the topic's name.</summary>
+    internal Offset BacklogStart
+    {
+        get => new(Volatile.Read(ref _backlogStart));
+        set => Volatile.Write(ref _backlogStart, value.Value);
+    }
+
+    internal long BacklogBytes =>
+        Replica.BytesFrom(_settings.IsQueue ? Offset.Max(BacklogStart, Replica.LogStart) : Replica.LogStart);
+
+    internal bool IsFull => _settings.MaxBacklogBytes is >= 0 and long limit && BacklogBytes >= limit;
 
     internal TransactionIndex Transactions { get; } = new();
 

@@ -70,6 +70,9 @@ public enum PartitionFault : byte
     /// <summary>The topic's cleanup.policy keeps records that a client wants deleted.</summary>
     Policy,
 
+    /// <summary>The partition has reached broker.backlog.max.bytes; nothing was written.</summary>
+    BacklogFull,
+
     /// <summary>The batch would add state to a memory budget that is full; nothing was written.</summary>
     OverBudget,
 }

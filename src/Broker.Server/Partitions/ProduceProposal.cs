@@ -150,6 +150,13 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
                 return Refuse(fault);
         }
 
+        // After the duplicate check, so that the retry of a stored batch still succeeds.
+        if (Target.IsFull)
+        {
+            End(BatchCheck.Full(Target.Settings));
+            return ProposalStep.Done;
+        }
+
         _success = SuccessAt(point.NextOffset, _header.MaxTimestamp);
         return ProposalStep.Append(Seal(point));
     }

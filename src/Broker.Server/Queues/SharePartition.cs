@@ -19,6 +19,7 @@ internal sealed class SharePartition : Deadline
     private const int TimerSlackMs = 3;
     private const int MaxTimerMs = 60_000;
     private const int BudgetRetryMs = 500;
+    private const int HealthWindowMs = 600_000;
 
     private readonly Lock _gate = new();
     private readonly QueueResources _resources;
@@ -29,6 +30,7 @@ internal sealed class SharePartition : Deadline
     private DeliveryMachine? _machine;
     private ClusterImage? _configImage;
     private long _timerDue = long.MaxValue;
+    private long _lastFetch;
     private int _charged;
     private bool _isReplaced;
     private bool _wasSaturated;
@@ -64,6 +66,47 @@ internal sealed class SharePartition : Deadline
     public ShareReader Reader { get; }
 
     public bool IsClosed => _isClosed;
+
+    /// <summary>Whether the topic is a queue, and this is its own group.</summary>
+    public bool IsQueue => Partition.Settings.IsQueue && Group == Topic;
+
+    public bool AreDeadLettersBlocked => _deadLetters.IsBlocked;
+
+    public bool HasDiscardedRecently
+    {
+        get
+        {
+            lock (_gate)
+                return Uptime - _machine?.LastLoss < HealthWindowMs;
+        }
+    }
+
+    /// <summary>Whether a queue has old jobs, and no worker has fetched for as long.</summary>
+    public bool IsUnattended
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return IsQueue && Fetching.Count == 0 && Uptime - _lastFetch >= HealthWindowMs
+                    && Describe() is { InFlight: 0, OldestAgeMs: >= HealthWindowMs } state
+                    && state.Backlog > state.Delayed;
+            }
+        }
+    }
+
+    /// <summary>The first unfinished offset. Without state it is null, or the log start for a queue.</summary>
+    public long? Start
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _machine?.Ledger.Start
+                    ?? (IsQueue && Partition.IsAttached ? Partition.Replica.LogStart.Value : null);
+            }
+        }
+    }
 
     /// <summary>The members with a fetch in progress. Use it only inside <see cref="Enter"/>.</summary>
     public List<string> Fetching { get; } = [];
@@ -104,14 +147,21 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    public long? FirstDeadLetter
+    /// <summary>The first offset that retention must keep until it is finished or dead-lettered.</summary>
+    public long? RetainedFrom
     {
         get
         {
             lock (_gate)
-                return _machine is not null && _machine.DeadLetters.TryFind(0, out var run) ? run.First : null;
+            {
+                return IsQueue || Config.DeadLetterTopic is not null ? Start
+                    : _machine is not null && _machine.DeadLetters.TryFind(0, out var run) ? run.First
+                    : null;
+            }
         }
     }
+
+    private long Uptime => (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds;
 
     /// <summary>Takes the lock and brings the machine up to date. Call <see cref="Flush"/> after leaving it.</summary>
     /// <param name="machine">Null if the group has no state, or the leadership has ended.</param>
@@ -227,6 +277,7 @@ internal sealed class SharePartition : Deadline
         lock (_gate)
         {
             Fetching.Remove(member);
+            _lastFetch = Uptime;
             _waiters.Remove(waiter);
             WakeIfReady();
         }
@@ -236,17 +287,17 @@ internal sealed class SharePartition : Deadline
     {
         using (Enter(out DeliveryMachine? machine))
         {
-            if (machine is null)
+            if (_isClosed || !Partition.IsAttached || Start is not { } start)
                 return new(_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.None, LeaderEpoch: Term.Value);
 
-            long backlog = Math.Max(0, Partition.HighWatermark.Value - machine.Ledger.Start - machine.Ledger.Finished);
-            return new ShareStateResult(ErrorCode.None, machine.Ledger.Start, Term.Value, backlog)
+            long backlog = Math.Max(0, Partition.HighWatermark.Value - start - (machine?.Ledger.Finished ?? 0));
+            return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
             {
-                InFlight = machine.InFlight,
-                Delayed = machine.Delayed,
+                InFlight = machine?.InFlight ?? 0,
+                Delayed = machine?.Delayed ?? 0,
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
-                PendingDeadLetters = machine.DeadLetters.Length,
-                DeadLetterError = machine.DeadLetters.Count > 0 ? _deadLetters.Error : null,
+                PendingDeadLetters = machine?.DeadLetters.Length ?? 0,
+                DeadLetterError = machine?.DeadLetters.Count > 0 ? _deadLetters.Error : null,
             };
         }
     }
@@ -304,7 +355,7 @@ internal sealed class SharePartition : Deadline
         if (config != machine.Config)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
         machine.Config = config;
-        machine.Advance(_resources.Now, (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds);
+        machine.Advance(_resources.Now, Uptime);
         if (machine.MoveLogStart(Partition.Replica.LogStart.Value) is > 0 and long removed)
             QueueLog.RecordsRemoved(_resources.Logger, Partition.Id, removed, Group);
         Charge();

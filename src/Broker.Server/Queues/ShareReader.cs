@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Compression;
@@ -69,10 +70,41 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         }
         finally
         {
-            _runs.Clear();
-            _runs.Capacity = Math.Min(_runs.Capacity, RetainedRuns);
-            _turns.Leave();
-            _ = share.Flush();
+            EndTurn();
+        }
+    }
+
+    /// <summary>Expires the records below an offset. Locked and backing-off ones are left for a later call.</summary>
+    public async Task ExpireAsync(long end)
+    {
+        var delivery = new ShareDelivery("", new MemoryBudget(MaxBytesPerTurn));
+        (delivery.Acquisition.Expires, delivery.Acquisition.Target) = (true, int.MaxValue);
+        for (long position = 0; share.Start < end;)
+        {
+            await _turns.EnterAsync(CancellationToken.None);
+            try
+            {
+                DeliveryMachine? machine;
+                using (share.Enter(out machine))
+                {
+                    if (machine is null)
+                        return;
+                    if (position == 0)
+                        machine.ForgetDelays();
+                }
+
+                var turn = new Turn(machine, delivery, int.MaxValue) { Position = position, End = end };
+                if (await FillAsync(turn) != PartitionFault.Busy || turn.Position == position)
+                    return;
+                position = turn.Position;
+            }
+            finally
+            {
+                EndTurn();
+
+                // Waiting fetches must find the remaining delayed records again.
+                share.RefreshSoon();
+            }
         }
     }
 
@@ -98,8 +130,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     public async Task FindOldestAsync()
     {
         long start;
-        using (share.Enter(out DeliveryMachine? machine))
-            start = machine?.Ledger.Start ?? -1;
+        using (share.Enter(out _))
+            start = share.Start ?? -1;
         if (start < 0 || start == _oldest.Offset)
             return;
 
@@ -132,17 +164,24 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     }
 
     /// <summary>Creates the state from the offset reset config. Returns whether it is committed.</summary>
-    /// <param name="register">Runs after the log end is noted. If it returns false, no state is created.</param>
-    public async Task<bool> InitializeAsync(Func<Task<bool>> register)
+    /// <param name="register">
+    /// Runs after the log end is noted. Returns whether the partition is newer than the group's use of the topic, so
+    /// that all its records are new to the group; or null, and then no state is created.
+    /// </param>
+    public async Task<bool> InitializeAsync(bool defaultsToEarliest, Func<Task<bool?>> register)
     {
         // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
         (Offset stable, Offset end) = (share.Partition.LastStable, share.Partition.HighWatermark);
-        if (!await register() || !await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
+        if (await register() is not { } isNew
+            || !await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
             return false;
 
         ShareGroupConfig config = share.Config;
-        long start = config.OffsetReset == ShareOffsetReset.Earliest ? 0 : (config.ReadCommitted ? stable : end).Value;
-        if (config.OffsetReset == ShareOffsetReset.ByDuration)
+        bool isSet = resources.Cluster.Image.ConfigsOfGroup(share.Group).ContainsKey(ShareConfigTable.AutoOffsetReset);
+        ShareOffsetReset reset =
+            isNew || share.IsQueue || (defaultsToEarliest && !isSet) ? ShareOffsetReset.Earliest : config.OffsetReset;
+        long start = reset == ShareOffsetReset.Earliest ? 0 : (config.ReadCommitted ? stable : end).Value;
+        if (reset == ShareOffsetReset.ByDuration)
         {
             long time = Math.Max(0, resources.Now - (long)config.OffsetResetDuration.TotalMilliseconds);
             OffsetOutcome found = await share.Partition.LookUpAsync(time, share.Term, config.ReadCommitted);
@@ -153,6 +192,14 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
         Task<bool> stored = share.Replace(Math.Max(start, share.Partition.Replica.LogStart.Value), onlyIfMissing: true);
         return await stored.WithinAsync(CommitTimeout, resources.Deadlines.Time, default) && await stored;
+    }
+
+    private void EndTurn()
+    {
+        _runs.Clear();
+        _runs.Capacity = Math.Min(_runs.Capacity, RetainedRuns);
+        _turns.Leave();
+        _ = share.Flush();
     }
 
     private async Task<bool> RefreshConfigAsync()
@@ -245,7 +292,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                 long? end = TryScan(batch, ready.First, InlineInflatedBytes)
                     ?? await ScanLargeAsync(batch, ready.First);
                 isReadable = end is not null;
-                Offer(turn, new BatchExtent(ready.First, end ?? header.NextOffset.Value, batch.Length));
+                var extent = new BatchExtent(ready.First, end ?? header.NextOffset.Value, batch.Length);
+                Offer(turn, extent with { Records = header.RecordCount });
             }
 
             turn.Position = header.NextOffset.Value;
@@ -262,7 +310,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
     private bool TryFindReady(Turn turn, long limit, out OffsetRun<bool> ready)
     {
-        ready = default;
+        (ready, limit) = (default, Math.Min(limit, turn.End));
         if (turn.IsOver || turn.Position >= limit)
             return false;
         using (share.Enter(out DeliveryMachine? machine))
@@ -317,6 +365,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     {
         /// <summary>Only increases, because a response lists its batches in offset order.</summary>
         public long Position { get; set; }
+
+        public long End { get; init; } = long.MaxValue;
 
         public bool IsOutOfBytes { get; set; }
 

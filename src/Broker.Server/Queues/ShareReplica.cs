@@ -34,6 +34,15 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budget);
 
+    public bool IsLeading
+    {
+        get
+        {
+            lock (_gate)
+                return _term is not null && partition.IsAttached;
+        }
+    }
+
     private IReplicaStateMachine Inner => partition;
 
     private SortedDictionary<string, ShareLedger> Ledgers => _committed ??= new(StringComparer.Ordinal);
@@ -46,9 +55,10 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         {
             if (_term is not { } term || !partition.IsAttached)
                 return ErrorCode.NotLeaderOrFollower;
-            if (_led?.TryGetValue(group, out found) == true || !create)
+            bool isQueue = partition.Settings.IsQueue && group == topic;
+            if (_led?.TryGetValue(group, out found) == true || !(create || isQueue))
                 return ErrorCode.None;
-            if (_led?.Count >= MaxGroups)
+            if (_led?.Count >= MaxGroups && !isQueue)
                 return ErrorCode.PolicyViolation;
 
             (_led ??= [])[group] = found = new SharePartition(this, group, term, null, resources);
@@ -56,11 +66,20 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         }
     }
 
+    /// <summary>Includes a queue's own group, even before its first fetch.</summary>
     public SharePartition[] Led()
     {
         lock (_gate)
+        {
+            if (partition.Settings.IsQueue)
+                Find(topic, create: true, out _);
             return _led is null ? [] : [.. _led.Values];
+        }
     }
+
+    /// <summary>A group's first unfinished offset; 0 if it is not known here.</summary>
+    public long StartOf(string group) =>
+        Find(group, create: false, out SharePartition? share) == ErrorCode.None ? share?.Start ?? 0 : 0;
 
     /// <summary>Frees a share-partition whose deletion is committed, unless it is in use again.</summary>
     public void Forget(SharePartition deleted)
@@ -72,10 +91,12 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         }
     }
 
-    /// <summary>The first offset that retention must keep, because it is a pending dead letter.</summary>
+    /// <summary>The first offset that retention must keep, because a group still needs it.</summary>
     /// <remarks>Call it on the group's loop. A leader that is not ready keeps everything.</remarks>
     public Offset? RetainedFrom() =>
-        (_term is null ? 0 : Led().Min(led => led.FirstDeadLetter)) is { } first ? new Offset(first) : null;
+        !IsLeading ? Offset.Zero
+        : Led().Min(led => led.RetainedFrom) is { } first && first < partition.Replica.NextOffset.Value ? new(first)
+        : null;
 
     public void StepDown()
     {
@@ -114,6 +135,8 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     {
         while (_uncommitted is not null && _uncommitted.TryTake(commit, out IReadOnlyList<byte[]> changes))
             Budget.Add(LedgerCodec.Apply(changes[0], Ledgers));
+        if (_committed is not null)
+            partition.BacklogStart = new(_committed.GetValueOrDefault(topic)?.Start ?? 0);
         Inner.Committed(commit, highWatermark);
     }
 

@@ -13,6 +13,14 @@ internal sealed class ShareReplicas
     /// <summary>The share-partitions that this broker leads, in no particular order.</summary>
     public IEnumerable<SharePartition> Led() => _replicas.SelectMany(replica => replica.Value.Led());
 
+    /// <summary>The led partitions that have share groups, sorted.</summary>
+    public ShareReplica[] InUse() =>
+        [.. _replicas.Values.Where(each => each.IsLeading && each.Led().Length > 0).OrderBy(each => each.Partition.Id)];
+
+    /// <summary>The led partitions that have a backlog limit, in no particular order.</summary>
+    public IEnumerable<ShareReplica> Limited() =>
+        _replicas.Values.Where(each => each.Partition.Settings.MaxBacklogBytes >= 0 && each.IsLeading);
+
     public ShareReplica Add(ShareReplica replica)
     {
         Find(replica.Partition.Id)?.Budget.Close();

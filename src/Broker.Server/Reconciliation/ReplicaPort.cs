@@ -19,6 +19,8 @@ internal sealed class ReplicaPort(Replica replica) : IPartitionReplica
 
     public void RequestCheckpoint() => replica.RequestCheckpoint();
 
+    public long BytesFrom(Offset offset) => replica.Log.BytesFrom(offset);
+
     public bool TryPropose(Proposal proposal) => replica.TryPropose(proposal);
 
     public Task<DeletionAnswer> DeleteRecordsAsync(Offset? before) => replica.DeleteRecordsAsync(before);

@@ -6,6 +6,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Security;
+using Broker.Server.Services.Configs;
 
 namespace Broker.Server.Services;
 
@@ -26,7 +27,8 @@ internal sealed class TopicService(
         HashSet<string> twice = NamedTwice.In(topics.Select(topic => topic.Name));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
-            topic => Denial(call, AclOperation.Create, topic.Name) ?? Rejection(topic, twice),
+            topic => Denial(call, AclOperation.Create, topic.Name) ?? Rejection(topic, twice)
+                ?? ShareConfigCheck.OfTopic(call, topic.Name, topic.Configs.IsDefault ? [] : topic.Configs, authorizer),
             valid => controller.CreateTopicsAsync(
                 [.. valid.Select(topic => topic with { Id = ids.NewTopicId() })],
                 validateOnly,

@@ -119,6 +119,26 @@ public sealed partial class PartitionLog : IDisposable
         }
     }
 
+    /// <summary>
+    /// The bytes in files from an offset on. It reads no file, so it counts from the nearest earlier index point in
+    /// memory. Thread-safe.
+    /// </summary>
+    public long BytesFrom(Offset offset)
+    {
+        lock (_state.Gate)
+        {
+            long total = 0;
+            Segment[] segments = _state.Segments;
+            for (int i = segments.Length - 1; i >= 0 && segments[i].NextOffset > offset; i--)
+            {
+                int floor = segments[i].FirstOffset > offset ? -1 : segments[i].Index?.FloorByOffset(offset) ?? -1;
+                total += segments[i].Length - (floor < 0 ? 0 : segments[i].Index![floor].Position);
+            }
+
+            return total;
+        }
+    }
+
     /// <summary>OWNER. The leader has filled the log up to its commit index: what was lost is here again.</summary>
     public void Healed()
     {

@@ -31,6 +31,15 @@ public sealed class DeadLetterAccessTests
         await ConfigureAsync("share.auto.offset.reset", "earliest");
         await Assert.ThrowsAnyAsync<RequestException>(() => ConfigureAsync("errors.deadletterqueue.owner", ",admin"));
 
+        // A queue changes the defaults of its group.
+        await GrantAsync(AclOperation.All, AclResourceType.Topic, "mine");
+        Configs queue = new() { ["broker.queue"] = " TRUE" };
+        await Assert.ThrowsAnyAsync<RequestException>(
+            () => alice.Admin.CreateTopicAsync("mine", new() { Configs = queue }, token));
+        await alice.Admin.CreateTopicAsync("mine", new(), token);
+        await Assert.ThrowsAnyAsync<RequestException>(
+            () => alice.Admin.AlterTopicConfigsAsync("mine", queue, [], token));
+
         await using Producer producer = admin.CreateProducer();
         await producer.SendAsync(new ProducerRecord { Topic = "jobs" }, token);
         await using var worker = admin.CreateQueueConsumer(new() { GroupId = "workers" });

@@ -128,6 +128,7 @@ public sealed class DeliveryModelProperties
         private void Fetch(string member, int maxRecords)
         {
             List<(long, int)> expected = [];
+            bool isThrottled = false;
             int limit = Math.Min(maxRecords, MaxLocks - _records.Count(record => record.Owner is not null));
             for (int i = 0; i < _log.Count && expected.Count < limit; i++)
             {
@@ -138,6 +139,14 @@ public sealed class DeliveryModelProperties
                 {
                     _records[i] = _log[i] is null ? Finished : Abandon(RecordStatus.Expired, record.Deliveries);
                     continue;
+                }
+
+                if (record.Deliveries == Limit - 2 && !isThrottled)
+                {
+                    int alike = _records.Skip(i).TakeWhile(
+                        next => next with { Owner = null, LockedUntil = record.LockedUntil } == record).Count();
+                    limit = Math.Max(1, Math.Min(limit, Math.Max(alike, _bench.BatchRecords)) / 2);
+                    isThrottled = true;
                 }
 
                 limit = record.Deliveries == Limit - 1 ? 1 : limit;

@@ -53,7 +53,7 @@ internal sealed class MachineBench
                     _runs.Add(new ScheduledRun(offset, offset + 1, window));
             }
 
-            Machine.Offer(new BatchExtent(first, end, BatchBytes), [.. _runs], acquisition);
+            Machine.Offer(new BatchExtent(first, end, BatchBytes) { Records = BatchRecords }, [.. _runs], acquisition);
         }
 
         return acquisition;

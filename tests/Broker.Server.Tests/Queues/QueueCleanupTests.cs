@@ -61,6 +61,7 @@ public sealed class QueueCleanupTests
         await FillAsync(queue);
         using ShareWorker worker = await queue.JoinAsync();
         long poison = (await worker.ReceiveAsync(5))[^1].Offset;
+        await worker.AcknowledgeAsync(0, poison - 1, Accept);
         await worker.AcknowledgeAsync(poison, poison, Reject);
 
         var retention = new Dictionary<string, string?> { ["retention.ms"] = "1" };

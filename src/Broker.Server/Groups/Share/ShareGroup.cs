@@ -18,6 +18,9 @@ internal sealed record ShareGroup(string Id)
     /// <summary>The topics in which the group may have delivery state, whether or not it still subscribes.</summary>
     public ImmutableSortedSet<string> Topics { get; init; } = NoTopics;
 
+    /// <summary>Each topic as the group first used it. Lacks those that it used before feature level 9.</summary>
+    public ImmutableSortedDictionary<string, TopicShape> InitialTopics { get; init; } = ConsumerGroup.NoTopics;
+
     public ImmutableSortedDictionary<string, ShareMember> Members { get; init; } =
         ImmutableSortedDictionary.Create<string, ShareMember>(StringComparer.Ordinal);
 

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
@@ -129,11 +130,14 @@ internal sealed class ShareGroups(
         ShareGroup after = expired.Length > 0 ? ShareRules.Remove(before, expired, known) : before;
         if (!ReferenceEquals(known.Shapes, active.SeenTopics?.Shapes))
             after = ShareRules.Refresh(after, known);
+        after = TrackTopics(before, after);
 
         List<(Operation, ShareResult)> results = [];
         while (results.Count < OperationsPerRound && active.Waiting.TryDequeue(out Operation? next))
         {
             ShareResult result = next.Change(after);
+            if (result.Error == ErrorCode.None)
+                result = result with { Group = TrackTopics(after, result.Group) };
             results.Add((next, result));
             if (result.Error == ErrorCode.None)
                 after = result.Group;
@@ -154,6 +158,9 @@ internal sealed class ShareGroups(
             FailWaiting(active, error);
         });
     }
+
+    private ShareGroup TrackTopics(ShareGroup before, ShareGroup after) =>
+        resources.Image().Level < FeatureLevel.Queues ? after : ShareRules.TrackTopics(before, after, topics.Current);
 
     private void Write(Active active, GroupRecord[] records, Action<ErrorCode> done)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
 
 namespace Broker.Server.Groups.Share;
@@ -9,8 +10,9 @@ internal abstract record ShareRecord(string Group) : GroupRecord(Group)
     /// <summary>The records that turn one state of a group into another.</summary>
     public static IEnumerable<ShareRecord> Between(ShareGroup before, ShareGroup after)
     {
-        if (before.Epoch != after.Epoch || !before.Topics.SetEquals(after.Topics))
-            yield return new OfGroup(after.Id, after.Epoch, after.Topics);
+        if (before.Epoch != after.Epoch || !before.Topics.SetEquals(after.Topics)
+            || Changed(before.InitialTopics, after.InitialTopics).Any())
+            yield return new OfGroup(after.Id, after.Epoch, after.Topics) { InitialTopics = after.InitialTopics };
         foreach (string id in Changed(before.Members, after.Members))
             yield return new OfMember(after.Id, id, after.Members.GetValueOrDefault(id));
         foreach (string id in Changed(before.Assignments, after.Assignments))
@@ -27,7 +29,10 @@ internal abstract record ShareRecord(string Group) : GroupRecord(Group)
     /// <param name="Epoch">0 in a tombstone.</param>
     internal sealed record OfGroup(string Group, int Epoch, ImmutableSortedSet<string> Topics) : ShareRecord(Group)
     {
-        public override ShareGroup ApplyTo(ShareGroup group) => group with { Epoch = Epoch, Topics = Topics };
+        public ImmutableSortedDictionary<string, TopicShape> InitialTopics { get; init; } = ConsumerGroup.NoTopics;
+
+        public override ShareGroup ApplyTo(ShareGroup group) =>
+            group with { Epoch = Epoch, Topics = Topics, InitialTopics = InitialTopics };
     }
 
     internal sealed record OfMember(string Group, string Id, ShareMember? Value) : ShareRecord(Group)

@@ -37,7 +37,11 @@ internal static class ShareRecordCodec
             return new ShareRecord.OfAssignment(key.Group, key.Member, AssignmentOf(Read<ShareAssignmentValue>(value)));
 
         ShareGroupValue group = Read<ShareGroupValue>(value) ?? new();
-        return new ShareRecord.OfGroup(key.Group, group.Epoch, ShareGroup.NoTopics.Union(group.Topics));
+        return new ShareRecord.OfGroup(key.Group, group.Epoch, ShareGroup.NoTopics.Union(group.Topics))
+        {
+            InitialTopics = ConsumerGroup.NoTopics.AddRange(group.InitialTopics.Select(
+                topic => KeyValuePair.Create(topic.Name, new TopicShape(topic.TopicId, topic.Partitions)))),
+        };
     }
 
     private static ShareMember? MemberOf(ShareMemberValue? value) => value is null
@@ -51,6 +55,8 @@ internal static class ShareRecordCodec
     {
         var value = new ShareGroupValue { Epoch = group.Epoch };
         value.Topics.AddRange(group.Topics);
+        foreach ((string name, TopicShape shape) in group.InitialTopics)
+            value.InitialTopics.Add(new() { Name = name, TopicId = shape.Id, Partitions = shape.Partitions });
         return Bytes(0, value);
     }
 

@@ -1,15 +1,19 @@
 using System.Text;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Groups.Consumer;
 
 namespace Broker.Server.Groups.Share;
 
 /// <summary>
 /// Calls <see cref="GroupCoordinator.RegisterShareAsync"/> on any broker. The request is "topic/group" in UTF-8, and
-/// the response an error code. The caller authorizes.
+/// the response an error code and, from feature level 9, the initial topic id and partition count. The caller
+/// authorizes.
 /// </summary>
-internal sealed class ShareRegistrar(BrokerId self, GroupCoordinators groups)
+internal sealed class ShareRegistrar(IClusterView cluster, GroupCoordinators groups)
 {
     private static readonly PeerMethod Method = new(170);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -22,28 +26,60 @@ internal sealed class ShareRegistrar(BrokerId self, GroupCoordinators groups)
         _mesh = mesh;
         mesh.Handle(Method, async (_, body, _) =>
         {
-            ErrorCode error = Encoding.UTF8.GetString(body.Span).Split('/', 2) is [var topic, var group]
+            ShareRegistration result = Encoding.UTF8.GetString(body.Span).Split('/', 2) is [var topic, var group]
                 ? await RegisterLocallyAsync(group, topic)
-                : ErrorCode.InvalidRequest;
+                : new(ErrorCode.InvalidRequest);
             using var writer = new ProtocolWriter();
-            writer.WriteInt16((short)error);
+            writer.WriteInt16((short)result.Error);
+            if (result.Initial is { } initial)
+            {
+                writer.WriteUuid(initial.Id.Value);
+                writer.WriteInt32(initial.Partitions);
+            }
+
             return writer.ToArray();
         });
     }
 
-    public async Task<ErrorCode> RegisterAsync(BrokerId broker, string group, string topic, CancellationToken token)
+    public async Task<ShareRegistration> RegisterAsync(
+        BrokerId broker, string group, string topic, CancellationToken token)
     {
-        if (broker == self || _mesh is null)
+        if (broker == cluster.Self || _mesh is null)
             return await RegisterLocallyAsync(group, topic);
 
         byte[] request = Encoding.UTF8.GetBytes($"{topic}/{group}");
         PeerReply reply = await _mesh.CallAsync(broker, Method, request, Timeout, token);
-        return reply.IsOk ? (ErrorCode)new ProtocolReader(reply.Body).ReadInt16() : ErrorCode.CoordinatorNotAvailable;
+        if (!reply.IsOk)
+            return new(ErrorCode.CoordinatorNotAvailable);
+
+        var reader = new ProtocolReader(reply.Body);
+        return new((ErrorCode)reader.ReadInt16())
+        {
+            Initial = reply.Body.Length > sizeof(short) ? new(new(reader.ReadUuid()), reader.ReadInt32()) : null,
+        };
     }
 
-    private async Task<ErrorCode> RegisterLocallyAsync(string group, string topic)
+    private async Task<ShareRegistration> RegisterLocallyAsync(string group, string topic)
     {
+        // The group stores the partition count, and the topic may have just been created through another broker.
+        if (cluster.Image.FindTopic(topic) is null && !await cluster.BarrierAsync(Timeout, CancellationToken.None))
+            return new(ErrorCode.CoordinatorNotAvailable);
+
         ErrorCode error = groups.Find(group, out GroupCoordinator? coordinator);
-        return coordinator is null ? error : (await coordinator.RegisterShareAsync(group, topic)).Error;
+        if (coordinator is null)
+            return new(error);
+        bool isTracked = cluster.Image.Level >= FeatureLevel.Queues;
+        ShareResult result = await coordinator.RegisterShareAsync(group, topic);
+        return new(result.Error) { Initial = isTracked ? result.Group.InitialTopics.GetValueOrDefault(topic) : null };
     }
+}
+
+internal sealed record ShareRegistration(ErrorCode Error, string? Message = null)
+{
+    /// <summary>The topic as the group first used it. Empty if that was before the upgrade to level 9.</summary>
+    public TopicShape? Initial { get; init; }
+
+    /// <summary>Whether the group used the topic's name before this partition existed, or may have.</summary>
+    public bool Precedes(PartitionId partition) =>
+        Initial is { } initial && (initial.Id != partition.Topic || partition.Index >= initial.Partitions);
 }

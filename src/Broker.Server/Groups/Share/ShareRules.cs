@@ -52,6 +52,15 @@ internal static class ShareRules
             : Assign(group, topics) with { Epoch = group.Epoch + 1 };
     }
 
+    /// <summary>Brings <see cref="ShareGroup.InitialTopics"/> in line with a change of the group's topics.</summary>
+    public static ShareGroup TrackTopics(ShareGroup before, ShareGroup after, KnownTopics topics) =>
+        before.Topics == after.Topics ? after : after with
+        {
+            InitialTopics = before.InitialTopics.RemoveRange(before.Topics.Except(after.Topics)).SetItems(
+                from name in after.Topics.Except(before.Topics)
+                select KeyValuePair.Create(name, topics.Shapes.GetValueOrDefault(name))),
+        };
+
     public static ShareResult RequireEmpty(ShareGroup group) => group switch
     {
         { Exists: false } => ShareResult.NotFound(group.Id),

@@ -84,6 +84,7 @@ internal sealed class ShareFetchHandler(
         (ShareFetchRequest request, ShareFetchResponse response) = (exchange.Request, exchange.Response);
         ShareRound round = queues.Begin(session.Key.Group, session.Key.Member);
         exchange.Kept = round;
+        round.DefaultsToEarliest = request.DefaultToEarliest;
         ShareParts parts = Decode(request, round);
         HashSet<SharePart> named = [.. round.Parts];
         bool isFinal = request.ShareSessionEpoch == ShareSessions.FinalEpoch;
@@ -108,6 +109,12 @@ internal sealed class ShareFetchHandler(
 
         context.Charge(ClientQuota.ConsumerByteRate, round.Bytes);
         response.AcquisitionLockTimeoutMs = round.LockDurationMs;
+        if (request.IncludePolicy && round.Config is { } config)
+        {
+            response.DeliveryLimit = config.DeliveryCountLimit;
+            response.HasDeadLetterTopic = config.DeadLetterTopic is not null;
+        }
+
         foreach (SharePart part in parts.ById.Values)
         {
             if (named.Contains(part) || part.Error != ErrorCode.None || part.Delivery.Ranges.Count > 0)

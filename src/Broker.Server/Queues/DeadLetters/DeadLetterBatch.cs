@@ -32,6 +32,9 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <summary>The records that were left out because they reached <see cref="MaxHops"/>.</summary>
     public int Looping { get; private set; }
 
+    /// <summary>The dead letters that have only their origin.</summary>
+    public int WithoutContent => _letters.Count(letter => letter.Headers[^1].Key == QueueHeaders.DeadLetterOmitted);
+
     /// <summary>Returns null if there is nothing to write. May decompress, so it can be slow.</summary>
     /// <param name="read">The log from the first pending record on.</param>
     /// <param name="copies">False writes only the origin of each record.</param>

@@ -26,6 +26,9 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     /// <summary>Why the last attempt failed, or null.</summary>
     public string? Error { get; private set; }
 
+    /// <summary>Whether several attempts in a row have failed.</summary>
+    public bool IsBlocked { get; private set; }
+
     /// <summary>Does nothing if the pump is already running. Thread-safe.</summary>
     public void Start()
     {
@@ -50,6 +53,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             }
 
             failures = Error is null ? 0 : failures + 1;
+            IsBlocked = failures >= FailuresBeforeWarning;
             if (failures == FailuresBeforeWarning)
                 QueueLog.DeadLettersPending(resources.Logger, share.Partition.Id, share.Group, Error!);
             if (failures > 0)
@@ -64,7 +68,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             if (machine is not { DeadLetters.Count: > 0 })
             {
                 // Under the lock, so that the next dead letter starts the pump again.
-                (Error, _isRunning) = (null, 0);
+                (Error, IsBlocked, _isRunning) = (null, false, 0);
                 return default;
             }
 
@@ -92,7 +96,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             return denial;
 
         int source = share.Partition.Id.Index;
-        var batch = new DeadLetterBatch(new TopicPartition(share.Topic, source), share.Group, pending, resources.Now);
+        long now = resources.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var batch = new DeadLetterBatch(new TopicPartition(share.Topic, source), share.Group, pending, now);
         byte[]? bytes;
         using (var read = new LogSlices())
         {
@@ -112,7 +117,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         }
 
         share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count);
-        Finish(machine, pending, batch.End, batch.Looping);
+        Finish(machine, pending, batch.End, batch.Looping, batch.Looping + batch.WithoutContent);
         return null;
     }
 
@@ -122,11 +127,11 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         if (!await resources.Cluster.BarrierAsync(MetadataTimeout, CancellationToken.None))
             return "The metadata quorum has no reachable leader.";
         if (share.Config.DeadLetterTopic == topic)
-            Finish(machine, pending, long.MaxValue, topic is null ? 0 : pending.Length);
+            Finish(machine, pending, long.MaxValue, topic is null ? 0 : pending.Length, pending.Length);
         return null;
     }
 
-    private void Finish(DeliveryMachine machine, RangeMap<RecordState> pending, long end, long looping)
+    private void Finish(DeliveryMachine machine, RangeMap<RecordState> pending, long end, long looping, long discarded)
     {
         if (looping > 0 && !_hasLoggedLoop)
             QueueLog.DeadLetterLoop(resources.Logger, share.Partition.Id, share.Group, looping);
@@ -135,6 +140,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         // After an offset reset this changes the discarded machine, which has no effect.
         share.Update(_ =>
         {
+            machine.CountLoss(DeliveryEvent.Discarded, discarded);
             foreach (OffsetRun<RecordState> run in pending.Within(0, end))
                 machine.FinishDeadLetters(run.First, run.End);
         });

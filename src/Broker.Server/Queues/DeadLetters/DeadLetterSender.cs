@@ -64,6 +64,8 @@ internal sealed class DeadLetterSender(
             PartitionFault.None => null,
             PartitionFault.Policy => $"Dead-letter topic '{topic.Name}' is compacted or has relaxed durability, "
                 + "so it could lose records. Use another topic.",
+            PartitionFault.BacklogFull => $"Dead-letter topic '{topic.Name}' is full. Delete the records that you have "
+                + $"handled with `broker topic delete-records`, or raise its {QueueConfigs.MaxBacklogBytes}.",
             _ => $"Dead-letter topic '{topic.Name}' is unavailable ({fault}).",
         };
     }

@@ -18,6 +18,12 @@ internal sealed class Acquisition(string member)
     /// <summary>The fetch may exceed its target up to this count if that completes a batch.</summary>
     public int Ceiling { get; set; }
 
+    /// <summary>Whether a late redelivery has lowered the target.</summary>
+    public bool IsThrottled { get; set; }
+
+    /// <summary>Expires the records that it reaches instead of locking them.</summary>
+    public bool Expires { get; set; }
+
     public bool IsFull => Count >= Target;
 
     public void Add(long first, long end, int deliveries)
@@ -43,4 +49,8 @@ internal readonly record struct AcquiredRange(long First, long Last, short Deliv
 internal readonly record struct ScheduledRun(long First, long End, DeliveryWindow Window);
 
 /// <summary>The offsets and the size of a record batch.</summary>
-internal readonly record struct BatchExtent(long First, long End, int Bytes);
+internal readonly record struct BatchExtent(long First, long End, int Bytes)
+{
+    /// <summary>In the whole batch, of which the extent may be a part.</summary>
+    public int Records { get; init; }
+}

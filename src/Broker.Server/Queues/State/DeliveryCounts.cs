@@ -19,6 +19,9 @@ internal enum DeliveryEvent
     Expired,
     DeadLettered,
 
+    /// <summary>The record failed, and no dead letter has its content.</summary>
+    Discarded,
+
     /// <summary>The log start passed the record before it was finished.</summary>
     Removed,
 }

@@ -55,6 +55,9 @@ internal sealed class DeliveryMachine
 
     public bool IsSaturated => Entries >= _maxEntries || (IsOverBudget && Entries >= ShareBudget.GuaranteedEntries);
 
+    /// <summary>The uptime at which a record was last discarded or removed.</summary>
+    public long? LastLoss { get; private set; }
+
     public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
 
     public long UntilDue => _ready.NextDue == long.MaxValue ? long.MaxValue : _ready.NextDue - _now;
@@ -95,11 +98,23 @@ internal sealed class DeliveryMachine
             _locks.Remove(run);
         DeadLetters.Remove(0, logStart);
         Store(Ledger.Start, logStart, RecordState.Finished);
+        ForgetDelays();
+        long removed = Ledger.Start + Ledger.Finished - before;
+        CountLoss(DeliveryEvent.Removed, removed);
+        return removed;
+    }
+
+    /// <summary>Makes the next fetches examine the delayed records again.</summary>
+    public void ForgetDelays()
+    {
         _ready.Rebuild();
         _ready.EndBackoffs(_now);
-        long removed = Ledger.Start + Ledger.Finished - before;
-        _counts.Add(DeliveryEvent.Removed, removed);
-        return removed;
+    }
+
+    public void CountLoss(DeliveryEvent kind, long records)
+    {
+        _counts.Add(kind, records);
+        LastLoss = records > 0 ? _uptime : LastLoss;
     }
 
     /// <summary>Finds the next offsets to read, if a lock is free.</summary>
@@ -137,6 +152,7 @@ internal sealed class DeliveryMachine
             ceiling = Math.Min(ceiling, Math.Min(locks, (ready + rivals) / (rivals + 1)));
         }
 
+        into.IsThrottled = false;
         into.Ceiling = (int)Math.Max(0, ceiling);
         into.Target = Math.Min(into.Ceiling, maxRecords);
     }
@@ -232,21 +248,31 @@ internal sealed class DeliveryMachine
     {
         OffsetRun<RecordState> known = Ledger.At(run.First);
         (long first, long end, int deliveries) = (run.First, Math.Min(run.End, known.End), known.Value.Deliveries);
-        if (run.Window.ExpiresAt <= _now)
+        if (run.Window.ExpiresAt <= _now || into.Expires)
             Abandon(first, end, RecordStatus.Expired, deliveries);
         else if (deliveries >= DeliveryLimit)
             Abandon(first, end, RecordStatus.Exhausted, deliveries);
         else if (deliveries == 0 && run.Window.DeliverAt > _now)
             _ready.Delay(first, end, Math.Min(run.Window.DeliverAt, run.Window.ExpiresAt), batch, _now);
         else
-            end = Acquire(first, end, deliveries, into);
+            end = Acquire(first, end, deliveries, Math.Max(batch.Records, known.End - first), into);
         TakeReady(first, end);
         return end;
     }
 
-    private long Acquire(long first, long end, int deliveries, Acquisition into)
+    /// <param name="neighbours">How many records were probably delivered together with these.</param>
+    private long Acquire(long first, long end, int deliveries, long neighbours, Acquisition into)
     {
-        // A record that crashes its consumer must not use up its neighbours' attempts, so the last one is made alone.
+        // A record that crashes its consumer must not use up its neighbours' attempts. As in Kafka, each delivery in
+        // the second half of the limit halves the batch, and the last one is made alone.
+        int halvings = deliveries + 1 - Math.Max(2, (DeliveryLimit + 1) / 2);
+        if (halvings > 0 && !into.IsThrottled)
+        {
+            long size = Math.Min(into.Target, neighbours) >> Math.Min(halvings, 31);
+            into.Target = into.Ceiling = (int)Math.Max(1, size);
+            into.IsThrottled = true;
+        }
+
         if (deliveries >= 2 && deliveries == DeliveryLimit - 1)
             into.Target = into.Ceiling = 1;
         if (into.IsFull)
@@ -333,6 +359,8 @@ internal sealed class DeliveryMachine
         Store(first, end, state);
         if (state.IsDeadLetter)
             DeadLetters.Set(first, end, state);
+        else
+            CountLoss(DeliveryEvent.Discarded, end - first);
     }
 
     private void TakeReady(long first, long end)

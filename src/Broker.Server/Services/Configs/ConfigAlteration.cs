@@ -57,6 +57,9 @@ internal sealed class ConfigAlteration(
                 answers[i] = loggers.Alter(resource, validateOnly || defersLevels);
             else if (resource.Type == ConfigResource.Group)
                 answers[i] = isCurrent ? await AlterGroupAsync(call, resource, validateOnly, cancellation) : NoLeader;
+            else if (ShareConfigCheck.OfTopic(
+                call, resource.Name, resource.Changes.ToDictionary(c => c.Name, c => c.Value), authorizer) is { } queue)
+                answers[i] = queue;
             else if (WishOf(resource, isCurrent, out answers[i]) is { } wish)
             {
                 wishes.Add(wish);

@@ -8,9 +8,12 @@ internal static class GroupConfigEntries
 {
     public static IEnumerable<ConfigEntry> Of(string group, BrokerOptions own, ClusterImage image)
     {
+        var ofQueue = QueueConfigs.GroupDefaults(group, image);
         foreach (TopicConfigDefinition config in GroupConfigTable.All)
         {
-            IEnumerable<ConfigSynonym> synonyms = Fallbacks(config, own, image);
+            IEnumerable<ConfigSynonym> synonyms = ofQueue.TryGetValue(config.Name, out string? fallback)
+                ? [new ConfigSynonym(config.Name, fallback, ConfigSynonym.Default)]
+                : Fallbacks(config, own, image);
             if (image.ConfigsOfGroup(group).TryGetValue(config.Name, out string? value))
                 synonyms = synonyms.Prepend(new ConfigSynonym(config.Name, value, ConfigSynonym.OnGroup));
             yield return ConfigEntry.Of(config, [.. synonyms], isReadOnly: false);

@@ -10,6 +10,13 @@ namespace Broker.Server.Services.Configs;
 /// <summary>The checks of share group configs that depend on the caller or on this broker's settings.</summary>
 internal static class ShareConfigCheck
 {
+    /// <summary>Making a topic a queue changes the defaults of the group that has its name.</summary>
+    public static (ErrorCode, string?)? OfTopic(
+        in CallContext call, string topic, IEnumerable<KeyValuePair<string, string?>> configs, Authorizer authorizer) =>
+        configs.Any(each => each.Key == QueueConfigs.IsQueue && bool.TryParse(each.Value, out bool isSet) && isSet)
+            ? authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(topic))
+            : null;
+
     /// <returns>Null if the changes may go to the controller, which validates their syntax.</returns>
     public static (ErrorCode, string?)? Of(
         in CallContext call, ConfigResource group, ShareGroupOptions options, ClusterImage image, Authorizer authorizer)

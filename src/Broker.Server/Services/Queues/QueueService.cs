@@ -58,19 +58,17 @@ internal sealed class QueueService(
         if (Check(call, round.Group) is { } refusal)
             return refusal.Code;
 
-        ShareGroupConfig? config = null;
         foreach (SharePart part in round.Parts)
         {
             part.Error = Locate(call, round.Group, part);
-            config ??= part.Share?.Config;
             if (part.Acknowledgements.Count > 0 && part.AcknowledgeError == ErrorCode.None)
                 Acknowledge(round.Member, part);
         }
 
-        config ??= options.Groups.Share.For(round.Group, cluster.Image);
-        round.LockDurationMs = (int)config.LockDuration.TotalMilliseconds;
         List<SharePart> fetching = round.Parts.FindAll(static part => part is { Fetches: true, Share: not null });
         bool hasWaited = limits.MaxRecords > 0 && fetching.Count > 0 && await FetchAsync(call, round, fetching, limits);
+        round.Config = round.Parts.Find(static part => part.Share is not null)?.Share!.Config
+            ?? options.Groups.Share.For(round.Group, cluster.Image);
 
         // A deposed leader must not deliver records that its successor has finished. The quorum that confirms this
         // request's acknowledgements rules that out without another round trip.
@@ -169,7 +167,7 @@ internal sealed class QueueService(
             {
                 // All at once: with "latest", a partition that the fetch does not reach would skip further records.
                 if (parts.FindAll(static part => part.Share!.Reader.NeedsState()) is { Count: > 0 } added)
-                    await InitializeAsync(call, round.Group, added);
+                    await InitializeAsync(call, round, added);
 
                 parts.ForEach(part => part.Share!.Partition.Watch(wait));
                 bool isLast = wait.IsOver;
@@ -199,13 +197,16 @@ internal sealed class QueueService(
     }
 
     /// <summary>Creates state once the coordinator knows its topic, so that it can be listed and deleted.</summary>
-    private async Task InitializeAsync(CallContext call, string group, List<SharePart> parts)
+    private async Task InitializeAsync(CallContext call, ShareRound round, List<SharePart> parts)
     {
         call = call with { Timeout = RegistrationTimeout, Cancellation = CancellationToken.None };
         var registrations = parts.Select(part => part.Topic!.Name).Distinct()
-            .ToDictionary(topic => topic, topic => Groups.RegisterAsync(call, group, topic));
+            .ToDictionary(topic => topic, topic => Groups.RegisterAsync(call, round.Group, topic));
         List<Task<bool>> created = parts.ConvertAll(part => part.Share!.Reader.InitializeAsync(
-            async () => (await registrations[part.Topic!.Name]).Error == ErrorCode.None));
+            round.DefaultsToEarliest,
+            async () => await registrations[part.Topic!.Name] is { Error: ErrorCode.None } registered
+                ? registered.Precedes(part.Share.Partition.Id)
+                : null));
         for (int i = 0; i < parts.Count; i++)
         {
             if (await created[i])

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Server.Configuration;
 using Broker.Server.Queues;
 using Broker.Server.Queues.State;
 using Broker.Server.Services.Fetching;
@@ -22,7 +23,12 @@ internal sealed class ShareRound(string group, string member, MemoryBudget budge
     /// <summary>Ending it makes the fetch return early.</summary>
     public FetchWait Wait { get; } = new();
 
-    public int LockDurationMs { get; set; }
+    /// <summary>Replaces the default of share.auto.offset.reset for the state that this round creates.</summary>
+    public bool DefaultsToEarliest { get; set; }
+
+    public ShareGroupConfig? Config { get; set; }
+
+    public int LockDurationMs => (int)(Config?.LockDuration.TotalMilliseconds ?? 0);
 
     public long Bytes => Parts.Sum(static part => (long)part.Delivery.Bytes);
 

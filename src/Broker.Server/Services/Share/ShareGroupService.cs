@@ -53,30 +53,33 @@ internal sealed class ShareGroupService(
     /// Makes a group whose consumers send no heartbeats known to its coordinator, so that it can be listed, described
     /// and deleted. Works on any broker, writes only the first time, and retries until the call's timeout.
     /// </summary>
-    public async Task<(ErrorCode Error, string? Message)> RegisterAsync(CallContext call, string group, string topic)
+    public async Task<ShareRegistration> RegisterAsync(CallContext call, string group, string topic)
     {
         ShareResult? rejection =
             finder.Reject(call, AclOperation.Read, group) ?? DenyTopics(call, AclOperation.Read, group, [topic]);
         if (rejection is not null)
-            return (rejection.Error, rejection.Message);
+            return new(rejection.Error, rejection.Message);
         if (cluster.Image.FindTopic(topic) is null)
-            return (ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' does not exist.");
+            return new(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' does not exist.");
 
         long start = time.GetTimestamp();
         while (true)
         {
             (TopicImage? offsets, string? reason) = await offsetsTopic.EnsureAsync();
-            ErrorCode error = offsets is null ? ErrorCode.CoordinatorNotAvailable : await registrar.RegisterAsync(
-                cluster.LeaderOf(offsets, KeyPartitions.Of(group, offsets.Partitions.Count)).Leader,
-                group,
-                topic,
-                call.Cancellation);
+            ShareRegistration result = offsets is null
+                ? new(ErrorCode.CoordinatorNotAvailable)
+                : await registrar.RegisterAsync(
+                    cluster.LeaderOf(offsets, KeyPartitions.Of(group, offsets.Partitions.Count)).Leader,
+                    group,
+                    topic,
+                    call.Cancellation);
+            ErrorCode error = result.Error;
             if (error == ErrorCode.None)
-                return (error, null);
+                return result;
             if (error == ErrorCode.GroupIdNotFound)
-                return (error, $"Group '{group}' is not a share group; use another group id.");
+                return new(error, $"Group '{group}' is not a share group; use another group id.");
             if (time.GetElapsedTime(start) >= call.Timeout)
-                return (ErrorCode.CoordinatorNotAvailable, reason);
+                return new(ErrorCode.CoordinatorNotAvailable, reason);
             await Task.Delay(RetryDelay, time, call.Cancellation);
         }
     }

@@ -21,7 +21,9 @@ internal sealed class ShareOffsetService(
         if (found.Error is not (ErrorCode.None or ErrorCode.GroupIdNotFound))
             return Outcome(found, []);
 
-        wanted ??= found.Group.Topics.Where(topic => authorizer.CanSeeTopic(call, topic)).SelectMany(PartitionsOf);
+        bool isQueue = cluster.Image.FindTopic(group) is { Settings.IsQueue: true };
+        IEnumerable<string> topics = isQueue ? found.Group.Topics.Add(group) : found.Group.Topics;
+        wanted ??= topics.Where(topic => authorizer.CanSeeTopic(call, topic)).SelectMany(PartitionsOf);
         SharePartitionOffset[] parts = Resolve(call, AclOperation.Describe, wanted);
         await RunAsync(parts, valid => states.DescribeAsync(group, IdsOf(valid), call.Timeout, call.Cancellation));
         return new(ErrorCode.None, null, [.. parts.Select(part =>

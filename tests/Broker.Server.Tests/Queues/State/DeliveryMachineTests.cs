@@ -72,6 +72,24 @@ public sealed class DeliveryMachineTests
     }
 
     [Theory]
+    [InlineData(2, new[] { 100, 100 })]
+    [InlineData(5, new[] { 100, 100, 100, 50, 1 })]
+    [InlineData(10, new[] { 100, 100, 100, 100, 100, 50, 25, 12, 6, 1 })]
+    public void Late_redeliveries_come_in_smaller_batches(int limit, int[] sizes)
+    {
+        var bench = new MachineBench(new() { DeliveryCountLimit = limit }) { End = 100, BatchRecords = 100 };
+        foreach (int size in sizes)
+        {
+            Assert.Null(bench.Machine.LastLoss);
+            Acquisition fetched = bench.Fetch("a", 500, completesBatch: true);
+            Assert.Equal(size, fetched.Count);
+            bench.Acknowledge(fetched, AcknowledgeType.Release);
+        }
+
+        Assert.NotNull(bench.Machine.LastLoss);
+    }
+
+    [Theory]
     [InlineData(20, 1)]
     [InlineData(200, 10)]
     [InlineData(10_000, 100)]

@@ -1,0 +1,83 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Queues;
+
+namespace Broker.Server.Groups;
+
+/// <summary>Collects the readers of some topics from all group coordinators, and serves other brokers' calls.</summary>
+internal sealed class MeshTopicReaders(IClusterView cluster, PeerMesh mesh, GroupCoordinators groups) : ITopicReaders
+{
+    private static readonly PeerMethod Method = new(205);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    public void Serve() => mesh.Handle(Method, async (_, body, _) =>
+    {
+        var topics = JsonSerializer.Deserialize(body.Span, ReadersJson.Default.DictionaryStringInt32)!;
+
+        // The scan visits every group, which is too slow for the connection's thread.
+        await Task.Yield();
+        return JsonSerializer.SerializeToUtf8Bytes(FindLocally(topics), ReadersJson.Default.ReadersReport);
+    });
+
+    public async Task<Dictionary<string, TopicReaders>?> FindAsync(
+        Dictionary<string, int> topics, CancellationToken token)
+    {
+        if (cluster.Image.FindTopic(InternalTopics.ConsumerOffsets) is not { } offsets)
+            return null;
+
+        ReadersReport all = FindLocally(topics);
+        byte[] request = JsonSerializer.SerializeToUtf8Bytes(topics, ReadersJson.Default.DictionaryStringInt32);
+        IEnumerable<BrokerId> leaders =
+            Enumerable.Range(0, offsets.Partitions.Count).Select(index => cluster.LeaderOf(offsets, index).Leader);
+        foreach (BrokerId leader in leaders.Except([cluster.Self, BrokerId.None]))
+        {
+            PeerReply reply = await mesh.CallAsync(leader, Method, request, Timeout, token);
+            if (!reply.IsOk)
+                return null;
+            ReadersReport report = JsonSerializer.Deserialize(reply.Body.Span, ReadersJson.Default.ReadersReport)!;
+            all.Coordinators.UnionWith(report.Coordinators);
+            foreach ((string topic, TopicReaders readers) in report.Topics)
+                all.Topics[topic].Add(readers);
+        }
+
+        return all.Coordinators.Count == offsets.Partitions.Count ? all.Topics : null;
+    }
+
+    private ReadersReport FindLocally(Dictionary<string, int> topics)
+    {
+        ReadersReport report = new([], topics.ToDictionary(each => each.Key, each => TopicReaders.None(each.Value)));
+        foreach (GroupCoordinator coordinator in groups.All())
+        {
+            (ErrorCode error, var (commits, shares)) = coordinator.Look(view => (view.Commits(), view.SharedTopics()));
+            if (error != ErrorCode.None)
+                continue;
+
+            report.Coordinators.Add(coordinator.Id.Index);
+            foreach ((string group, string topic) in shares)
+                report.Topics.GetValueOrDefault(topic)?.ShareGroups.Add(group);
+            foreach (var ofGroup in commits.Where(each => topics.ContainsKey(each.Partition.Topic))
+                .GroupBy(each => (each.Group, each.Partition.Topic)))
+            {
+                // A group that reads the topic has yet to read a partition in which it has no offset.
+                long[] offsets = new long[topics[ofGroup.Key.Topic]];
+                foreach (var commit in ofGroup.Where(each => (uint)each.Partition.Partition < offsets.Length))
+                    offsets[commit.Partition.Partition] = commit.Offset;
+                report.Topics[ofGroup.Key.Topic].Add(new(offsets, []));
+            }
+        }
+
+        return report;
+    }
+}
+
+/// <param name="Coordinators">The partitions of __consumer_offsets that the report covers.</param>
+internal sealed record ReadersReport(HashSet<int> Coordinators, Dictionary<string, TopicReaders> Topics);
+
+[JsonSerializable(typeof(Dictionary<string, int>))]
+[JsonSerializable(typeof(ReadersReport))]
+internal sealed partial class ReadersJson : JsonSerializerContext;

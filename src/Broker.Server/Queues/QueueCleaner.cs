@@ -1,0 +1,88 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+
+namespace Broker.Server.Queues;
+
+/// <summary>
+/// In the partitions that this broker leads, deletes the records of a queue that all groups have finished, and
+/// dead-letters other groups' unfinished records that retention is waiting to delete.
+/// </summary>
+internal sealed class QueueCleaner(
+    ShareReplicas replicas, ReplicaHost host, ITopicReaders readers, QueueResources resources, TimeSpan checkInterval)
+{
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(30);
+
+    // At most one per partition, so that a partition without a quorum or a disk does not hold up the others.
+    private readonly Dictionary<ShareReplica, Task> _running = [];
+
+    // Deletion lags by one pass, which gives a consumer group that has just started the time to commit.
+    private Dictionary<ShareReplica, long> _finished = [];
+
+    public async Task RunAsync(CancellationToken token)
+    {
+        TimeSpan interval = checkInterval < MaxInterval ? checkInterval : MaxInterval;
+        using var timer = new PeriodicTimer(interval, resources.Deadlines.Time);
+        while (await timer.WaitForNextTickAsync(token))
+        {
+            foreach (ShareReplica done in _running.Where(each => each.Value.IsCompleted).Select(each => each.Key))
+                _running.Remove(done);
+
+            ShareReplica[] led = replicas.InUse();
+            Dictionary<ShareReplica, long> deletable = await FindDeletableAsync(led, token);
+            foreach (ShareReplica replica in led.Where(replica => !_running.ContainsKey(replica)))
+                _running[replica] = CleanAsync(replica, deletable.GetValueOrDefault(replica));
+        }
+    }
+
+    private async Task<Dictionary<ShareReplica, long>> FindDeletableAsync(ShareReplica[] led, CancellationToken token)
+    {
+        Dictionary<ShareReplica, long> earlier = _finished;
+        _finished = led.Where(replica => replica.Partition.Settings.IsQueue)
+            .ToDictionary(replica => replica, replica => replica.Partition.BacklogStart.Value);
+        ShareReplica[] due =
+            [.. _finished.Keys.Where(each => earlier.GetValueOrDefault(each) > each.Partition.Replica.LogStart.Value)];
+        var topics = due.GroupBy(each => each.Topic)
+            .ToDictionary(topic => topic.Key, topic => topic.Max(each => each.Partition.Id.Index) + 1);
+        if (due.Length == 0 || await readers.FindAsync(topics, token) is not { } found)
+            return [];
+
+        return due.ToDictionary(replica => replica, replica => found[replica.Topic].ShareGroups
+            .Append(replica.Topic)
+            .Select(replica.StartOf)
+            .Append(found[replica.Topic].Committed[replica.Partition.Id.Index])
+            .Append(earlier[replica])
+            .Min());
+    }
+
+    private async Task CleanAsync(ShareReplica replica, long deletable)
+    {
+        try
+        {
+            if (replica.Partition.Settings.IsQueue && deletable > replica.Partition.Replica.LogStart.Value)
+                await replica.Partition.Replica.DeleteRecordsAsync(new Offset(deletable));
+            foreach (SharePartition share in replica.Led())
+            {
+                if (share.IsQueue)
+                    await share.Reader.FindOldestAsync();
+                else if (share.Config.DeadLetterTopic is not null && RetentionEnd(replica) is { } end)
+                    await share.Reader.ExpireAsync(end);
+            }
+        }
+        catch (Exception error)
+        {
+            QueueLog.CleanupFailed(resources.Logger, error, replica.Partition.Id);
+        }
+    }
+
+    /// <summary>The offset up to which retention would delete, if only a queue's own group could hold it.</summary>
+    private long? RetentionEnd(ShareReplica replica)
+    {
+        TopicSettings settings = replica.Partition.Settings;
+        long olderThan = settings.RetentionMs < 0 ? -1 : resources.Now - settings.RetentionMs;
+        return settings.Deletes && host.Find(replica.Partition.Id) is { } stored
+            && stored.Log.RetentionCut(olderThan, settings.RetentionBytes, stored.CommitIndex) is { } cut
+                ? Math.Min(cut.FirstOffset.Value, settings.IsQueue ? replica.StartOf(replica.Topic) : long.MaxValue)
+                : null;
+    }
+}

@@ -1,0 +1,30 @@
+using Broker.Server.Health;
+
+namespace Broker.Server.Queues;
+
+/// <summary>The ways in which jobs get stuck or lost. They are warnings, because the brokers themselves work.</summary>
+internal static class QueueHealth
+{
+    public static void Register(HealthConditions health, ShareReplicas replicas)
+    {
+        Add(
+            "queue_full",
+            () => replicas.Limited().Count(replica => replica.Partition.IsFull),
+            "refuse writes at broker.backlog.max.bytes; add workers, remove dead letters or raise the limit");
+        Add(
+            "queue_unattended",
+            () => replicas.Led().Count(share => share.IsUnattended),
+            "have jobs that no worker has fetched for 10 minutes; start the workers");
+        Add(
+            "dead_letters_blocked",
+            () => replicas.Led().Count(share => share.AreDeadLettersBlocked),
+            "cannot write their dead letters; `broker queue describe` shows the cause");
+        Add(
+            "queue_discards",
+            () => replicas.Led().Count(share => share.HasDiscardedRecently),
+            "lost unfinished records of a share group in the last 10 minutes; give the group a dead-letter topic");
+
+        void Add(string kind, Func<int> count, string message) => health.Add(
+            kind, Severity.Warning, () => count() is > 0 and int found ? $"{found} partition(s) {message}" : null);
+    }
+}
