@@ -18,6 +18,16 @@ public sealed record QueueHandlerOptions
     /// <summary>How long a shutdown waits for handlers before cancelling them. Default 15 s.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>
+    /// Unless the group sets them, gives it an earliest start, a backoff and the dead-letter topic <c>GROUP.dlq</c>.
+    /// While it has no dead-letter topic, a failed record is retried in place. Default true; false keeps Kafka's
+    /// defaults, which skip existing records and discard failed ones.
+    /// </summary>
+    public bool SafeDefaults { get; init; } = true;
+
+    /// <summary>Sets <see cref="QueueConsumerOptions.IsolateLastDelivery"/>. Default true.</summary>
+    public bool IsolateLastDelivery { get; init; } = true;
+
     /// <summary>The consumer's options. AutoRenewFor is always <see cref="MaxProcessingTime"/>.</summary>
     public QueueConsumerOptions Consumer { get; init; } = new();
 
@@ -30,7 +40,13 @@ public sealed record QueueHandlerOptions
         Require(DrainTimeout is { Ticks: >= 0, Days: 0 }, "DrainTimeout must be an hh:mm:ss below a day");
         return this with
         {
-            Consumer = Consumer with { GroupId = Consumer.GroupId ?? group, AutoRenewFor = MaxProcessingTime },
+            Consumer = Consumer with
+            {
+                GroupId = Consumer.GroupId ?? group,
+                AutoRenewFor = MaxProcessingTime,
+                DefaultToEarliest = Consumer.DefaultToEarliest || SafeDefaults,
+                IsolateLastDelivery = IsolateLastDelivery,
+            },
         };
 
         void Require(bool condition, string message)

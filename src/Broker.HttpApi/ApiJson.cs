@@ -48,6 +48,8 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(NewPassword))]
 [JsonSerializable(typeof(Page<Acl>))]
 [JsonSerializable(typeof(AclList))]
+[JsonSerializable(typeof(NewQueue))]
+[JsonSerializable(typeof(CreatedQueue))]
 [JsonSerializable(typeof(QueueInfo))]
 [JsonSerializable(typeof(ReceiveRequest))]
 [JsonSerializable(typeof(ReceiveResult))]

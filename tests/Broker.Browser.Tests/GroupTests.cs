@@ -50,6 +50,29 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
     }
 
     [Fact]
+    public async Task A_queue_is_created_and_its_jobs_are_deleted_only_by_force()
+    {
+        await OpenAsync("/queues");
+        await Button("Create queue").ClickAsync();
+        await Field("Name").FillAsync("thumbnails");
+        await ScreenshotAsync("create-queue");
+        await Button("Create").ClickAsync();
+        await Expect(Figure("Dead-letter topic")).ToHaveTextAsync("thumbnails.dlq");
+        await ProduceAsync("thumbnails", new { value = 1 });
+        await Expect(Figure("Backlog")).ToHaveTextAsync("1");
+
+        await Button("Delete queue").ClickAsync();
+        await Field("Type its name to confirm").FillAsync("thumbnails");
+        await Button("Delete").ClickAsync();
+        await Expect(Dialog).ToContainTextAsync("1 unfinished jobs");
+        await ScreenshotAsync("delete-queue");
+        await Field("Force: discard unfinished jobs and dead letters").CheckAsync();
+        await Button("Delete").ClickAsync();
+        await Field("Search queues").FillAsync("thumbnails");
+        await Expect(Main).ToContainTextAsync("No matches");
+    }
+
+    [Fact]
     public async Task A_queue_shows_its_backlog_and_dead_letters_and_redrives_them()
     {
         await CreateTopicAsync("mail");

@@ -82,6 +82,92 @@ public sealed class QueueHandlerTests
         await Until(async () => await ProgressAsync(test) is { Backlog: 1, InFlight: 0, PendingDeadLetters: 0 });
     }
 
+    [Fact]
+    public async Task Default_options_lose_no_job_at_the_start_or_in_an_outage()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 50);
+        using IHost host = await StartHostAsync(test, new(), (record, token) => record switch
+        {
+            { Value: 0 } => record.RejectAsync(token),
+            { DeliveryCount: 1 } => throw new IOException(),
+            _ => Task.Run(() => test.Handled.Enqueue(record.Value), token),
+        });
+        await test.SendAsync(50, 50);
+
+        await Until(async () => await ProgressAsync(test) is { StartOffset.Value: 100 });
+        Assert.Equal(Enumerable.Range(1, 99), test.Handled.Distinct().Order());
+        Assert.Equal(1, (await test.Client.Queues.RedriveAsync("workers", new() { DryRun = true }, Token)).Redriven);
+        Assert.Contains(
+            await test.Client.Queues.DescribeConfigsAsync("workers", Token),
+            config => config is { Name: "share.retry.backoff.ms", Value: "1000" });
+    }
+
+    [Fact]
+    public async Task Without_a_dead_letter_topic_a_failing_job_is_kept_and_reported()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 1);
+        Dictionary<string, string?> configs =
+            new() { ["errors.deadletterqueue.topic.name"] = "", ["share.delivery.count.limit"] = "1" };
+        await test.Client.Queues.ConfigureAsync("workers", configs, Token);
+        bool isDown = true;
+        using IHost host = await StartHostAsync(test, new(), (record, token) =>
+            isDown ? throw new IOException() : Task.Run(() => test.Handled.Enqueue(record.Value), token));
+
+        await UntilHealth(host, "in-0 offset 0 is retried in place");
+        isDown = false;
+        await UntilHealth(host, null);
+        Assert.Equal([0], test.Handled);
+    }
+
+    [Fact]
+    public async Task A_last_delivery_runs_while_the_process_holds_no_other_record()
+    {
+        await using Scenario test = await CreateAsync(partitions: 4);
+        await test.SendAsync(0, 40);
+        Dictionary<string, string?> configs = new() { ["share.retry.backoff.ms"] = "0" };
+        await test.Client.Queues.ConfigureAsync("workers", configs, Token);
+        int running = 0;
+        ConcurrentBag<int> together = [];
+        using IHost host = await StartHostAsync(test, new(), async (record, token) =>
+        {
+            int atStart = Interlocked.Increment(ref running);
+            await Task.Delay(record.Value % 5, token);
+            if (record.DeliveryCount == 5)
+            {
+                await Until(async () =>
+                    (await test.Client.Queues.ListOffsetsAsync("workers", token)).Sum(each => each.InFlight) == 1);
+                together.Add(Math.Max(atStart, Volatile.Read(ref running)));
+            }
+
+            Interlocked.Decrement(ref running);
+            if (record.DeliveryCount < 5 && record.Value % 2 == 0)
+                throw new IOException();
+        });
+
+        await Until(() => together.Count == 20);
+        Assert.All(together, count => Assert.Equal(1, count));
+    }
+
+    [Fact]
+    public async Task A_topic_handlers_dead_letters_are_read_and_redriven_like_a_queues()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(7, 1);
+        await test.StartAsync(new() { MaxAttempts = 2, DeadLetterTopic = "dead" }, (record, _) =>
+            record.Offset.Value == 0 || DeadLetter.From(record.Headers) is not null
+                ? throw new IOException("down")
+                : Task.CompletedTask);
+        await test.UntilCommitted(1);
+
+        DeadLetter origin = DeadLetter.From((await test.DeadLettersAsync())[0].Headers)!;
+        DeadLetter expected = new("workers", new("in", 0), new(0), 2, "handler-failed", origin.Timestamp!.Value);
+        Assert.Equal(expected with { Error = "System.IO.IOException: down" }, origin);
+        await test.Client.Queues.RedriveAsync("workers", new() { DeadLetterTopic = "dead" }, Token);
+        await Until(() => test.Handled.Contains(7));
+    }
+
     private static async Task<QueueProgress?> ProgressAsync(Scenario test) =>
         (await test.Client.Queues.ListOffsetsAsync("workers", Token)).SingleOrDefault();
 
@@ -92,9 +178,16 @@ public sealed class QueueHandlerTests
         {
             ["share.auto.offset.reset"] = "earliest",
             ["share.record.lock.duration.ms"] = "2000",
+            ["share.retry.backoff.ms"] = "0",
             ["errors.deadletterqueue.topic.name"] = "dead",
         };
         await test.Client.Queues.ConfigureAsync("workers", configs, Token);
+        return await StartHostAsync(test, options, handle);
+    }
+
+    private static async Task<IHost> StartHostAsync(
+        Scenario test, QueueHandlerOptions options, Func<QueueRecord<string, int>, CancellationToken, Task> handle)
+    {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddScoped(_ => new Handler(handle));
         builder.Services.AddHealthChecks().AddBroker();

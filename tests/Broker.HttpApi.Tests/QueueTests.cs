@@ -9,6 +9,23 @@ public sealed class QueueTests(ApiCluster cluster)
     private ApiClient Api => cluster.Api;
 
     [Fact]
+    public async Task A_queue_is_created_once_refuses_jobs_when_full_and_is_deleted_by_force()
+    {
+        const string Queue = "{'name':'tiny','partitions':1,'replicationFactor':1,'maxBytes':1,"
+            + "'configs':{'min.insync.replicas':1}}";
+        Assert.Equal(201, (await Api.SendAsync("POST queues", Queue)).Status);
+        await Api.ProduceAsync("tiny", "{'value':'a'}");
+        Assert.Equal(200, (await Api.SendAsync("POST queues", Queue)).Status);
+        (await Api.SendAsync("POST topics/tiny/records", "{'records':[{'value':'b'}]}")).Problem(429);
+
+        JsonNode received = await Api.OkAsync("POST queues/tiny/receive", "{'waitMs':30000}");
+        Assert.Equal(["a"], Column(received["records"], "value"));
+        (await Api.SendAsync("DELETE queues/tiny")).Problem(409);
+        await Api.OkAsync("DELETE queues/tiny?force=true");
+        (await Api.SendAsync("GET topics/tiny")).Problem(404);
+    }
+
+    [Fact]
     public async Task Workers_get_each_record_once_and_acknowledge_through_another_broker()
     {
         await CreateAsync("jobs", 3);

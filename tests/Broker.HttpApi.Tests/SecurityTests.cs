@@ -21,6 +21,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["startReassignment"] = "{'replicas':[1]}",
         ["setUser"] = "{'password':'p'}",
         ["createAcls"] = $"{{'acls':[{Acl("viewer", "All Topic *")}]}}",
+        ["createQueue"] = "{'name':'new'}",
         ["receive"] = "{'topic':'walk'}",
         ["acknowledge"] = "{'receipts':['x']}",
         ["redrive"] = "{}",

@@ -31,7 +31,10 @@ internal static class OptionUnits
                 $"{option.Name} {text}: use a duration from {minimum}ms to 24d, such as 500ms, 30s, 5m or 1h");
     }
 
-    public static int? GetBytes(this ParseResult parsed, Option<string?> option, int minimum)
+    public static int? GetBytes(this ParseResult parsed, Option<string?> option, int minimum) =>
+        (int?)parsed.GetBytes(option, minimum, maxGiB: 1);
+
+    public static long? GetBytes(this ParseResult parsed, Option<string?> option, int minimum, long maxGiB)
     {
         if (parsed.GetValue(option) is not { } text)
             return null;
@@ -44,8 +47,8 @@ internal static class OptionUnits
             "g" or "gb" or "gib" => 1 << 30,
             _ => double.NaN,
         };
-        return bytes >= minimum && bytes <= 1 << 30 ? (int)bytes : throw new UsageException(
-            $"{option.Name} {text}: use a size from {minimum} bytes to 1GiB, such as 100, 16KiB or 1MiB");
+        return bytes >= minimum && bytes <= maxGiB << 30 ? (long)bytes : throw new UsageException(
+            $"{option.Name} {text}: use a size from {minimum} bytes to {maxGiB}GiB, such as 100, 16KiB or 1MiB");
     }
 
     private static (double Number, string Unit) Split(string text)

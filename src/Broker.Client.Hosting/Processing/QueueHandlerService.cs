@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Broker.Client.Queues;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -19,14 +20,21 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
 
     private static readonly TimeSpan ReadRetryPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan InPlaceRetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OverdueCloseTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _abort = new();
     private readonly TimeProvider _clock = clientOptions.Clock;
     private readonly ILogger _log =
         clientOptions.LoggerFactory?.CreateLogger(HandlerTelemetry.LogCategory) ?? NullLogger.Instance;
     private CancellationToken _hostStopping;
+    private QueueClient? _queues;
+    private bool _hasDeadLetterTopic;
+    private bool _isStopOverdue;
 
     private string Group => options.Consumer.GroupId!;
+
+    private bool MustKeepFailures => options.SafeDefaults && !(consumer.HasDeadLetterTopic ?? _hasDeadLetterTopic);
 
     /// <summary>Fails for an invalid topic, and for a missing dependency, which would fail every record.</summary>
     public override async Task StartAsync(CancellationToken token)
@@ -35,6 +43,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         await using (scope.ConfigureAwait(false))
         {
             scope.ServiceProvider.GetRequiredService<THandler>();
+            _queues = scope.ServiceProvider.GetRequiredService<BrokerClient>().Queues;
             var lifetime = scope.ServiceProvider.GetService<IHostApplicationLifetime>();
             _hostStopping = lifetime?.ApplicationStopping ?? default;
         }
@@ -47,6 +56,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     public override async Task StopAsync(CancellationToken token)
     {
         await base.StopAsync(token).ConfigureAwait(false);
+        _isStopOverdue = token.IsCancellationRequested;
         await _abort.CancelAsync().ConfigureAwait(false);
     }
 
@@ -55,7 +65,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     {
         Dispose();
         await _abort.CancelAsync().ConfigureAwait(false);
-        await consumer.DisposeAsync().ConfigureAwait(false);
+        TimeSpan limit = _isStopOverdue ? OverdueCloseTimeout : Timeout.InfiniteTimeSpan;
+        await consumer.DisposeAsync().AsTask().WaitAsync(limit, _clock).ConfigureAwait(Quietly);
     }
 
     protected override async Task ExecuteAsync(CancellationToken token)
@@ -63,6 +74,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         // The host stops services one at a time. Its earlier signal lets all handlers drain in parallel.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(token, _hostStopping);
         CancellationToken stopping = stop.Token;
+        if (options.SafeDefaults)
+            await ConfigureGroupAsync(stopping).ConfigureAwait(false);
         Task[] loops =
             [.. Enumerable.Range(0, options.MaxConcurrency).Select(_ => Task.Run(() => ReadAsync(stopping), stopping))];
         Task first = await Task.WhenAny([.. loops, Task.Delay(Timeout.Infinite, stopping)]).ConfigureAwait(false);
@@ -78,6 +91,37 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             await first.ConfigureAwait(false);
     }
 
+    private async Task ConfigureGroupAsync(CancellationToken stopping)
+    {
+        // Partitions work without the metadata quorum, so a member does not wait for it indefinitely.
+        for (int attempts = 0; attempts < 2 && !stopping.IsCancellationRequested; attempts += consumer.IsMember ? 1 : 0)
+        {
+            try
+            {
+                _hasDeadLetterTopic = await _queues!.ApplySafeDefaultsAsync(Group, stopping).ConfigureAwait(false);
+                break;
+            }
+            catch (RequestException e) when (e.Code is not (ErrorCode.RequestTimedOut or ErrorCode.NotController
+                or ErrorCode.NetworkException or ErrorCode.BrokerNotAvailable or ErrorCode.UnknownTopicOrPartition))
+            {
+                _log.GroupNotConfigured(Group, e.Message);
+                break;
+            }
+            catch (Exception e) when (e is RequestException or UnreachableException or ProtocolException or IOException)
+            {
+                status.Failures[this] = e.Message;
+                _log.ReadFailed(e, Group);
+                await Task.Delay(ReadRetryPause, _clock, stopping).ConfigureAwait(Quietly);
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                break;
+            }
+        }
+
+        status.Failures.TryRemove(this, out _);
+    }
+
     private async Task ReadAsync(CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
@@ -85,7 +129,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             try
             {
                 await foreach (QueueRecord<TKey, TValue> record in consumer.ReadAsync(stopping).ConfigureAwait(false))
-                    await ProcessAsync(record).ConfigureAwait(false);
+                    await ProcessAsync(record, stopping).ConfigureAwait(false);
             }
             catch (Exception e) when (e is RequestException or ProtocolException or IOException)
             {
@@ -99,11 +143,36 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         }
     }
 
-    private async Task ProcessAsync(QueueRecord<TKey, TValue> record)
+    private async Task ProcessAsync(QueueRecord<TKey, TValue> record, CancellationToken stopping)
     {
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(record.Lock.Lost, _abort.Token);
+        try
+        {
+            // A handler that ignores its token would otherwise occupy its loop unnoticed.
+            using var lost = record.Lock.Lost.Register(() => Report(record, "is still running after its lock ended"));
+            while (await AttemptAsync(record, cancel.Token).ConfigureAwait(false) is { } kept)
+            {
+                Report(record, $"is retried in place, because its group has no dead-letter topic: {kept.Message}");
+                record.Lock.Acknowledge(AckType.Renew);
+                await Task.Delay(InPlaceRetryPause, _clock, stopping).ConfigureAwait(Quietly);
+                if (stopping.IsCancellationRequested || cancel.IsCancellationRequested)
+                    break;
+            }
+        }
+        finally
+        {
+            status.Failures.TryRemove(record, out _);
+        }
+    }
+
+    private void Report(QueueRecord<TKey, TValue> record, string problem) =>
+        status.Failures[record] = $"{record.Partition} offset {record.Offset} {problem}";
+
+    /// <summary>Returns the error if the record stays locked, because the group would discard it.</summary>
+    private async Task<Exception?> AttemptAsync(QueueRecord<TKey, TValue> record, CancellationToken token)
+    {
         long started = _clock.GetTimestamp();
-        Exception? error = record.Error ?? await CallAsync(record, cancel.Token).ConfigureAwait(false);
+        Exception? error = record.Error ?? await CallAsync(record, token).ConfigureAwait(false);
         HandlerTelemetry.Duration.Record(
             _clock.GetElapsedTime(started).TotalSeconds, HandlerTelemetry.Tags(Group, record.Partition.Topic, error));
 
@@ -113,17 +182,21 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             if (Activity.Current is { Source.Name: ClientTelemetry.Name } span)
                 span.SetTag("error.type", error.GetType().FullName).SetStatus(ActivityStatusCode.Error, error.Message);
             if (_abort.IsCancellationRequested)
-                return; // closing the consumer releases the record without a backoff
-            bool retries = record.Error is null && (cancel.IsCancellationRequested || ShouldRetry(ref error));
+                return null; // closing the consumer releases the record without a backoff
+            bool retries = record.Error is null && (token.IsCancellationRequested || ShouldRetry(ref error));
+            bool keeps = MustKeepFailures && (retries || record.Error is not null) && !record.Lock.IsAcknowledged;
             outcome = retries ? AckType.Release : AckType.Reject;
-            if (retries)
+            if (retries || keeps)
                 _log.DeliveryFailed(error, Group, record.DeliveryCount, record.Partition, record.Offset);
             else
                 _log.Rejected(error, Group, record.Partition, record.Offset);
+            if (keeps)
+                return error;
         }
 
         if (!record.Lock.IsAcknowledged)
             record.Lock.Acknowledge(outcome);
+        return null;
     }
 
     private async Task<Exception?> CallAsync(QueueRecord<TKey, TValue> record, CancellationToken token)

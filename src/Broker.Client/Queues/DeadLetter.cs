@@ -5,28 +5,45 @@ using Broker.Protocol.Records;
 
 namespace Broker.Client.Queues;
 
-/// <summary>The origin of a record in a share group's dead-letter topic.</summary>
-/// <param name="Reason"><c>rejected</c>, <c>delivery-limit</c> or <c>expired</c>.</param>
+/// <summary>The origin of a record in the dead-letter topic of a share group or a hosted topic handler.</summary>
+/// <param name="Reason"><c>rejected</c>, <c>delivery-limit</c>, <c>expired</c> or <c>handler-failed</c>.</param>
 /// <param name="Timestamp">That of the original record, if it had one.</param>
 public sealed record DeadLetter(
     string Group, TopicPartition Partition, Offset Offset, int DeliveryCount, string Reason, DateTimeOffset? Timestamp)
 {
-    /// <summary>Null if the broker's dead-letter headers are missing or malformed.</summary>
+    internal const string HandlerPrefix = "dead-letter.";
+    internal const string HandlerReason = "handler-failed";
+
+    /// <summary>The type and message of a hosted topic handler's exception; null for a share group.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>Null if the dead-letter headers are missing or malformed.</summary>
     public static DeadLetter? From(IReadOnlyList<KeyValuePair<string, byte[]?>> headers)
     {
-        if (Text(QueueHeaders.DeadLetterGroup) is not { } group
-            || Text(QueueHeaders.DeadLetterTopic) is not { } topic
-            || Text(QueueHeaders.DeadLetterReason) is not { } reason
-            || Number(QueueHeaders.DeadLetterPartition, int.MaxValue) is not { } partition
-            || Number(QueueHeaders.DeadLetterOffset, long.MaxValue) is not { } offset
-            || Number(QueueHeaders.DeadLetterDeliveryCount, int.MaxValue) is not { } count)
+        // A record that has failed in both ways has both sets, and the newer one comes last.
+        const string HandlerGroup = HandlerPrefix + "group";
+        bool ofHandler =
+            headers.LastOrDefault(each => each.Key is HandlerGroup or QueueHeaders.DeadLetterGroup).Key == HandlerGroup;
+        string prefix = ofHandler ? HandlerPrefix : QueueHeaders.DeadLetterPrefix;
+        if (Text(prefix + "group") is not { } group
+            || Text(prefix + "topic") is not { } topic
+            || (ofHandler ? HandlerReason : Text(QueueHeaders.DeadLetterReason)) is not { } reason
+            || Number(prefix + "partition", int.MaxValue) is not { } partition
+            || Number(prefix + "offset", long.MaxValue) is not { } offset
+            || Number(prefix + (ofHandler ? "attempts" : "delivery-count"), int.MaxValue) is not { } count)
         {
             return null;
         }
 
-        long? time = Number(QueueHeaders.DeadLetterTimestamp, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
-        DateTimeOffset? timestamp = time is null ? null : DateTimeOffset.FromUnixTimeMilliseconds(time.Value);
-        return new(group, new(topic, (int)partition), new(offset), (int)count, reason, timestamp);
+        return new(group, new(topic, (int)partition), new(offset), (int)count, reason, Time(prefix + "timestamp"))
+        {
+            Error = ofHandler ? Text(prefix + "error") : null,
+        };
+
+        DateTimeOffset? Time(string name) => Number(name, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } ms
+            ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
+            : DateTimeOffset.TryParseExact(Text(name), "O", CultureInfo.InvariantCulture, default, out var time) ? time
+            : null;
 
         string? Text(string name) =>
             headers.LastOrDefault(each => each.Key == name).Value is { } value ? Encoding.UTF8.GetString(value) : null;

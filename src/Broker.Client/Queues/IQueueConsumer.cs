@@ -14,6 +14,9 @@ public interface IQueueConsumer<TKey, TValue> : IAsyncDisposable
     /// <summary>Whether the last heartbeat succeeded.</summary>
     bool IsMember { get; }
 
+    /// <summary>Whether the group had a dead-letter topic at the last fetch; null if that was not reported.</summary>
+    bool? HasDeadLetterTopic => null;
+
     /// <summary>Joins the group in the background, or replaces the subscription. Topics need not exist yet.</summary>
     void Subscribe(params IEnumerable<string> topics);
 

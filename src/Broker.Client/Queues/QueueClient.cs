@@ -7,22 +7,46 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Queues;
 
-/// <summary>Administers share groups. A refused call throws <see cref="RequestException"/>. Thread-safe.</summary>
+/// <summary>Administers queues and share groups. A refusal throws <see cref="RequestException"/>. Thread-safe.</summary>
 public sealed class QueueClient
 {
-    private const string DeadLetterConfig = "errors.deadletterqueue.topic.name";
+    private const string DeadLetterConfig = QueueLifecycle.DeadLetterConfig;
 
     private readonly BrokerClient _client;
     private readonly ClientOptions _options;
     private readonly CoordinatorCalls _coordinators;
     private readonly OffsetResets _resets;
+    private readonly QueueLifecycle _lifecycle;
 
     internal QueueClient(BrokerClient client, ClientOptions options, ConnectionPool pool)
     {
-        (_client, _options) = (client, options);
+        (_client, _options, _lifecycle) = (client, options, new(client));
         _coordinators = new(options, pool, client.Admin);
         _resets = new(client.Admin, _coordinators, new LogBounds(options, pool, client.Admin));
     }
+
+    /// <summary>
+    /// Creates a topic and a share group of this name, and the dead-letter topic <c>NAME.dlq</c>. The queue keeps each
+    /// job until it is finished or dead-lettered. Safe to repeat, also concurrently or after an interruption.
+    /// </summary>
+    /// <returns>False if the queue existed. Missing parts are then restored, and its settings stay.</returns>
+    public Task<bool> CreateAsync(string name, QueueSettings? settings = null, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return _lifecycle.CreateAsync(name, settings ?? new(), token);
+    }
+
+    /// <summary>Whether the topic of this name is a queue. Needs DescribeConfigs on it.</summary>
+    public Task<bool> ExistsAsync(string name, CancellationToken token = default) =>
+        _lifecycle.IsQueueAsync(name, token);
+
+    /// <summary>
+    /// Makes any share group start at the earliest record, back off, and use the dead-letter topic <c>GROUP.dlq</c>,
+    /// which it creates. Configs that are set on the group, or that the cluster does not know, stay as they are.
+    /// </summary>
+    /// <returns>Whether the group now has a dead-letter topic.</returns>
+    public Task<bool> ApplySafeDefaultsAsync(string group, CancellationToken token = default) =>
+        _lifecycle.ApplySafeDefaultsAsync(group, token);
 
     /// <summary>The share groups of all brokers that respond.</summary>
     public async Task<GroupSurvey> ListAsync(CancellationToken token = default)
@@ -58,7 +82,7 @@ public sealed class QueueClient
     public async Task<IReadOnlyList<ConfigEntry>> DescribeConfigsAsync(string group, CancellationToken token = default)
     {
         var all = await _client.Configs.DescribeAsync(ConfigResourceType.Group, group, token).ConfigureAwait(false);
-        return [.. all.Where(config => config.Name.Split('.')[0] is "share" or "errors")];
+        return [.. all.Where(config => QueueLifecycle.IsGroupConfig(config.Name))];
     }
 
     /// <summary>Sets these group configs and keeps all others. Null resets one. The group need not exist.</summary>
@@ -89,7 +113,8 @@ public sealed class QueueClient
                 topic.Partitions.Add(new() { PartitionIndex = each.Partition.Partition, StartOffset = each.To.Value });
         }
 
-        var (response, _) = await CallAsync(group, "can't be reset", request, r => (r.ErrorCode, r.ErrorMessage), token)
+        string action = resets.Count == 0 ? "can't be created" : "can't be reset";
+        var (response, _) = await CallAsync(group, action, request, r => (r.ErrorCode, r.ErrorMessage), token)
             .ConfigureAwait(false);
         foreach (var (topic, each) in response.Responses.SelectMany(topic => topic.Partitions, ValueTuple.Create))
         {
@@ -111,8 +136,24 @@ public sealed class QueueClient
                 : (response.ErrorCode, response.ErrorMessage);
     }
 
-    /// <summary>Deletes a share group without members, with its delivery state. Refuses a consumer group.</summary>
-    public async Task DeleteAsync(string group, CancellationToken token = default)
+    /// <summary>
+    /// Deletes a share group without members, with its delivery state. Refuses a consumer group. A queue from
+    /// <see cref="CreateAsync"/> must be empty, and also loses its topic, <c>NAME.dlq</c> and its configs.
+    /// </summary>
+    public Task DeleteAsync(string group, CancellationToken token = default) => DeleteAsync(group, false, token);
+
+    /// <summary>Deletes a share group or a queue; with force, even a queue that has jobs or dead letters.</summary>
+    /// <returns>Whether it was a queue.</returns>
+    public async Task<bool> DeleteAsync(string group, bool force, CancellationToken token)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        if (await _lifecycle.TryDeleteAsync(group, force, token).ConfigureAwait(false))
+            return true;
+        await DeleteGroupAsync(group, token).ConfigureAwait(false);
+        return false;
+    }
+
+    internal async Task DeleteGroupAsync(string group, CancellationToken token)
     {
         await DescribeMembersAsync(group, "was not deleted", token).ConfigureAwait(false);
         await _client.Groups.DeleteAsync(group, token).ConfigureAwait(false);
@@ -121,6 +162,7 @@ public sealed class QueueClient
     /// <summary>
     /// Sends the group's current dead letters back to their topics, without their dead-letter, delay and expiry
     /// headers. It resumes where the last run ended, using <c>GROUP.redrive</c> as consumer group and transactional id.
+    /// For the group of a hosted topic handler, set <see cref="RedriveOptions.DeadLetterTopic"/>.
     /// </summary>
     public async Task<RedriveResult> RedriveAsync(
         string group, RedriveOptions? options = null, CancellationToken token = default)
@@ -132,7 +174,11 @@ public sealed class QueueClient
         string? source = options.DeadLetterTopic ?? (await DescribeConfigsAsync(group, token).ConfigureAwait(false))
             .FirstOrDefault(config => config.Name == DeadLetterConfig)?.Value;
         if (string.IsNullOrEmpty(source))
-            throw new RequestException(ErrorCode.InvalidConfig, failed, $"it has no {DeadLetterConfig}");
+        {
+            throw new RequestException(
+                ErrorCode.InvalidConfig, failed, $"it has no {DeadLetterConfig}; name the topic to redrive from");
+        }
+
         if (source == options.TargetTopic)
             throw new RequestException(ErrorCode.InvalidRequest, failed, "the target is the dead-letter topic itself");
         return await new Redrive(_client, _options, group, source, options).RunAsync(token).ConfigureAwait(false);

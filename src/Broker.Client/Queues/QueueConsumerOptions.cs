@@ -26,6 +26,18 @@ public sealed record QueueConsumerOptions
     /// <summary>The longest time between heartbeats; the group may ask for less. Default 1 s.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// Starts a new group at the earliest record unless it sets <c>share.auto.offset.reset</c>. Default false. Apache
+    /// Kafka ignores it.
+    /// </summary>
+    public bool DefaultToEarliest { get; init; }
+
+    /// <summary>
+    /// Returns a record's last delivery only while no other record is in progress, so that one that kills the process
+    /// is dead-lettered alone. Reads wait until it is acknowledged. Default false. No effect on Apache Kafka.
+    /// </summary>
+    public bool IsolateLastDelivery { get; init; }
+
     internal QueueConsumerOptions Validated()
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(GroupId);

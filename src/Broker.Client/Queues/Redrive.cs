@@ -16,13 +16,14 @@ internal sealed class Redrive(
     private const int BatchRecords = 1000;
     private const int BatchBytes = 8 << 20;
 
-    private readonly string _id = $"{group}.redrive";
+    private readonly string _id = IdOf(group);
     private readonly Dictionary<string, Target> _targets = [];
     private readonly List<ProducerRecord<byte[], byte[]>> _batch = [];
-    private IReadOnlyList<QueueProgress>? _consumed;
     private long _batchBytes;
     private long _redriven;
     private long _skipped;
+
+    public static string IdOf(string group) => $"{group}.redrive";
 
     public async Task<RedriveResult> RunAsync(CancellationToken token)
     {
@@ -90,7 +91,8 @@ internal sealed class Redrive(
     }
 
     private static bool IsOriginal(KeyValuePair<string, byte[]?> header) =>
-        !header.Key.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal);
+        !header.Key.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal)
+        && !header.Key.StartsWith(DeadLetter.HandlerPrefix, StringComparison.Ordinal);
 
     private static bool IsOriginOnly(ConsumedRecord<byte[], byte[]> record) =>
         record.Headers.Any(header => header.Key == QueueHeaders.DeadLetterOmitted);
@@ -99,7 +101,7 @@ internal sealed class Redrive(
     {
         string topic = settings.TargetTopic ?? origin.Partition.Topic;
         if (!_targets.TryGetValue(topic, out Target? target))
-            _targets[topic] = target = await DescribeAsync(topic, token).ConfigureAwait(false);
+            _targets[topic] = target = await DescribeAsync(topic, origin, token).ConfigureAwait(false);
 
         // By default a share group also delivers aborted records, so fail before sending any that would be aborted.
         KeyValuePair<string, byte[]?>[] headers = [.. record.Headers.Where(IsOriginal)];
@@ -122,13 +124,29 @@ internal sealed class Redrive(
         });
     }
 
-    private async Task<Target> DescribeAsync(string topic, CancellationToken token)
+    private async Task<bool> ReadsOriginAsync(DeadLetter origin, CancellationToken token)
+    {
+        IEnumerable<TopicPartition> read;
+        if (origin.Reason == DeadLetter.HandlerReason)
+        {
+            var found = await client.Groups.DescribeAsync(group, token).ConfigureAwait(false);
+            read = found.Progress.Select(each => each.Partition)
+                .Concat(found.Members.SelectMany(member => member.Assigned ?? []));
+        }
+        else
+        {
+            read = (await client.Queues.ListOffsetsAsync(group, token).ConfigureAwait(false)).Select(p => p.Partition);
+        }
+
+        return read.Any(partition => partition.Topic == origin.Partition.Topic);
+    }
+
+    private async Task<Target> DescribeAsync(string topic, DeadLetter origin, CancellationToken token)
     {
         if (settings.TargetTopic is null)
         {
             // Any writer of the dead-letter topic can forge the headers, and the copy is written as the caller.
-            _consumed ??= await client.Queues.ListOffsetsAsync(group, token).ConfigureAwait(false);
-            if (!_consumed.Any(each => each.Partition.Topic == topic))
+            if (!await ReadsOriginAsync(origin, token).ConfigureAwait(false))
             {
                 throw new RequestException(
                     ErrorCode.UnknownTopicOrPartition,

@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using System.Text.Json;
+using Broker.Client;
 using Broker.Client.Queues;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
@@ -27,9 +29,11 @@ internal static class QueueEndpoints
     {
         RouteGroupBuilder queues = api.MapGroup("").WithTags("Queues");
         queues.MapGet("/queues", ListAsync).WithName("listQueues").WithSummary("List share groups");
+        queues.MapPost("/queues", CreateAsync).Accepts<NewQueue>(JsonBody.MediaType)
+            .WithName("createQueue").WithSummary("Create a queue with its dead-letter topic, unless it exists");
         queues.MapGet("/queues/{group}", DescribeAsync).WithName("getQueue").WithSummary("Describe the backlog");
         queues.MapDelete("/queues/{group}", DeleteAsync)
-            .WithName("deleteQueue").WithSummary("Delete a share group without members, and its delivery state");
+            .WithName("deleteQueue").WithSummary("Delete a queue with its topics, or another share group's state");
         queues.MapPost("/queues/{group}/offsets/reset", ResetAsync).Accepts<ResetRequest>(JsonBody.MediaType)
             .WithName("resetQueueOffsets").WithSummary("Reset an empty share group's start offsets in one topic");
         queues.MapPost("/queues/{group}/receive", ReceiveAsync).Accepts<ReceiveRequest>(JsonBody.MediaType)
@@ -43,6 +47,26 @@ internal static class QueueEndpoints
     internal static Task<GroupPage> ListAsync(ApiCall call, string? search, string? after, int? limit) =>
         GroupEndpoints.ListAsync(call, isShare: true, search, after, limit);
 
+    internal static async Task<Results<Created<CreatedQueue>, Ok<CreatedQueue>>> CreateAsync(ApiCall call)
+    {
+        NewQueue queue = await JsonBody.ReadAsync(call, ApiJson.Default.NewQueue);
+        var settings = new QueueSettings
+        {
+            Partitions = queue.Partitions,
+            ReplicationFactor = queue.ReplicationFactor is { } factor
+                ? (short)Inputs.InRange("replicationFactor", factor, 1, short.MaxValue)
+                : null,
+            Configs = ConfigEndpoints.ValuesOf(queue.Configs ?? []),
+            ConvertTopic = queue.ConvertTopic,
+        };
+        settings = settings with { MaxBytes = queue.MaxBytes ?? settings.MaxBytes };
+        CreatedQueue result = new(queue.Name, await call.Client.Queues.CreateAsync(queue.Name, settings, call.Token));
+        await call.CatchUpAsync();
+        return result.Created
+            ? TypedResults.Created($"{ApiRoutes.Prefix}/queues/{queue.Name}", result)
+            : TypedResults.Ok(result);
+    }
+
     internal static async Task<QueueInfo> DescribeAsync(ApiCall call, string group)
     {
         QueueDescription queue = await call.Client.Queues.DescribeAsync(group, call.Token);
@@ -53,14 +77,23 @@ internal static class QueueEndpoints
         bool isKnown = queue.Partitions.All(each => each.Error is null);
         return new QueueInfo(
             queue.Id, queue.State, isKnown ? queue.Partitions.Sum(each => each.Backlog) : null, deadLetters, operations,
-            [.. queue.Members.Select(GroupMemberInfo.Of)], [.. queue.Partitions.Select(QueuePartition.Of)]);
+            [.. queue.Members.Select(GroupMemberInfo.Of)], [.. queue.Partitions.Select(QueuePartition.Of)])
+        {
+            OwnsTopic = IsQueue(call, group),
+        };
     }
 
-    internal static async Task<NoContent> DeleteAsync(ApiCall call, string group)
+    internal static async Task<NoContent> DeleteAsync(ApiCall call, string group, bool? force)
     {
         call.Require(AclOperation.Delete, Resource.Group(group));
-        await call.Client.Queues.DeleteAsync(group, call.Token);
-        return TypedResults.NoContent();
+        try
+        {
+            return await call.ChangeAsync(call.Client.Queues.DeleteAsync(group, force == true, call.Token));
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.PolicyViolation)
+        {
+            throw new ProblemException(409, ErrorText.NameOf(e.Code), e.Message, "Drain it, or set force=true.");
+        }
     }
 
     internal static Task<ResetResult> ResetAsync(ApiCall call, string group) =>
@@ -72,12 +105,16 @@ internal static class QueueEndpoints
         call.RequireQuota(ClientQuota.ConsumerByteRate);
         ReceiveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.ReceiveRequest);
         int waitMs = Inputs.InRange("waitMs", request.WaitMs, 0, ReadEndpoints.MaxWaitMs);
+        if (request.Topic is null && !IsQueue(call, group))
+            await call.CatchUpAsync();
+        string topic = request.Topic ?? (IsQueue(call, group) ? group : throw KafkaErrors.Of(
+            ErrorCode.InvalidRequest, $"'topic' is required, because '{group}' is not a queue with its own topic."));
         var receiver = new QueueReceiver(
-            call, group, request.Topic, Inputs.InRange("limit", request.Limit, 1, MaxRecords),
+            call, group, topic, Inputs.InRange("limit", request.Limit, 1, MaxRecords),
             Inputs.Choice<PayloadEncoding>("encoding", request.Encoding)!.Value);
-        await call.RequireTopicAsync(request.Topic, AclOperation.Read);
+        await call.RequireTopicAsync(topic, AclOperation.Read);
         (ErrorCode code, string? message) =
-            await call.Services.ShareGroupService.RegisterAsync(call.Context, group, request.Topic);
+            await call.Services.ShareGroupService.RegisterAsync(call.Context, group, topic);
         return code == ErrorCode.None
             ? await receiver.ReceiveAsync(TimeSpan.FromMilliseconds(waitMs))
             : throw KafkaErrors.Of(code, message);
@@ -103,6 +140,7 @@ internal static class QueueEndpoints
         {
             MaxRecords = request.Limit is { } limit ? Inputs.InRange("limit", limit, 1, long.MaxValue) : null,
             TargetTopic = request.TargetTopic,
+            DeadLetterTopic = request.DeadLetterTopic,
             DryRun = request.DryRun,
         };
         await call.ReserveAsync(RedriveBytes);
@@ -112,10 +150,22 @@ internal static class QueueEndpoints
             call.Services.Audit.Changed(call.Context, "StartRedrive", $"{Resource.Group(group)}");
         return await call.Client.Queues.RedriveAsync(group, options, call.Token);
     }
+
+    private static bool IsQueue(ApiCall call, string name) =>
+        call.Services.Cluster.Image.FindTopic(name) is { Settings.IsQueue: true };
 }
 
+internal sealed record NewQueue(
+    string Name, int? Partitions = null, int? ReplicationFactor = null,
+    [property: Description("The backlog limit per partition; -1 for none. Default 1 GiB.")] long? MaxBytes = null,
+    [property: Description("Group and topic configs.")] Dictionary<string, JsonElement>? Configs = null,
+    [property: Description("Turns an existing topic into the queue.")] bool ConvertTopic = false);
+
+internal sealed record CreatedQueue(string Name, bool Created);
+
 internal sealed record ReceiveRequest(
-    string Topic, [property: Description("1 to 1000.")] int Limit = 1,
+    [property: Description("Default: the queue's own topic.")] string? Topic = null,
+    [property: Description("1 to 1000.")] int Limit = 1,
     [property: Description("0 to 60000.")] int WaitMs = 0,
     [property: Description("text, json or base64.")] string Encoding = "text");
 
@@ -123,11 +173,16 @@ internal sealed record AcknowledgeRequest(
     IReadOnlyList<string> Receipts,
     [property: Description("accept, release, reject or renew.")] string Outcome = "accept");
 
-internal sealed record RedriveRequest(long? Limit = null, string? TargetTopic = null, bool DryRun = false);
+internal sealed record RedriveRequest(
+    long? Limit = null, string? TargetTopic = null, bool DryRun = false, string? DeadLetterTopic = null);
 
 internal sealed record QueueInfo(
     string Id, string State, long? Backlog, string? DeadLetterTopic, IReadOnlyList<string> Operations,
-    IReadOnlyList<GroupMemberInfo> Members, IReadOnlyList<QueuePartition> Partitions);
+    IReadOnlyList<GroupMemberInfo> Members, IReadOnlyList<QueuePartition> Partitions)
+{
+    [Description("Whether the topic of this name is a queue, which is deleted with the group.")]
+    public required bool OwnsTopic { get; init; }
+}
 
 internal sealed record QueuePartition(
     string Topic, int Partition, long? StartOffset, long? Backlog, long? InFlight, long? Delayed, long? OldestAgeMs)

@@ -75,6 +75,8 @@ internal static class ProduceEndpoint
         Exception? cause = sends[first].Exception?.InnerException;
         ProblemException problem =
             KafkaErrors.Of((cause as RequestException)?.Code ?? ErrorCode.BrokerNotAvailable, cause?.Message);
+        if (cause is RequestException { Code: ErrorCode.PolicyViolation })
+            problem = new ProblemException(429, problem.Code, problem.Message, "Retry later, or raise the limit.");
         int written = results.Count(result => result.Status == ItemResult.Succeeded);
         return new ProblemException(
             problem.Status, problem.Code,

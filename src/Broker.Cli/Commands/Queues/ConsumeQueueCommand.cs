@@ -13,7 +13,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     private const int MaxPrefetch = 1000;
 
     private readonly Argument<string> _topic = CommonOptions.Topic();
-    private readonly Option<string> _group = new("--group", "-g") { Description = "The share group", Required = true };
+    private readonly Option<string?> _group = new("--group", "-g") { Description = "Default: the queue's own group" };
     private readonly Option<long?> _count = new("--count", "-n") { Description = "Exit after this many records" };
     private readonly Option<Outcome?> _ack = new("--ack") { Description = "For each printed record; default: accept" };
     private readonly Option<ConsumeFormat> _format = new("--format") { Description = "How to print each record" };
@@ -60,13 +60,15 @@ internal sealed class ConsumeQueueCommand : ClientCommand
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        (string topic, string group) = (parsed.GetRequiredValue(_topic), parsed.GetRequiredValue(_group));
+        string topic = parsed.GetRequiredValue(_topic), group = parsed.GetValue(_group) ?? topic;
         long count = parsed.GetAtLeast(_count, 0L) ?? long.MaxValue;
         TimeSpan? idleTimeout = parsed.GetDuration(_idle);
         RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator));
         var outcome = (AckType)(parsed.GetValue(_ack) ?? Outcome.Accept);
         if (string.IsNullOrWhiteSpace(group))
             throw new UsageException("--group needs a group id");
+        if (parsed.GetValue(_group) is null && !await MayBeQueueAsync(client, topic, token))
+            throw new UsageException($"'{topic}' is not a queue: --group is required, or run `broker queue create`");
 
         int partitions = (await client.Admin.DescribeTopicAsync(topic, token)).Partitions.Count;
         if (parsed.GetValue(_from)?.ToString().ToLowerInvariant() is { } from)
@@ -95,6 +97,19 @@ internal sealed class ConsumeQueueCommand : ClientCommand
             var all = (await client.Queues.ListOffsetsAsync(group, cancel)).Where(p => p.Partition.Topic == topic);
             long?[] backlogs = [.. all.Select(each => each.Backlog)];
             return backlogs.Length >= partitions && backlogs.All(backlog => backlog == 0);
+        }
+    }
+
+    private static async Task<bool> MayBeQueueAsync(BrokerClient client, string topic, CancellationToken token)
+    {
+        try
+        {
+            return await client.Queues.ExistsAsync(topic, token);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
+        {
+            // Workers need no permission to describe configs.
+            return true;
         }
     }
 

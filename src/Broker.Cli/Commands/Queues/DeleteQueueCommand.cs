@@ -15,22 +15,30 @@ internal sealed class DeleteQueueCommand : ClientCommand
         Description = "Delete only the group's delivery state for this topic",
     };
 
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Delete a queue even if it has unfinished jobs or dead letters",
+    };
+
     public DeleteQueueCommand()
-        : base("delete", "Delete a share group that has no members, with its delivery state; its topics stay")
+        : base("delete", "Delete an empty queue with its topics, or another share group's state; stop workers first")
     {
         Arguments.Add(_group);
-        Array.ForEach<Option>([_topic, _format], Options.Add);
+        Array.ForEach<Option>([_topic, _force, _format], Options.Add);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string group, string? topic) = (parsed.GetRequiredValue(_group), parsed.GetValue(_topic));
+        bool isQueue = false;
         if (topic is null)
-            await client.Queues.DeleteAsync(group, token);
+            isQueue = await client.Queues.DeleteAsync(group, parsed.GetValue(_force), token);
         else
             await client.Queues.DeleteOffsetsAsync(group, topic, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["deleted"] = group, ["topic"] = topic });
+        else if (isQueue)
+            Console.WriteLine($"deleted queue '{group}' and its topics");
         else
             Console.WriteLine($"deleted {(topic is null ? "" : $"the state of '{topic}' in ")}share group '{group}'");
     }

@@ -7,8 +7,9 @@ namespace Broker.Cli.Commands.Queues;
 internal sealed class QueueCommand : Command
 {
     public QueueCommand()
-        : base("queue", "Inspect, configure and consume work queues (share groups), and redrive their dead letters")
+        : base("queue", "Create, inspect and consume work queues and share groups, and redrive their dead letters")
     {
+        Add(new CreateQueueCommand());
         Add(new ListQueuesCommand());
         Add(new DescribeQueueCommand());
         Add(new ConfigureQueueCommand());

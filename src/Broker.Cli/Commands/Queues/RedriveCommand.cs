@@ -15,7 +15,7 @@ internal sealed class RedriveCommand : ClientCommand
     private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only count the records" };
     private readonly Option<string?> _from = new("--from-topic")
     {
-        Description = "Default: the group's dead-letter topic",
+        Description = "Default: the share group's dead-letter topic; required for a hosted topic handler",
     };
 
     private readonly Option<string?> _to = new("--to-topic")
@@ -24,7 +24,7 @@ internal sealed class RedriveCommand : ClientCommand
     };
 
     public RedriveCommand()
-        : base("redrive", "Send a share group's dead letters back for processing, except those already redriven")
+        : base("redrive", "Send a group's dead letters back for processing, except those already redriven")
     {
         Arguments.Add(_group);
         Array.ForEach<Option>([_count, _from, _to, _plan, _format], Options.Add);

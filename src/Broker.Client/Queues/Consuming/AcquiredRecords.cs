@@ -33,7 +33,8 @@ internal sealed record AcquiredRecords(
                     if (offset > next)
                         locks.Add(new(partition, next, offset - 1));
                     int bytes = record.View.Key.Length + record.View.Value.Length;
-                    RecordLock held = new(partition, offset, offset) { Bytes = bytes };
+                    RecordLock held =
+                        new(partition, offset, offset) { Bytes = bytes, DeliveryCount = range.DeliveryCount };
                     held.Record = decode(record, held, range.DeliveryCount);
                     locks.Add(held);
                     next = offset + 1;

@@ -17,7 +17,9 @@ internal sealed class Demand(int maxPrefetch)
     /// <summary>The records that blocked readers asked for.</summary>
     public long Waiting { get; set; }
 
-    public long Total => Waiting + Prefetch;
+    public bool IsPaused { get; set; }
+
+    public long Total => IsPaused ? 0 : Waiting + Prefetch;
 
     // Growing with the acknowledgements keeps a loop that only dispatches its first records from looking fast.
     private long Prefetch => _secondsPerRecord is { } seconds

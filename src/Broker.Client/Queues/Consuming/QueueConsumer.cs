@@ -40,6 +40,8 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
 
     public bool IsMember => _member.IsMember;
 
+    public bool? HasDeadLetterTopic => _state.DeliveryLimit > 0 ? _state.HasDeadLetterTopic : null;
+
     public void Subscribe(params IEnumerable<string> topics)
     {
         string[] names = [.. topics.Distinct()];

@@ -32,6 +32,13 @@ internal sealed class QueueState(ClientOptions options, QueueConsumerOptions set
 
     public Demand Demand { get; } = new(settings.MaxPrefetch);
 
+    public LastDeliveryGate LastDeliveries => field ??= new(this);
+
+    /// <summary>0 if the broker does not report it.</summary>
+    public int DeliveryLimit { get; set; }
+
+    public bool HasDeadLetterTopic { get; set; }
+
     public string[] Topics { get; set; } = [];
 
     public (TopicId Topic, int Index)[] Assigned { get; set; } = [];
@@ -91,15 +98,15 @@ internal sealed class QueueState(ClientOptions options, QueueConsumerOptions set
     {
         _unread.Enqueue(record);
         _unreadBytes += record.Bytes;
+        LastDeliveries.Fetched(record);
     }
 
     /// <summary>Takes the next record whose lock is still good.</summary>
     public object? Take(long now)
     {
         ReleaseUnread(now);
-        if (_unread.Count == 0)
+        if (!_unread.TryPeek(out RecordLock? next) || !LastDeliveries.Allows(next))
             return null;
-        RecordLock next = _unread.Peek();
         (next.IsRead, next.Since) = (true, now);
         ClientMetrics.Delivered(next.Partition.Name, GroupId);
         return Dequeue();
@@ -110,12 +117,30 @@ internal sealed class QueueState(ClientOptions options, QueueConsumerOptions set
     {
         while (_unread.TryPeek(out RecordLock? next))
         {
-            long limit = Math.Min(Deadlines.Ticks(options, MaxUnreadTime), (next.ExpiresAt - next.Since) / 3);
+            // While fetching is paused, a last delivery waits for acknowledgements and not for a reader.
+            long maxUnread = Demand.IsPaused ? long.MaxValue : Deadlines.Ticks(options, MaxUnreadTime);
+            long limit = Math.Min(maxUnread, (next.ExpiresAt - next.Since) / 3);
             if (next.Result is null && !IsClosed && now - next.Since < limit)
                 return;
             Dequeue();
             next.Enqueue(AckType.Release);
             Demand.Reset();
+        }
+    }
+
+    public void ReleaseUnreadExcept(RecordLock? kept)
+    {
+        for (int left = _unread.Count; left > 0; left--)
+        {
+            RecordLock next = _unread.Peek();
+            if (next == kept)
+            {
+                _unread.Enqueue(_unread.Dequeue());
+                continue;
+            }
+
+            Dequeue();
+            next.Enqueue(AckType.Release);
         }
     }
 

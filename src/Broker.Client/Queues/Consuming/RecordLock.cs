@@ -24,6 +24,8 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
 
     public int Bytes { get; init; }
 
+    public int DeliveryCount { get; init; }
+
     public long ExpiresAt { get; set; }
 
     /// <summary>When the record arrived or, once it is read, when it was read.</summary>

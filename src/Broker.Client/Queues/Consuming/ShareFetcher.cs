@@ -73,6 +73,7 @@ internal sealed class ShareFetcher(
             state.ReleaseUnread(now);
             if (now >= _nextTick)
                 Maintain(now);
+            state.LastDeliveries.Step(_sessions.Values, now);
             Send(now);
             if (state.IsClosed && _sessions.Values.Count(session => session.Close(now)) == _sessions.Count)
                 return null;

@@ -20,6 +20,8 @@ internal static class ShareRequests
         MaxBytes = state.Settings.MaxBytes,
         MaxRecords = records,
         BatchSize = records,
+        IncludePolicy = true,
+        DefaultToEarliest = state.Settings.DefaultToEarliest,
         ShareAcquireMode = records >= WholeBatchesFrom && state.Demand.Loops > 0 && state.Settings.MaxPrefetch > 0
             ? BatchOptimized
             : RecordLimit,

@@ -210,6 +210,7 @@ internal sealed class ShareSession(
     {
         Check(response.ErrorCode, response.ErrorMessage, response.ThrottleTimeMs, response.AcquisitionLockTimeoutMs);
         (IsFetching, _isPolling, HasBacklog) = (false, false, partitions.Any(each => each.Locks.Count > 0));
+        (state.DeliveryLimit, state.HasDeadLetterTopic) = (response.DeliveryLimit, response.HasDeadLetterTopic);
         long expiresAt = received + Deadlines.Ticks(_options, state.LockDuration), now = _options.Clock.GetTimestamp();
         foreach ((SessionPartition partition, var data, List<RecordLock> locks, Exception? corruption) in partitions)
         {

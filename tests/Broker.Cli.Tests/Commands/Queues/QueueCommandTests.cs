@@ -29,6 +29,16 @@ public sealed class QueueCommandTests(CliFixture cli)
         Assert.Equal(1, gone.Code);
     }
 
+    [Fact]
+    public async Task A_queue_is_created_drained_and_deleted_by_its_name()
+    {
+        Assert.True((bool)(await JsonAsync("queue create resize --max-bytes 4GiB"))["created"]!);
+        (await cli.PipeAsync("a\n", "produce", "resize")).Success();
+        Assert.Contains("1 unfinished jobs", (await cli.RunAsync("queue", "delete", "resize")).Error);
+        Assert.Equal("a\n", await RunAsync("queue consume resize --until-empty"));
+        Assert.Contains("and its topics", await RunAsync("queue delete resize"));
+    }
+
     private async Task<string> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Success();
 
     private async Task<JsonNode> JsonAsync(string line) => JsonNode.Parse(await RunAsync($"{line} --format json"))!;

@@ -13,8 +13,11 @@ import { empty } from "../ui/states.js";
 import { link, toast } from "../ui/widgets.js";
 
 /** @type {Column<Message>[]} */
-const COLUMNS = [["Origin", "broker-dlq-topic"], ["Reason", "broker-dlq-reason"]].map(([title, name]) =>
-    [title, ({ headers }) => preview(headers.findLast(header => header.key === name)?.value ?? null, 40), "nowrap"]);
+const COLUMNS = [
+    ["Origin", "broker-dlq-topic", "dead-letter.topic"],
+    ["Reason", "broker-dlq-reason", "dead-letter.error"],
+].map(([title, ...names]) =>
+    [title, ({ headers }) => preview(headers.findLast(({ key }) => names.includes(key))?.value ?? null, 40), "nowrap"]);
 
 /** @param {string} route */
 export const redrive = route => openForm({

@@ -1,15 +1,17 @@
 import { get, path } from "../core/api.js";
 import { h, redraw } from "../core/dom.js";
 import { Poll } from "../core/poll.js";
+import { session } from "../shell/session.js";
 import { PagedList } from "../ui/paging.js";
 import { empty, failure } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
-import { brokerName, heading, link } from "../ui/widgets.js";
+import { brokerName, button, heading, link, needs } from "../ui/widgets.js";
 import { stateBadge } from "./members.js";
+import { createQueue } from "./queue-forms.js";
 
 const TEXTS = {
     groups: { title: "Consumer groups", hint: "A group appears when a consumer joins it or commits an offset." },
-    queues: { title: "Queues", hint: "A queue is a share group. Try broker queue consume --help." },
+    queues: { title: "Queues", hint: "Create a queue to distribute jobs among workers." },
 };
 
 /** @param {number[]} brokers */
@@ -44,7 +46,8 @@ export function groupListPage(lifetime, kind) {
     const list = new PagedList(lifetime, `/${kind}`);
     const summaries = loadSummaries(lifetime, kind, () => list.poll.data?.items ?? []);
     return () => [
-        heading(TEXTS[kind].title),
+        heading(TEXTS[kind].title, kind === "queues" && button("Create queue", createQueue,
+            { class: "primary", ...needs(session.data?.canCreateTopics ? ["Create"] : [], "Create") })),
         h("div.row", {}, list.search(`Search ${kind}`)),
         incomplete(list.poll.data?.unavailable),
         list.view(groups => table(groups, group => group.id, [

@@ -1,23 +1,24 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Member } from "./members.js" */
-import { get, path, send } from "../core/api.js";
+import { get, path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { compact, count, duration } from "../core/format.js";
 import { historyOf, remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
 import { chart } from "../ui/chart.js";
 import { configEditor } from "../ui/configs.js";
-import { confirmDeletion } from "../ui/dialog.js";
 import { LocalPages } from "../ui/paging.js";
 import { empty, failure, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { button, figures, heading, link, muted, needs, tabs } from "../ui/widgets.js";
 import { deadLetters, redrive } from "./dead-letters.js";
 import { memberList, stateBadge } from "./members.js";
+import { deleteQueue } from "./queue-forms.js";
 import { resetOffsets } from "./reset.js";
 
 /**
  * @typedef {{ state: string, backlog: ?number, deadLetterTopic: ?string, operations: string[], members: Member[],
+ *     ownsTopic: boolean,
  *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
  *         delayed: ?number, oldestAgeMs: ?number, pendingDeadLetters: number, error: ?string }[] }} Queue
  */
@@ -69,10 +70,7 @@ export function queuePage(lifetime, id, tab = "backlog") {
     const content = openTab(lifetime, id, tab);
     const reset = () =>
         resetOffsets(route, id, poll.data?.partitions.map(each => each.topic) ?? [], () => poll.refresh());
-    const remove = () => confirmDeletion("queue", id, "Its delivery state is deleted.", async () => {
-        await send("DELETE", route);
-        location.hash = "/queues";
-    });
+    const remove = () => deleteQueue(id, poll.data?.ownsTopic);
 
     return () => [
         heading(id, poll.data && [

@@ -1,0 +1,65 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Client.Queues;
+
+namespace Broker.Cli.Commands.Queues;
+
+/// <summary><c>broker queue create NAME</c></summary>
+internal sealed class CreateQueueCommand : ClientCommand
+{
+    private readonly Argument<string> _name = new("name") { Description = "The name of the topic and its share group" };
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<int?> _partitions = new("--partitions", "-p")
+    {
+        Description = "Default: the cluster's num.partitions",
+    };
+
+    private readonly Option<short?> _replication = new("--replication-factor", "-r")
+    {
+        Description = "Default: the cluster's default.replication.factor",
+    };
+
+    private readonly Option<string?> _maxBytes = new("--max-bytes")
+    {
+        Description = "The backlog at which a partition refuses producers, or -1 for no limit; default: 1GiB",
+    };
+
+    private readonly Option<string[]> _configs = new("--config", "-c")
+    {
+        Description = "A group or topic config as name=value; may be repeated",
+    };
+
+    private readonly Option<bool> _convert = new("--convert-topic")
+    {
+        Description = "Turn an existing topic into the queue; its records become jobs, and are deleted when finished",
+    };
+
+    public CreateQueueCommand()
+        : base("create", "Create a queue that keeps each job until it is finished or dead-lettered; safe to repeat")
+    {
+        Arguments.Add(_name);
+        Array.ForEach<Option>([_partitions, _replication, _maxBytes, _configs, _convert, _format], Options.Add);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string name = parsed.GetRequiredValue(_name);
+        QueueSettings settings = new()
+        {
+            Partitions = parsed.GetAtLeast(_partitions, 1),
+            ReplicationFactor = parsed.GetAtLeast(_replication, (short)1),
+            Configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config"),
+            ConvertTopic = parsed.GetValue(_convert),
+        };
+        if ((parsed.GetValue(_maxBytes) == "-1" ? -1 : parsed.GetBytes(_maxBytes, 1, maxGiB: 1 << 20)) is { } limit)
+            settings = settings with { MaxBytes = limit };
+
+        bool isNew = await client.Queues.CreateAsync(name, settings, token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(new JsonObject { ["name"] = name, ["created"] = isNew });
+        else
+            Console.WriteLine(isNew ? $"created queue '{name}'" : $"queue '{name}' already exists; its settings stay");
+    }
+}
