@@ -152,10 +152,13 @@ public sealed class ReplicaHostTests
     public async Task Leadership_is_handed_over_on_request()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
-        await cluster.ProposeAsync(0, 20);
+        await cluster.ProposeAsync(0, 19);
         TestBroker leader = await cluster.LeaderAsync();
         TestBroker wanted = (await cluster.FollowersAsync())[1];
 
+        // A transfer to a lagging follower is refused. This commits only once the leader has all three responses.
+        await Eventually.BecomesTrue(() => leader.ReplicaOf(TestCluster.Group()).Status.InSync.Length == 3);
+        Assert.Null((await TestCluster.Propose(leader, "record 19", required: 3).Outcome).Failure);
         Assert.True(await leader.ReplicaOf(TestCluster.Group()).TransferLeadershipAsync(wanted.Id, Token));
 
         await Eventually.BecomesTrue(() => wanted.ReplicaOf(TestCluster.Group()).Status.IsLeaderReady);
