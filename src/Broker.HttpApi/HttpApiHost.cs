@@ -12,7 +12,7 @@ namespace Broker.HttpApi;
 /// <param name="Loggers">Receives the server's log.</param>
 public sealed record HttpApiHost(HostAndPort Bind, Func<BrokerNode> Node, ILoggerFactory Loggers)
 {
-    /// <summary>The result of <c>/health/ready</c>. Default: whether the broker is ready.</summary>
+    /// <summary>The result of <c>/health/ready</c>. Default: <see cref="BrokerNode.IsCaughtUp"/>.</summary>
     public Func<bool>? IsReady { get; init; }
 
     /// <summary>Adds routes under <c>/api/v1</c>, authenticated unless they are marked AllowAnonymous.</summary>

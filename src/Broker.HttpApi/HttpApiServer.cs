@@ -27,7 +27,7 @@ public static partial class HttpApiServer
         var extension = new HttpExtension(
             host.Node, services => AddServices(services, host), app => AddRoutes(app, host));
         return HttpServer.StartAsync(
-            host.Bind, host.IsReady ?? (() => host.Node().IsReady), node, host.Loggers, extension, token);
+            host.Bind, host.IsReady ?? (() => host.Node().IsCaughtUp), node, host.Loggers, extension, token);
     }
 
     private static void AddServices(IServiceCollection services, HttpApiHost host)

@@ -72,6 +72,9 @@ public sealed partial class RaftCore
     /// </summary>
     public bool IsLeaderReady => _role is Leader { IsReady: true };
 
+    /// <summary>Null unless this replica is a follower that has persisted an entry of the current term.</summary>
+    public CatchUpProgress? CatchUp => (_role as Follower)?.CatchUp;
+
     /// <summary>While a leadership is being handed over: to whom. Proposals have to wait.</summary>
     public BrokerId TransferTarget => _role is Leader leader ? leader.TransferTarget : BrokerId.None;
 

@@ -80,6 +80,21 @@ public sealed class BrokerNode
     /// <summary>False again as soon as the broker begins to stop.</summary>
     public bool IsReady => _isReady;
 
+    /// <summary>
+    /// Whether another broker can safely be stopped: this one serves clients, has caught up, and counts in its
+    /// partitions and in the metadata quorum. This is the result of <c>/health/ready</c>. Any thread.
+    /// </summary>
+    public bool IsCaughtUp => NotReadyReason is null;
+
+    /// <summary>Why <see cref="IsCaughtUp"/> is false; otherwise null. Any thread.</summary>
+    public string? NotReadyReason => _isReady ? Readiness!.Obstacle
+        : Ready.IsCompleted ? "shutting down"
+        : MetadataLeader == BrokerId.None ? "starting, or waiting for a majority of the metadata voters"
+        : Readiness?.Obstacle ?? "registering with the cluster and recovering logs";
+
+    /// <summary>Set before the broker serves clients.</summary>
+    internal NodeReadiness? Readiness { get; private set; }
+
     /// <summary>The cluster as this broker sees it; null until it has joined the metadata group.</summary>
     public IClusterView? Cluster => _control?.View;
 
@@ -246,7 +261,8 @@ public sealed class BrokerNode
             NodeLog.WaitsForMetadataLeader(_logger);
 
         await parts.Clock.StartAsync(parts.Log, work, stop);
-        Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time, stop);
+        Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time);
+        work.Add(control.Announcer.RunAsync);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);
         work.Add(replicas.Moves.RunAsync);
@@ -254,8 +270,10 @@ public sealed class BrokerNode
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
+        Readiness = new NodeReadiness(parts.Health, Disk, control, replicas.Host, rejoined, _environment.Time);
+        work.Add(Readiness.RunAsync);
         ServeClients(parts, control, replicas, work);
-        await rejoined;
+        await rejoined.WithinAsync(QuorumMembership.ServeTimeout, _environment.Time, stop);
         await replicas.UntilLedAreReadyAsync(stop);
         _isReady = true;
         _ready.TrySetResult();

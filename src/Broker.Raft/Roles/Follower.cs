@@ -47,6 +47,12 @@ internal sealed class Follower : RoleState
 
     public override bool HearsLeader => _leader != BrokerId.None && !HasTimedOut(Core.Options.ElectionTicks);
 
+    // Until it has an entry of the current term, the follower may lack entries that an earlier leader committed.
+    public CatchUpProgress? CatchUp => LogIndex.Min(_verified, Core.PersistedIndex) is var persisted
+        && persisted > LogIndex.Zero && Core.Log.TermOf(persisted) == Core.CurrentTerm
+            ? new CatchUpProgress(persisted, _leaderCommit)
+            : null;
+
     public override void Tick()
     {
         _silentTicks++;

@@ -169,6 +169,14 @@ public sealed class Replica
         return view.Task.OrCancelledAsync(token);
     }
 
+    /// <summary>See <see cref="RaftCore.CatchUp"/>. Does not wake a hibernating group.</summary>
+    public Task<CatchUpProgress?> CatchUpAsync(CancellationToken token)
+    {
+        var progress = new TaskCompletionSource<CatchUpProgress?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Tell(owner => progress.TrySetResult(owner.CatchUp));
+        return progress.Task.OrCancelledAsync(token);
+    }
+
     /// <summary>Takes a snapshot on the owner. Null if there is none, or the log is not flushed that far.</summary>
     internal async Task<LogBase?> BaseAsync(Func<GroupOwner, LogBase?> take, CancellationToken token)
     {

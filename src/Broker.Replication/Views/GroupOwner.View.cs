@@ -12,6 +12,8 @@ internal sealed partial class GroupOwner
 
     private Term _electionNoted = Term.Zero;
 
+    public CatchUpProgress? CatchUp => _stopped ? null : _core.CatchUp;
+
     /// <summary>Null once the group has ended here.</summary>
     public GroupView? View() => _stopped
         ? null

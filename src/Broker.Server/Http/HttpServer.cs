@@ -20,7 +20,7 @@ namespace Broker.Server.Http;
 
 /// <summary>
 /// What operators and their machines ask over HTTP: <c>/health/live</c> (the process answers), <c>/health/ready</c>
-/// (clients are served, and every partition led here can answer; 503 until then) and <c>/metrics</c> (Prometheus text).
+/// (another broker can safely be stopped; otherwise 503 with the reason) and <c>/metrics</c> (Prometheus text).
 /// Not part of what is simulated: it only looks.
 /// </summary>
 public sealed class HttpServer : IAsyncDisposable
@@ -62,7 +62,7 @@ public sealed class HttpServer : IAsyncDisposable
         application.MapGet("/health/live", Results.Text("live\n").ExecuteAsync);
         application.MapGet("/health/ready", context => (isReady()
             ? Results.Text("ready\n")
-            : Results.Text("not ready\n", statusCode: StatusCodes.Status503ServiceUnavailable)).ExecuteAsync(context));
+            : NotReady(extension?.Node() ?? node)).ExecuteAsync(context));
         application.MapPrometheusScrapingEndpoint("/metrics");
         try
         {
@@ -83,6 +83,10 @@ public sealed class HttpServer : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _application.DisposeAsync();
+
+    private static IResult NotReady(BrokerNode? node) => Results.Text(
+        node?.NotReadyReason is { } reason ? $"not ready\n{reason}\n" : "not ready\n",
+        statusCode: StatusCodes.Status503ServiceUnavailable);
 
     private static Socket Bind(HostAndPort bind)
     {

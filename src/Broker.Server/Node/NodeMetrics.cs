@@ -22,6 +22,10 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     {
         NodeDisk.Observe(node.Disk, _meter);
         _meter.Gauge("broker.ready", null, "1 if the broker serves clients.", () => node.IsReady ? 1 : 0);
+        _meter.Gauge("broker.caught.up", null, "1 if /health/ready passes.", () => node.IsCaughtUp ? 1 : 0);
+        _meter.Gauge(
+            "broker.replicas.catching.up", null, "Replicas that have not caught up since the broker started.",
+            () => node.Readiness?.CatchingUp ?? 0);
         _meter.Gauge(
             "broker.metadata.leader", null, "1 if this broker is the metadata leader.",
             () => node.MetadataLeader == options.Id ? 1 : 0);

@@ -6,17 +6,17 @@ namespace Broker.Server.Node;
 /// <summary>Lets a voter that lost its metadata log rejoin the quorum while the broker starts.</summary>
 internal static class QuorumMembership
 {
-    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>After this long a broker serves clients without its vote.</summary>
+    public static readonly TimeSpan ServeTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Call after registration, which proves that no other process owns this broker id. Readiness waits for the result,
-    /// so that an operator does not stop the next voter too early. After a timeout rejoining continues in the
-    /// background.
+    /// so that an operator does not stop the next voter too early.
     /// </summary>
-    public static async Task RestoreAsync(IMetadataLog log, NodeWork work, TimeProvider time, CancellationToken stop)
+    public static Task RestoreAsync(IMetadataLog log, NodeWork work, TimeProvider time)
     {
         if (log is not IRejoiningVoter quorum)
-            return;
+            return Task.CompletedTask;
 
         var restored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         work.Add(async cancellation =>
@@ -25,6 +25,6 @@ internal static class QuorumMembership
             restored.SetResult();
             await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation);
         });
-        await restored.Task.WithinAsync(ReadyTimeout, time, stop);
+        return restored.Task;
     }
 }

@@ -76,7 +76,7 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
         Task<HttpServer> StartAsync(int bindPort) => HttpApiServer.StartAsync(
             new HttpApiHost(new HostAndPort("127.0.0.1", bindPort), () => ServingNode(cluster), loggers)
             {
-                IsReady = () => cluster.Brokers.All(broker => broker.Node.IsReady),
+                IsReady = () => cluster.Brokers.All(broker => broker.Node.IsCaughtUp),
                 MapRoutes = controls.Map,
                 Json = DevJson.Default,
             },

@@ -31,7 +31,7 @@ internal sealed partial class BrokerService(
             using IDisposable? otlp = OtlpExport.Start(options, loggers);
             await using HttpServer? http = options.HttpBind is not { } bind ? null
                 : options.ServesHttpApi ? await HttpApiServer.StartAsync(new(bind, () => node, loggers), stopping.Token)
-                : await HttpServer.StartAsync(bind, () => node.IsReady, node, loggers, stopping.Token);
+                : await HttpServer.StartAsync(bind, () => node.IsCaughtUp, node, loggers, stopping.Token);
             await node.RunAsync(stopping.Token);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

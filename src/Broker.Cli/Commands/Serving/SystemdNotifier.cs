@@ -8,11 +8,13 @@ namespace Broker.Cli.Commands.Serving;
 
 /// <summary>
 /// Reports the broker's state to systemd (sd_notify). The hosting library's integration reports readiness when the host
-/// has started, which is before the broker has recovered its logs and joined the cluster.
+/// has started, which is before the broker has recovered its logs, joined the cluster and caught up.
 /// </summary>
 internal sealed partial class SystemdNotifier(BrokerNode node, ILogger<SystemdNotifier> logger) : BackgroundService
 {
     private const int SendTimeoutMs = 5_000;
+    private const int PollMs = 100;
+    private const int PollsPerStatus = 50;
 
     private readonly string? _socket = Environment.GetEnvironmentVariable("NOTIFY_SOCKET");
 
@@ -24,11 +26,22 @@ internal sealed partial class SystemdNotifier(BrokerNode node, ILogger<SystemdNo
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        if (_socket is null)
+            return;
+
         Notify("STATUS=Recovering logs and waiting for the metadata quorum");
 
         // BrokerService reports a failed start.
         await node.Ready.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (node.Ready.IsCompletedSuccessfully)
+        for (int polls = 1; !stoppingToken.IsCancellationRequested && node.NotReadyReason is { } reason; polls++)
+        {
+            // The extension keeps a unit with a start timeout from killing a broker that is catching up.
+            if (polls % PollsPerStatus == 0)
+                Notify($"STATUS=Serving clients, but not ready: {reason}\nEXTEND_TIMEOUT_USEC=60000000");
+            await Task.Delay(PollMs, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (!stoppingToken.IsCancellationRequested)
             Notify("READY=1\nSTATUS=Serving clients");
     }
 

@@ -1,0 +1,66 @@
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Health;
+using Broker.Server.Monitoring;
+
+namespace Broker.Server.Node;
+
+/// <summary>Decides whether another broker can be stopped, once this one serves clients (decision 0035).</summary>
+internal sealed class NodeReadiness
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan OfflineCheckInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly DiskMonitor _disk;
+    private readonly NodeControl _control;
+    private readonly ReplicaHost _host;
+    private readonly Task _rejoined;
+    private readonly TimeProvider _time;
+    private readonly ReplicaCatchUp _catchUp;
+
+    /// <param name="rejoined">Completes when this broker has its metadata vote, or needs none.</param>
+    public NodeReadiness(
+        HealthConditions health, DiskMonitor disk, NodeControl control, ReplicaHost host, Task rejoined,
+        TimeProvider time)
+    {
+        (_disk, _control, _host, _rejoined, _time) = (disk, control, host, rejoined, time);
+        _catchUp = new ReplicaCatchUp(control.View, ReadAsync, time);
+        health.Add("catching_up", Severity.Failure, DescribeCatchUp);
+    }
+
+    public int CatchingUp => _catchUp.Pending;
+
+    /// <summary>Null if the broker is ready. Names no topic, because probes are anonymous. Any thread.</summary>
+    public string? Obstacle => _disk.State == DiskState.Hung ? "the disk is not responding"
+        : !_rejoined.IsCompleted ? "rejoining the metadata quorum, which needs a majority of the other voters"
+        : DescribeCatchUp() ?? DescribeQuarantine();
+
+    /// <summary>Counts the pending replicas before its first await.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (!_catchUp.IsComplete)
+        {
+            await _catchUp.CheckAsync(_control.Watch.Leadership.Leader != BrokerId.None, cancellation);
+            await Task.Delay(CatchingUp > 0 ? CheckInterval : OfflineCheckInterval, _time, cancellation);
+        }
+
+        await Task.Delay(Timeout.InfiniteTimeSpan, _time, cancellation);
+    }
+
+    private async Task<ReplicaCatchUp.Reading?> ReadAsync(PartitionId id, CancellationToken cancellation) =>
+        _host.Find(id) is { } replica ? new(replica.Status, await replica.CatchUpAsync(cancellation)) : null;
+
+    private string? DescribeCatchUp() => CatchingUp is > 0 and var count
+        ? $"replicas that have not caught up since the start: {count}. Do not stop another broker"
+        : null;
+
+    // This holds for offline partitions too: the next disk to be replaced might hold their last copy.
+    private string? DescribeQuarantine() => _host.Replicas.Count(IsQuarantinedVoter) is > 0 and var count
+        ? $"replicas that lost data and have not been re-replicated: {count}. Do not stop another broker"
+        : null;
+
+    private bool IsQuarantinedVoter(Replica replica) =>
+        replica.Status is { Abstains: true, LacksTail: false } or { MustReopen: true } or { LacksState: true }
+        && _control.Watch.Image.FindPartition(replica.Id) is { Original: { Length: > 1 } voters }
+        && voters.Contains(_control.View.Self);
+}
