@@ -153,6 +153,53 @@ groups:
           summary: "A TLS certificate of broker {{ $labels.broker }} expires within 14 days"
           description: Replace the keystore file.
 
+      - alert: QueueAlmostFull
+        expr: broker_queue_used_percent >= 85
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Topic {{ $labels.topic }} has used {{ $value }} % of its backlog limit"
+          description: It refuses writes at 100 %. See queue_full in docs/runbooks.md.
+
+      - alert: QueueUnattended
+        expr: broker_health_condition{condition="queue_unattended"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A queue on broker {{ $labels.broker }} has jobs and no workers"
+          description: Start its workers. See queue_unattended in docs/runbooks.md.
+
+      - alert: DeadLettersBlocked
+        expr: broker_health_condition{condition="dead_letters_blocked"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} cannot write dead letters"
+          description: See dead_letters_blocked in docs/runbooks.md.
+
+      - alert: NewDeadLetters
+        expr: increase(broker_queue_dead_letters_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} has new dead letters"
+          description: Fix the cause and redrive them. See NewDeadLetters in docs/runbooks.md.
+
+      - alert: QueueRecordsDiscarded
+        expr: >-
+          broker_queue_discarded_total
+          - (broker_queue_discarded_total offset 10m or 0 * broker_queue_discarded_total) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Share group {{ $labels.group }} discarded failed records of {{ $labels.topic }}"
+          description: Give it a dead-letter topic. See queue_discards in docs/runbooks.md.
+
+      - alert: QueueRecordsRemoved
+        expr: increase(broker_queue_removed_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Share group {{ $labels.group }} lost unfinished records of {{ $labels.topic }}"
+          description: They were deleted from the log. See queue_discards in docs/runbooks.md.
+
       - alert: ClockSkew
         expr: abs(broker_clock_skew_seconds) + broker_clock_uncertainty_seconds >= 3
         for: 1m

@@ -56,6 +56,9 @@ public sealed class MonitoringTests : IDisposable
         await prometheus.UntilFiringAsync("CertificateExpiresSoon");
         string healthyLogs = string.Join('\n', cluster.Brokers.Select(broker => broker.Printed));
 
+        await cluster.RunAsync("queue", "consume", "orders", "-g", "lossy", "--from=earliest", "-n1", "--ack=reject");
+        await prometheus.UntilFiringAsync("QueueRecordsDiscarded");
+
         await cluster.Broker(3).KillAsync();
         await prometheus.UntilFiringAsync("BrokerDown");
         await prometheus.UntilFiringAsync("UnderReplicatedPartitions");
@@ -179,6 +182,8 @@ public sealed class MonitoringTests : IDisposable
         await using var client = Client.BrokerClient.Create(Client.ClientOptions.For(cluster.Bootstrap));
         var earliest = new Dictionary<string, string?> { ["share.auto.offset.reset"] = "earliest" };
         await client.Queues.ConfigureAsync("workers", earliest, Token);
+        var limit = new Dictionary<string, string?> { ["broker.backlog.max.bytes"] = "1000000" };
+        await client.Admin.AlterTopicConfigsAsync("orders", limit, [], Token);
         await using var worker = client.CreateQueueConsumer(new() { GroupId = "workers" });
         worker.Subscribe("orders");
         await (await worker.ReceiveAsync(1, Limit, Token))[0].AcceptAsync(Token);

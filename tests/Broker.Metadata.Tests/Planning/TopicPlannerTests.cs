@@ -170,6 +170,17 @@ public sealed class TopicPlannerTests
         AssertRefused(RefusalReason.InvalidConfig, plan);
     }
 
+    [Theory]
+    [InlineData("broker.queue", "true")]
+    [InlineData("broker.backlog.max.bytes", "1")]
+    public void Queue_configs_need_their_feature_level(string name, string value)
+    {
+        ClusterImage old = ClusterImage.Empty
+            .Apply([new ClusterCreated(Cluster.Id, FeatureLevel.Queues - 1)], 1).Then(Cluster.Broker(1));
+        AssertRefused(RefusalReason.LevelTooOld, Create(old, Configured((name, value))));
+        Assert.Null(Create(Three, Configured((name, value))).Refusal);
+    }
+
     [Fact]
     public void The_table_of_configs_is_in_order_and_its_defaults_are_allowed()
     {
