@@ -76,7 +76,7 @@ build_broker() {
 }
 
 build_chaos() {
-    build_once chaos jepsen-style-tests/Broker.Chaos src jepsen-style-tests/Broker.Chaos
+    build_once chaos jepsen-style-tests/Broker.Chaos.Harness src jepsen-style-tests/Broker.Chaos.Harness
 }
 
 build_all() {

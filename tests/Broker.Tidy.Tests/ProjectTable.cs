@@ -40,11 +40,12 @@ internal static class ProjectTable
         ["Broker.Cli"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
-            "Broker.HttpApi",
+            "Broker.HttpApi", "Broker.Chaos",
         ],
 
         // It knows a cluster only from outside.
         ["Broker.Chaos"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
+        ["Broker.Chaos.Harness"] = ["Broker.Chaos", "Broker.Client", "Broker.Model", "Broker.Protocol"],
     };
 
     public static IReadOnlyDictionary<string, string[]> Packages { get; } = new Dictionary<string, string[]>
@@ -74,7 +75,8 @@ internal static class ProjectTable
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
             ["System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting"],
-        ["Broker.Chaos"] = ["Confluent.Kafka", "librdkafka.redist", "System.CommandLine", "Spectre.Console"],
+        ["Broker.Chaos"] = ["System.CommandLine", "YamlDotNet"],
+        ["Broker.Chaos.Harness"] = ["Confluent.Kafka", "librdkafka.redist", "System.CommandLine"],
     };
 
     /// <summary>Rooms whose code runs in the simulator, so that clocks, threads and files are handed in.</summary>

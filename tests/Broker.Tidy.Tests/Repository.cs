@@ -34,7 +34,7 @@ internal static class Repository
     /// </summary>
     public static bool IsInSource(string path) =>
         path.StartsWith("src/", StringComparison.Ordinal) ||
-        path.StartsWith("jepsen-style-tests/Broker.Chaos/", StringComparison.Ordinal);
+        path.StartsWith("jepsen-style-tests/Broker.Chaos.Harness/", StringComparison.Ordinal);
 
     public static string Relative(string path) => Path.GetRelativePath(Root, path).Replace('\\', '/');
 

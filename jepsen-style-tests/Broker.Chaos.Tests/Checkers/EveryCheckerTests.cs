@@ -1,5 +1,6 @@
 using Broker.Chaos.Checkers;
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Harness;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Tests.Stories;
 using Xunit;
@@ -11,10 +12,13 @@ namespace Broker.Chaos.Tests.Checkers;
 /// </summary>
 public sealed class EveryCheckerTests
 {
-    private static readonly Promises Promised = new(Unavailability: TimeSpan.FromSeconds(20));
+    private static readonly Promises Promised = new(Unavailability: TimeSpan.FromSeconds(20))
+    {
+        Recovery = TimeSpan.FromSeconds(30),
+    };
 
     private static readonly Flaw[] Flaws =
-        [.. LogFlaws.All, .. TransactionFlaws.All, .. ClusterFlaws.All, .. QueueFlaws.All];
+        [.. LogFlaws.All, .. TransactionFlaws.All, .. ClusterFlaws.All, .. QueueFlaws.All, .. LivenessFlaws.All];
 
     public static TheoryData<int, string> Numbered => [.. Flaws.Select((flaw, number) => (number, flaw.Name))];
 

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Harness;
+using Broker.Chaos.Reports;
 
 namespace Broker.Chaos.Tests.Runs;
 

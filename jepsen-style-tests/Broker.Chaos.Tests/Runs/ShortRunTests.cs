@@ -44,7 +44,7 @@ public sealed class ShortRunTests
         using var chaos = new ChaosScript("--time", "10m");
         await UntilAsync("brokers", () => chaos.Processes.Any(process => process.Command.Contains(" serve ")));
 
-        (int harness, _) = chaos.Processes.First(process => process.Command.Contains("Broker.Chaos.dll"));
+        (int harness, _) = chaos.Processes.First(process => process.Command.Contains("Broker.Chaos.Harness.dll"));
         Process.GetProcessById(harness).Kill();
 
         await UntilAsync("nobody", () => !chaos.Processes.Any());

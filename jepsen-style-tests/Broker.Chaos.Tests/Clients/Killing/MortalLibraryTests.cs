@@ -1,5 +1,6 @@
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clients.Killing;
+using Broker.Client;
 using Broker.Model;
 using Xunit;
 
@@ -61,7 +62,7 @@ public sealed class MortalLibraryTests
 
         public string? LacksTransactions => null;
 
-        public string Bootstrap => "";
+        public ClientOptions Connection => ClientOptions.For("127.0.0.1:1");
 
         public Task<IRecordWriter> CreateWriterAsync() => Task.FromResult<IRecordWriter>(new SilentWriter(Ends));
 

@@ -1,0 +1,24 @@
+using System.CommandLine;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Commands;
+using Broker.Chaos.Harness.Commands;
+
+const int couldNotRun = 2;
+const int interrupted = 130;
+
+try
+{
+    ParseResult parsed = new RunCommand().Parse(args);
+    int code = await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
+    return parsed.Errors.Count > 0 ? couldNotRun : code;
+}
+catch (OperationCanceledException)
+{
+    return interrupted;
+}
+catch (Exception failure) when (failure is ClusterException or IOException
+                                      or InvalidDataException or UnauthorizedAccessException)
+{
+    await Console.Error.WriteLineAsync($"chaos: {failure.Message}");
+    return couldNotRun;
+}

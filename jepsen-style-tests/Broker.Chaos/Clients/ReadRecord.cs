@@ -1,6 +1,0 @@
-using Broker.Model;
-
-namespace Broker.Chaos.Clients;
-
-/// <summary>A record as a client got it.</summary>
-public readonly record struct ReadRecord(TopicPartition Partition, long Offset, long Value);

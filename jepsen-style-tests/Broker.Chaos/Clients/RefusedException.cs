@@ -1,4 +1,0 @@
-namespace Broker.Chaos.Clients;
-
-/// <summary>What was asked for was certainly not done, and never will be.</summary>
-public sealed class RefusedException(string message, Exception? cause = null) : Exception(message, cause);

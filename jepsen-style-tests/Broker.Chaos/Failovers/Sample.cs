@@ -1,4 +1,0 @@
-namespace Broker.Chaos.Failovers;
-
-/// <summary>One outage as one client saw it.</summary>
-internal sealed record Sample(string Missed, string Fault, string Client, TimeSpan Gap);

@@ -1,6 +1,0 @@
-using System.Collections.Immutable;
-
-namespace Broker.Chaos.Faults;
-
-/// <summary>A time in which all is left alone, then one or two faults.</summary>
-public sealed record Round(TimeSpan Quiet, ImmutableArray<Strike> Strikes);

@@ -1,7 +1,0 @@
-namespace Broker.Chaos.Faults;
-
-/// <summary>One fault of a round.</summary>
-/// <param name="Seed">Decides the rest: it is the same whatever was asked of chance before.</param>
-/// <param name="After">How long after the others' begin.</param>
-/// <param name="Lasts">From its own begin on.</param>
-public sealed record Strike(Fault Fault, Aim Aim, int Seed, TimeSpan After, TimeSpan Lasts);

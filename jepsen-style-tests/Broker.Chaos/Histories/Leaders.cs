@@ -1,6 +1,0 @@
-using System.Collections.Immutable;
-
-namespace Broker.Chaos.Histories;
-
-/// <summary>The broker that leads each of some keys.</summary>
-public sealed record Leaders(ImmutableSortedDictionary<int, int> ByKey) : OperationValue;

@@ -1,6 +1,0 @@
-using System.Collections.Immutable;
-
-namespace Broker.Chaos.Histories;
-
-/// <summary>An offset for each of some keys.</summary>
-public sealed record Offsets(ImmutableSortedDictionary<int, long> ByKey) : OperationValue;

@@ -1,4 +1,0 @@
-namespace Broker.Chaos.Histories;
-
-/// <summary>A value that was read, and the offset at which it stood.</summary>
-public readonly record struct PlacedValue(long Offset, long Value);

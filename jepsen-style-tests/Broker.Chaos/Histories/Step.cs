@@ -1,4 +1,0 @@
-namespace Broker.Chaos.Histories;
-
-/// <summary>One send or one poll: what Jepsen calls a micro-operation.</summary>
-public abstract record Step;

@@ -1,4 +1,0 @@
-namespace Broker.Chaos.Histories;
-
-/// <summary>Words for a person: what the nemesis did to whom.</summary>
-public sealed record Told(string Text) : OperationValue;

@@ -1,0 +1,93 @@
+using Broker.Chaos.Histories;
+
+namespace Broker.Chaos.Checkers.Cluster;
+
+/// <summary>
+/// How long nothing was acknowledged, key by key. Only times count in which an operation was under way or had not
+/// been done: a key to which nobody sends is no outage.
+/// </summary>
+internal static class Outages
+{
+    /// <summary>
+    /// All registers count as this key: they share the metadata log, and a writer abandons its register after a failed
+    /// write, so only a write to another register can end the outage.
+    /// </summary>
+    private const int AllRegisters = 0;
+
+    /// <summary>All of them, however short.</summary>
+    public static IEnumerable<Outage> Of(History history)
+    {
+        Dictionary<int, Trying> keys = [];
+        foreach (Operation operation in history.Operations)
+        {
+            foreach (int key in KeysWrittenBy(operation))
+            {
+                if (!keys.TryGetValue(key, out Trying? trying))
+                {
+                    keys.Add(key, trying = new Trying());
+                }
+
+                if (trying.Take(operation, key) is { } outage)
+                {
+                    yield return outage;
+                }
+            }
+        }
+
+        foreach ((int key, Trying trying) in keys)
+        {
+            if (trying.Since is { } since)
+            {
+                // A writer's attempts to create its next register are not in the history.
+                long end = since.Function == Functions.Write
+                    ? history.Operations.Last(operation => operation.Process != Operation.Nemesis).Time
+                    : trying.LastHeard;
+                yield return new Outage(key, trying.From, end, since, EndedBy: null);
+            }
+        }
+    }
+
+    /// <summary>The partitions that an operation sends to, or the key of all registers.</summary>
+    internal static IEnumerable<int> KeysWrittenBy(Operation operation) =>
+        operation.Function == Functions.Write ? [AllRegisters] : operation.Sends().Select(send => send.Key);
+
+    /// <summary>What is known of one key at the moment.</summary>
+    private sealed class Trying
+    {
+        /// <summary>By process, what is under way.</summary>
+        private readonly Dictionary<int, Operation> _underWay = [];
+
+        /// <summary>The first invocation of all that nothing was acknowledged after; null where nobody tries.</summary>
+        public Operation? Since { get; private set; }
+
+        public long From { get; private set; }
+
+        public long LastHeard { get; private set; }
+
+        public Outage? Take(Operation operation, int key)
+        {
+            LastHeard = operation.Time;
+            if (operation.Type == OperationType.Invoke)
+            {
+                _underWay[operation.Process] = operation;
+                if (Since is null)
+                {
+                    (Since, From) = (operation, operation.Time);
+                }
+
+                return null;
+            }
+
+            _underWay.Remove(operation.Process);
+            if (operation.Type != OperationType.Ok || Since is not { } since)
+            {
+                return null;
+            }
+
+            Outage ended = new(key, From, operation.Time, since, operation);
+            Since = _underWay.Count == 0 ? null : _underWay.Values.MinBy(each => each.Index);
+            From = operation.Time;
+            return ended;
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using Broker.Chaos.Clusters;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Chaos.Clients;
+
+/// <summary>Our own SDK.</summary>
+/// <param name="connection">The address and credentials.</param>
+/// <param name="patience">For how long a writer tries to have a record written; some seconds if not given.</param>
+internal sealed class SdkLibrary(ClientOptions connection, TimeSpan? patience = null) : IClientLibrary
+{
+    private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan OperationLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SessionLimit = TimeSpan.FromSeconds(6);
+
+    public string Name => Protocol == RebalanceProtocol.Classic ? "native-classic" : "native";
+
+    public RebalanceProtocol Protocol { get; init; } = RebalanceProtocol.Auto;
+
+    public string? LacksGroups => null;
+
+    public string? LacksTransactions => null;
+
+    public ClientOptions Connection => connection;
+
+    private ClientOptions Options =>
+        connection with { RequestTimeout = RequestLimit, OperationTimeout = OperationLimit };
+
+    public async Task<IRecordWriter> CreateWriterAsync()
+    {
+        BrokerClient client = await ConnectAsync();
+        return new SdkWriter(client, client.CreateProducer(new ProducerOptions
+        {
+            DeliveryTimeout = patience ?? OperationLimit,
+            Linger = TimeSpan.Zero,
+        }));
+    }
+
+    public async Task<IRecordReader> CreateReaderAsync(IReadOnlyDictionary<TopicPartition, long> from)
+    {
+        BrokerClient client = await ConnectAsync();
+        Consumer consumer = client.CreateConsumer(new() { Isolation = Isolation.ReadCommitted });
+        SdkReader reader = new(client, consumer);
+        try
+        {
+            await consumer.AssignAsync(from.ToDictionary(each => each.Key, each => StartAt(each.Value)));
+            return reader;
+        }
+        catch (Exception failure) when (failure is RequestException or UnreachableException)
+        {
+            await reader.DisposeAsync();
+            throw new InDoubtException(failure.Message, failure);
+        }
+    }
+
+    public async Task<IGroupMember> CreateMemberAsync(string group, IEnumerable<string> topics) => new SdkMember(
+        await ConnectAsync(),
+        new() { GroupId = group, Protocol = Protocol, AutoCommit = false, SessionTimeout = SessionLimit },
+        topics);
+
+    public ITransactor CreateTransactor(string id) => new SdkTransactor(BrokerClient.Create(Options), new()
+    {
+        TransactionalId = id,
+        TransactionTimeout = OperationLimit,
+        DeliveryTimeout = OperationLimit,
+        Linger = TimeSpan.Zero,
+    });
+
+    private async Task<BrokerClient> ConnectAsync()
+    {
+        try
+        {
+            return await BrokerClient.ConnectAsync(Options);
+        }
+        catch (UnreachableException failure)
+        {
+            throw new InDoubtException(failure.Message, failure);
+        }
+    }
+
+    private static StartPosition StartAt(long offset) => offset switch
+    {
+        Position.End => StartPosition.Latest,
+        Position.Beginning => StartPosition.Earliest,
+        _ => StartPosition.At(new Offset(offset)),
+    };
+}

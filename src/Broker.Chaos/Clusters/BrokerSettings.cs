@@ -1,0 +1,65 @@
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+
+namespace Broker.Chaos.Clusters;
+
+/// <summary>The configuration that brokers have here.</summary>
+internal static class BrokerSettings
+{
+    private const int Voters = 3;
+    private const int SmallestSegment = 1 << 20;
+
+    private static readonly string[] DeploymentKeys =
+    [
+        "broker.id", "node.id", "broker.rack", "data.dir", "log.dir", "log.dirs", "listener", "listeners", "advertised",
+        "peer", "http", "metadata.voters", "controller", "process.roles", "inter.broker", "ssl", "sasl", "security",
+        "authorizer", "super.users", "allow.everyone", "metrics.otlp",
+    ];
+
+    /// <summary>
+    /// Whether a setting is an identity, address, directory or credential. A local broker must not take those from a
+    /// production configuration, or it could join that cluster or open its data.
+    /// </summary>
+    public static bool IsDeploymentKey(string key) =>
+        DeploymentKeys.Any(prefix => $"{key}.".StartsWith($"{prefix}.", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The inherited variables that hold such settings, each with null to remove it.</summary>
+    public static Dictionary<string, string?> RemovedVariables() =>
+        Environment.GetEnvironmentVariables().Keys.Cast<string>()
+            .Where(name => name.StartsWith("BROKER__", StringComparison.Ordinal)
+                && IsDeploymentKey(string.Join('.', name.Split('_', StringSplitOptions.RemoveEmptyEntries).Skip(1))))
+            .ToDictionary(name => name, string? (_) => null);
+
+    public static JsonObject Of(
+        Node node, IReadOnlyList<Node> all, int replicas, IReadOnlyDictionary<string, string>? overrides)
+    {
+        JsonObject settings = new()
+        {
+            ["broker.id"] = node.Id,
+            ["data.dir"] = node.Data,
+            ["listeners.client.bind"] = $"{node.Addresses.ClientBind}",
+            ["listeners.client.advertised"] = $"{node.Addresses.ClientAdvertised}",
+            ["peer.bind"] = $"{node.Addresses.PeerBind}",
+            ["peer.advertised"] = $"{node.Addresses.PeerAdvertised}",
+            ["http.bind"] = $"{node.Addresses.Http}",
+            ["start.rehearsal.enable"] = false,
+            ["metadata.voters"] = new JsonArray(
+                [.. all.Take(Voters).Select(voter => (JsonNode)$"{voter.Id}@{voter.Addresses.PeerAdvertised}")]),
+            ["default.replication.factor"] = replicas,
+            ["min.insync.replicas"] = (replicas / 2) + 1,
+
+            // Few, so that faults meet the ones in use; small, so that they roll while somebody looks.
+            ["offsets.topic.num.partitions"] = 1,
+            ["transaction.state.log.num.partitions"] = 3,
+            ["log.segment.bytes"] = SmallestSegment,
+            ["log.scrub.interval.ms"] = 1000,
+            ["group.initial.rebalance.delay.ms"] = 500,
+            ["group.consumer.session.timeout.ms"] = 6000,
+            ["group.consumer.heartbeat.interval.ms"] = 1000,
+            ["leader.rebalance.delay.ms"] = 10_000,
+        };
+        foreach ((string key, string value) in overrides ?? ImmutableDictionary<string, string>.Empty)
+            settings[key] = value;
+        return settings;
+    }
+}

@@ -1,0 +1,24 @@
+using System.Diagnostics;
+
+namespace Broker.Chaos.Clusters;
+
+/// <summary>Waits for a condition, and says what it waited for when it does not come.</summary>
+internal static class Deadline
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    /// <exception cref="ClusterException">The time is over.</exception>
+    public static async Task UntilAsync(string what, TimeSpan limit, Func<Task<bool>> holds, CancellationToken token)
+    {
+        long started = Stopwatch.GetTimestamp();
+        while (!await holds())
+        {
+            if (Stopwatch.GetElapsedTime(started) > limit)
+            {
+                throw new ClusterException($"timed out after {limit.TotalSeconds:0} s waiting for {what}");
+            }
+
+            await Task.Delay(Pause, token);
+        }
+    }
+}

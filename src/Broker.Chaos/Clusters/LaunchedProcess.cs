@@ -1,0 +1,121 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Broker.Chaos.Clusters;
+
+/// <summary>
+/// A child process in its own session, so that Ctrl-C does not reach it and signals reach all its descendants. Runs
+/// brokers, the user's program and scenario commands. Needs Linux.
+/// </summary>
+internal sealed partial class LaunchedProcess : IDisposable
+{
+    private const int SigKill = 9;
+    private const int SigTerm = 15;
+    private const int SigCont = 18;
+    private const int SigStop = 19;
+    private const int TailBytes = 2000;
+
+    private const string Redirect = """[ -z "$0" ] || exec >>"$0" 2>&1;""";
+    private const string Execute = """exec "$@" </dev/null 3<&-""";
+
+    // Kills the process group when our end of standard input closes, which also happens if this process is killed.
+    private const string Watchdog =
+        """exec 3<&0; (setsid sh -c 'read _; kill -KILL "-$0"' $$ <&3 >/dev/null 2>&1 &);""";
+
+    private readonly Process _process;
+
+    /// <param name="command">The program and its arguments. No shell interprets them.</param>
+    /// <param name="logFile">Both outputs are appended to it; null to inherit them.</param>
+    /// <param name="environment">Variables to set, or with null to remove.</param>
+    /// <param name="isDetached">Whether it and its descendants may outlive this process.</param>
+    public LaunchedProcess(
+        IEnumerable<string> command,
+        string? logFile,
+        IEnumerable<KeyValuePair<string, string?>>? environment = null,
+        bool isDetached = false)
+    {
+        string script = Redirect + (isDetached ? "" : Watchdog) + Execute;
+        ProcessStartInfo start = new("setsid", ["sh", "-c", script, logFile ?? "", .. command])
+        {
+            RedirectStandardInput = true,
+        };
+        foreach ((string name, string? value) in environment ?? [])
+        {
+            if (value is null)
+                start.Environment.Remove(name);
+            else
+                start.Environment[name] = value;
+        }
+
+        _process = Process.Start(start)!;
+        Id = _process.Id;
+        Exited = WaitAsync();
+    }
+
+    public int Id { get; }
+
+    /// <summary>Completes with the exit code.</summary>
+    public Task<int> Exited { get; }
+
+    public bool IsRunning => !Exited.IsCompleted;
+
+    /// <summary>The last lines of a log file, for an error message.</summary>
+    public static string Tail(string logFile)
+    {
+        if (new FileInfo(logFile) is not { Exists: true, Length: > 0 })
+            return "it printed nothing";
+        using FileStream file = new(logFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        file.Position = Math.Max(0, file.Length - TailBytes);
+        using StreamReader reader = new(file);
+        return $"{logFile} ends with:\n  {string.Join("\n  ", reader.ReadToEnd().Trim().Split('\n').TakeLast(8))}";
+    }
+
+    public void Pause() => Signal(SigStop);
+
+    public void Resume() => Signal(SigCont);
+
+    public Task KillAsync()
+    {
+        Signal(SigKill);
+        return Exited;
+    }
+
+    /// <summary>Sends SIGTERM. Returns false if the process had to be killed after the timeout.</summary>
+    public async Task<bool> StopAsync(TimeSpan timeout)
+    {
+        Signal(SigCont);
+        Signal(SigTerm);
+        try
+        {
+            await Exited.WaitAsync(timeout);
+            return true;
+        }
+        catch (TimeoutException)
+        {
+            await KillAsync();
+            return false;
+        }
+    }
+
+    public void Dispose() => KillAsync().GetAwaiter().GetResult();
+
+    private async Task<int> WaitAsync()
+    {
+        using (_process)
+        {
+            await _process.WaitForExitAsync().ConfigureAwait(false);
+            _process.StandardInput.Close();
+            return _process.ExitCode;
+        }
+    }
+
+    private void Signal(int signal)
+    {
+        // The group does not exist until setsid has run.
+        if (IsRunning && SendSignal(-Id, signal) != 0)
+            SendSignal(Id, signal);
+    }
+
+    [LibraryImport("libc", EntryPoint = "kill")]
+    private static partial int SendSignal(int process, int signal);
+}

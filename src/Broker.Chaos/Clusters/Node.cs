@@ -1,0 +1,145 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Broker.Chaos.Network;
+
+namespace Broker.Chaos.Clusters;
+
+/// <summary>
+/// One broker: a process, its configuration, its log and its data. Faults overlap, so each verb does nothing where
+/// there is nothing to do for it.
+/// </summary>
+internal sealed class Node(int id, string folder, INetwork network, IReadOnlyList<string> executable) : IDisposable
+{
+    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(60);
+
+    // In a mount namespace of its own: only this broker sees another run of the kernel.
+    private static readonly string[] UnderAnotherKernel =
+    [
+        "unshare", "--mount", "--propagation", "slave",
+        "sh", "-c", "mount --bind \"$0\" /proc/sys/kernel/random/boot_id && exec \"$@\"",
+    ];
+
+    private readonly SemaphoreSlim _gate = new(1);
+
+    private readonly string _bootFile = Path.Combine(folder, $"broker-{id}.boot");
+    private IReadOnlyList<string> _wrapping = [];
+    private IReadOnlyList<string> _libraries = [];
+    private LaunchedProcess? _process;
+    private bool _isEndedByUs;
+
+    public int Id => id;
+
+    public NodeAddresses Addresses { get; } = network.AddressesOf(id);
+
+    /// <summary>Where its data directory is: a disk of its own may be mounted there.</summary>
+    public string Home { get; } = Path.Combine(folder, $"broker-{id}");
+
+    public string Data => Path.Combine(Home, "data");
+
+    public string ConfigurationFile { get; } = Path.Combine(folder, $"broker-{id}.json");
+
+    public string LogFile { get; } = Path.Combine(folder, $"broker-{id}.log");
+
+    private string[] Arguments => ["serve", "--config", ConfigurationFile];
+
+    private IEnumerable<string> Preloading =>
+        _libraries.Count == 0 ? [] : ["env", $"LD_PRELOAD={string.Join(':', _libraries)}"];
+
+    public bool IsRunning => _process is { IsRunning: true };
+
+    /// <summary>The exit code of a broker that ended without being told to; null where none did.</summary>
+    public int? EndedByItself => _process is { IsRunning: false } ended && !_isEndedByUs ? ended.Exited.Result : null;
+
+    public Task StartAsync() => InTurnAsync(() =>
+    {
+        if (!IsRunning)
+        {
+            _process = new LaunchedProcess(
+                [.. network.Enter(id), .. _wrapping, .. Preloading, .. executable, .. Arguments],
+                LogFile,
+                BrokerSettings.RemovedVariables());
+            network.OnStarted(id, _process.Id);
+            _isEndedByUs = false;
+        }
+
+        return Task.CompletedTask;
+    });
+
+    public Task KillAsync() => KillAsync(() => Task.CompletedTask);
+
+    /// <summary>Kills it, and does something before anybody can start it again.</summary>
+    public Task KillAsync(Func<Task> whileDown) => InTurnAsync(async () =>
+    {
+        if (IsRunning)
+        {
+            _isEndedByUs = true;
+            await _process!.KillAsync();
+        }
+
+        await whileDown();
+    });
+
+    /// <summary>In order: SIGTERM, and waits for the end.</summary>
+    /// <exception cref="ClusterException">It did not end in time, and was killed.</exception>
+    public Task StopAsync() => InTurnAsync(async () =>
+    {
+        if (!IsRunning)
+        {
+            return;
+        }
+
+        _isEndedByUs = true;
+        if (!await _process!.StopAsync(StopLimit))
+        {
+            throw new ClusterException($"broker {id} did not exit within {StopLimit.TotalSeconds} s of SIGTERM");
+        }
+    });
+
+    /// <summary>From the next start on the broker is told another run of the kernel than other processes are.</summary>
+    public void UseBootFile()
+    {
+        Reboot();
+        Wrap([.. UnderAnotherKernel, _bootFile]);
+    }
+
+    /// <summary>Puts something before the broker's command, from the next start on.</summary>
+    public void Wrap(IEnumerable<string> command) => _wrapping = [.. _wrapping, .. command];
+
+    /// <summary>
+    /// From the next start on the broker, and nothing that is run before it, loads a library before all others.
+    /// </summary>
+    /// <param name="library">Its file.</param>
+    /// <param name="settings">What is in the environment for it: NAME=value.</param>
+    public void Preload(string library, params string[] settings)
+    {
+        _libraries = [.. _libraries, library];
+        Wrap(["env", .. settings]);
+    }
+
+    /// <summary>The machine was off.</summary>
+    public void Reboot() => File.WriteAllText(_bootFile, $"{Guid.NewGuid()}\n");
+
+    public void Pause() => _process?.Pause();
+
+    public void Resume() => _process?.Resume();
+
+    public void Dispose()
+    {
+        _isEndedByUs = true;
+        _process?.Dispose();
+        _gate.Dispose();
+    }
+
+    private async Task InTurnAsync(Func<Task> act)
+    {
+        await _gate.WaitAsync();
+        try
+        {
+            await act();
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+}

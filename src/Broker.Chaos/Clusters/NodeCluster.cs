@@ -1,0 +1,141 @@
+using System.Net;
+using Broker.Chaos.Network;
+using Broker.Client;
+using Stopwatch = System.Diagnostics.Stopwatch;
+
+namespace Broker.Chaos.Clusters;
+
+/// <summary>All brokers of a run, and what is known of them from outside.</summary>
+internal sealed class NodeCluster : IAsyncDisposable
+{
+    public const int DefaultReplicas = 3;
+
+    public static readonly TimeSpan DefaultHealTimeout = TimeSpan.FromMinutes(4);
+
+    private static readonly TimeSpan ReadyLimit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
+
+    private readonly ClusterAccess? _access;
+    private readonly HttpClient _requests =
+        new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
+
+    /// <param name="folder">For configurations, logs and data; it has to be there.</param>
+    /// <param name="count">How many brokers.</param>
+    /// <param name="network">What they are connected by.</param>
+    /// <param name="executable">The program that is a broker.</param>
+    /// <param name="replicas">How many each partition has; at most one on each broker.</param>
+    /// <param name="settings">Broker settings that replace the defaults of a run.</param>
+    /// <param name="isSecure">Whether to use TLS, SASL and ACLs.</param>
+    public NodeCluster(
+        string folder,
+        int count,
+        INetwork network,
+        IReadOnlyList<string> executable,
+        int replicas = DefaultReplicas,
+        IReadOnlyDictionary<string, string>? settings = null,
+        bool isSecure = false)
+    {
+        Executable = executable;
+        _access = isSecure ? new ClusterAccess(this, Path.Combine(folder, "tls")) : null;
+        Nodes = [.. Enumerable.Range(1, count).Select(id => new Node(id, folder, network, executable))];
+        foreach (Node node in Nodes)
+        {
+            File.WriteAllText(node.ConfigurationFile, BrokerSettings.Of(node, Nodes, replicas, settings).ToString());
+        }
+    }
+
+    public IReadOnlyList<Node> Nodes { get; }
+
+    public TimeSpan HealTimeout { get; init; } = DefaultHealTimeout;
+
+    public string Bootstrap => string.Join(',', Nodes.Select(node => node.Addresses.ClientAdvertised));
+
+    /// <summary>The command that runs <c>broker</c>.</summary>
+    public IReadOnlyList<string> Executable { get; }
+
+    public ClientOptions Connection => _access?.Connection ?? ClientOptions.For(Bootstrap);
+
+    public Node this[int id] => Nodes[id - 1];
+
+    /// <summary>The first start, which also sets up security.</summary>
+    public Task BootstrapAsync(CancellationToken token) => _access?.StartAsync(token) ?? StartAsync(token);
+
+    /// <summary>Starts all that do not run, and waits until each says that it is ready.</summary>
+    public async Task StartAsync(CancellationToken token)
+    {
+        foreach (Node node in Nodes)
+        {
+            await node.StartAsync();
+        }
+
+        foreach (Node node in Nodes)
+        {
+            await WaitReadyAsync(node, token);
+        }
+    }
+
+    /// <exception cref="ClusterException">It has ended, or is not ready after a long time.</exception>
+    public Task WaitReadyAsync(Node node, CancellationToken token) => Deadline.UntilAsync(
+        $"broker {node.Id} to be ready",
+        ReadyLimit,
+        () => node.EndedByItself is { } code
+            ? throw new ClusterException(
+                $"broker {node.Id} exited with code {code} while starting; {LaunchedProcess.Tail(node.LogFile)}")
+            : IsReadyAsync(node),
+        token);
+
+    /// <summary>Whether all that run say so.</summary>
+    public async Task<bool> AreReadyAsync()
+    {
+        bool[] ready = await Task.WhenAll(Nodes.Where(node => node.IsRunning).Select(IsReadyAsync));
+        return ready.All(each => each);
+    }
+
+    /// <summary>
+    /// Waits until every partition has a leader, and all replicas are in sync and count when something is decided.
+    /// </summary>
+    /// <returns>Null; what is missing, where that is not so after a long time.</returns>
+    public async Task<string?> FindMissingAsync(CancellationToken token)
+    {
+        long started = Stopwatch.GetTimestamp();
+        while (await Wholeness.FindFaultAsync(Connection, Nodes.Count, token) is { } missing)
+        {
+            if (Stopwatch.GetElapsedTime(started) > HealTimeout)
+            {
+                return missing;
+            }
+
+            await Task.Delay(LookAgain, token);
+        }
+
+        return null;
+    }
+
+    /// <summary>All at once.</summary>
+    public Task StopAsync() => Task.WhenAll(Nodes.Select(node => node.StopAsync()));
+
+    public ValueTask DisposeAsync()
+    {
+        foreach (Node node in Nodes)
+        {
+            node.Dispose();
+        }
+
+        _requests.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    private async Task<bool> IsReadyAsync(Node node)
+    {
+        try
+        {
+            using HttpResponseMessage answer = await _requests.GetAsync($"http://{node.Addresses.Http}/health/ready");
+            return answer.StatusCode == HttpStatusCode.OK;
+        }
+        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
+        {
+            // Nobody listens yet, or a busy machine took longer than a request's time.
+            return false;
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using System.CommandLine;
+using Broker.Chaos.Histories;
+using Broker.Chaos.Histories.Formats;
+using Broker.Chaos.Reports;
+
+namespace Broker.Chaos.Commands;
+
+/// <summary><c>scripts/chaos check FILE</c></summary>
+internal sealed class CheckCommand : Command
+{
+    private readonly Argument<FileSystemInfo> _history = new Argument<FileSystemInfo>("history")
+    {
+        Description = $"A {HistoryFile.JsonName}, or the report folder that contains it",
+    }.AcceptExistingOnly();
+
+    private readonly Option<TimeSpan?> _unavailability = UnavailabilityOption();
+
+    public CheckCommand()
+        : base("check", "Check a recorded history again, and write the verdict and report next to it.")
+    {
+        Arguments.Add(_history);
+        Options.Add(_unavailability);
+        SetAction(Check);
+    }
+
+    public static Option<TimeSpan?> UnavailabilityOption() => Duration.Option(
+        "The longest time for which a partition may accept no write; no limit by default",
+        "--max-write-pause",
+        "--unavailability");
+
+    private int Check(ParseResult parsed)
+    {
+        string path = parsed.GetRequiredValue(_history).FullName;
+        string file = Directory.Exists(path) ? Path.Combine(path, HistoryFile.JsonName) : path;
+        string folder = Path.GetDirectoryName(file)!;
+        RunFacts facts = ReportFolder.ReadFacts(folder);
+        if (parsed.GetValue(_unavailability) is { } promised)
+        {
+            facts = facts with { Promises = facts.Promises with { Unavailability = promised } };
+        }
+
+        History history = HistoryFile.Read(file);
+        Report report = Report.Of(facts, history);
+        ReportFolder.WriteVerdict(folder, report);
+        Summary.Write(Console.Out, report);
+        Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");
+        return report.Verdict.IsValid ? 0 : 1;
+    }
+}

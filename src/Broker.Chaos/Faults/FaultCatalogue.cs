@@ -1,0 +1,40 @@
+using System.Collections.Immutable;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Disks;
+using Broker.Chaos.Faults.Links;
+using Broker.Chaos.Faults.Processes;
+using Broker.Chaos.Faults.Storage;
+
+namespace Broker.Chaos.Faults;
+
+/// <summary>All that can be done to a cluster, by name.</summary>
+internal static class FaultCatalogue
+{
+    private static readonly ImmutableArray<Func<Fault>> All =
+    [
+        () => new Kill(), () => new Pause(), () => new Restart(), () => new RollingRestart(),
+        () => new Isolate(), () => new Halves(), () => new MajoritiesRing(), () => new Bridge(), () => new OneWay(),
+        () => new PacketLoss(), () => new Latency(), () => new Duplicate(), () => new Reorder(), () => new SlowLink(),
+        () => new Reset(),
+        () => new LostResponse(), () => new Clock(), () => new ClientKill(),
+        () => new PowerLoss(), () => new DiskFull(), () => new SlowDisk(),
+        () => new HungDisk("hung-disk", DiskCalls.Flush | DiskCalls.Write | DiskCalls.Read, "all disk I/O blocks"),
+        () => new HungDisk("hung-flush", DiskCalls.Flush, "flushes block, while reads and writes succeed"),
+        () => new HungDisk("hung-read", DiskCalls.Read, "disk reads block"),
+        () => new Wipe(), () => new FlipBit(), () => new CutOff(),
+        () => new CorruptTail(), () => new CorruptMetadata(),
+    ];
+
+    /// <summary>Names and what they mean, in the order in which help shows them.</summary>
+    public static ImmutableArray<(string Name, string Description)> Descriptions { get; } =
+        [.. All.Select(make => make()).Select(fault => (fault.Name, fault.Description))];
+
+    /// <summary>Those that can be on during a whole run.</summary>
+    public static ImmutableArray<string> Bearable { get; } =
+        [.. All.Select(make => make()).Where(fault => fault.IsBearable).Select(fault => fault.Name)];
+
+    /// <exception cref="ClusterException">There is none of this name.</exception>
+    public static Fault Make(string name) => All.Select(make => make()).FirstOrDefault(fault => fault.Name == name)
+        ?? throw new ClusterException(
+            $"unknown fault '{name}'; use one of {string.Join(", ", Descriptions.Select(fault => fault.Name))}");
+}

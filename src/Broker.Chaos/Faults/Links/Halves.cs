@@ -1,0 +1,21 @@
+using Broker.Chaos.Network;
+
+namespace Broker.Chaos.Faults.Links;
+
+internal sealed class Halves : Partition
+{
+    public override string Name => "halves";
+
+    public override string Description => "a network partition between a minority and a majority";
+
+    public override IReadOnlyList<Aim> Aims { get; } = [Aim.All];
+
+    public override int Impairs(int victims, int brokers) => brokers / 2;
+
+    protected override (IEnumerable<Link> Cut, string Told) Choose(int[] all, int[] victims)
+    {
+        int[] few = all[..(all.Length / 2)];
+        int[] many = all[few.Length..];
+        return (Between(few, many), $"{string.Join(" ", few)} | {string.Join(" ", many)}");
+    }
+}

@@ -1,0 +1,14 @@
+using Broker.Chaos.Clients.Killing;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Disks;
+using Broker.Chaos.Network;
+
+namespace Broker.Chaos.Faults;
+
+/// <summary>What faults have to work on.</summary>
+internal sealed record Rig(NodeCluster Cluster, INetwork Network, MortalLibrary Clients)
+{
+    public LinkCuts Cuts { get; } = new(Network);
+
+    public NodeDisks Disks { get; } = new(Cluster);
+}

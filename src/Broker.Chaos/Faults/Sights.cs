@@ -1,0 +1,68 @@
+using Broker.Chaos.Clusters;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Chaos.Faults;
+
+/// <summary>Finds who is meant by an aim at this moment. Where the cluster can't say, any broker will do.</summary>
+/// <param name="cluster">Who can be hit.</param>
+/// <param name="isPlayed">Whether clients use this partition, so that its leader is worth hitting.</param>
+internal sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isPlayed)
+{
+    private static readonly string[] Coordinating = ["__consumer_offsets", "__transaction_state"];
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    public async Task<Victims> FindAsync(Aim aim, Random dice)
+    {
+        Node[] shuffled = [.. cluster.Nodes];
+        dice.Shuffle(shuffled);
+        int minority = (shuffled.Length - 1) / 2;
+        return aim switch
+        {
+            Aim.One => new Victims([shuffled[0]], "any"),
+            Aim.Minority => new Victims(shuffled[..minority], "a minority"),
+            Aim.Majority => new Victims(shuffled[..(minority + 1)], "a majority"),
+            Aim.All => new Victims(cluster.Nodes, "all"),
+            Aim.Clients => new Victims([], "clients"),
+            _ => await AskAsync(aim, dice) ?? new Victims([shuffled[0]], "random: no broker matched"),
+        };
+    }
+
+    private async Task<Victims?> AskAsync(Aim aim, Random dice)
+    {
+        int at = dice.Next(int.MaxValue);
+        ClientOptions options = cluster.Connection with
+        {
+            ConnectTimeout = Patience,
+            RequestTimeout = Patience,
+            OperationTimeout = Patience,
+        };
+        try
+        {
+            await using BrokerClient client = await BrokerClient.ConnectAsync(options);
+            if (aim == Aim.MetadataLeader)
+            {
+                return Named((await client.Admin.DescribeClusterAsync()).Controller, "metadata leader");
+            }
+
+            IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync();
+            var partitions = topics
+                .SelectMany(topic => topic.Partitions.Select(
+                    partition => (Name: new TopicPartition(topic.Name, partition.Index), partition.Leader)))
+                .Where(partition => aim == Aim.Coordinator
+                    ? Coordinating.Contains(partition.Name.Topic)
+                    : isPlayed(partition.Name))
+                .ToList();
+            return partitions.Count == 0
+                ? null
+                : Named(partitions[at % partitions.Count].Leader, $"leads {partitions[at % partitions.Count].Name}");
+        }
+        catch (Exception failure) when (failure is RequestException or UnreachableException)
+        {
+            return null;
+        }
+    }
+
+    private Victims? Named(BrokerId leader, string why) =>
+        leader.Value >= 1 && leader.Value <= cluster.Nodes.Count ? new Victims([cluster[leader.Value]], why) : null;
+}

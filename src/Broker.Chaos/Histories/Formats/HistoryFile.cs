@@ -1,0 +1,57 @@
+namespace Broker.Chaos.Histories.Formats;
+
+/// <summary>A history on disk: one operation a line.</summary>
+internal static class HistoryFile
+{
+    /// <summary>For this program, and for whoever likes to search: JSON.</summary>
+    public const string JsonName = "history.jsonl";
+
+    /// <summary>For Jepsen's own checkers: EDN.</summary>
+    public const string EdnName = "history.edn";
+
+    /// <summary>Writes both files into a folder.</summary>
+    public static void Write(History history, string folder)
+    {
+        using (FileStream json = File.Create(Path.Combine(folder, JsonName)))
+        {
+            JsonHistory.Write(history, json);
+        }
+
+        using StreamWriter edn = File.CreateText(Path.Combine(folder, EdnName));
+        EdnHistory.Write(history, edn);
+    }
+
+    /// <summary>Reads the JSON back.</summary>
+    /// <exception cref="InvalidDataException">A line is no operation.</exception>
+    public static History Read(string path)
+    {
+        // Lines are read in turn and parsed side by side: that is what takes the time.
+        var operations = File.ReadLines(path)
+            .Select((line, at) => (line, at))
+            .AsParallel()
+            .AsOrdered()
+            .Select(each => Parse(path, each.line, each.at));
+        try
+        {
+            return new History([.. operations]);
+        }
+        catch (AggregateException failures) when (failures.InnerException is InvalidDataException first)
+        {
+            throw first;
+        }
+    }
+
+    private static Operation Parse(string path, string line, int at)
+    {
+        try
+        {
+            return JsonHistory.Parse(line);
+        }
+        catch (Exception wrong) when (wrong is System.Text.Json.JsonException or InvalidOperationException
+                                          or FormatException or KeyNotFoundException or ArgumentException)
+        {
+            throw new InvalidDataException(
+                $"{path}, line {at + 1} is not a valid history operation: {wrong.Message}", wrong);
+        }
+    }
+}

@@ -1,0 +1,11 @@
+namespace Broker.Chaos.Reports;
+
+/// <summary>From when to when a fault was on.</summary>
+/// <param name="Victims">Whom it hit, as the nemesis told it.</param>
+/// <param name="Deeds">What it did to them and how often, where their names do not say it all.</param>
+/// <param name="From">Nanoseconds since the run began.</param>
+/// <param name="LongestOutage">
+/// The longest time in it without an acknowledgement to a key that somebody sent to.
+/// </param>
+internal sealed record FaultWindow(
+    string Name, string Victims, string Deeds, long From, long To, TimeSpan LongestOutage);

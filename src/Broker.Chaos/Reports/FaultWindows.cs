@@ -1,0 +1,51 @@
+using System.Collections.Immutable;
+using Broker.Chaos.Checkers.Cluster;
+using Broker.Chaos.Histories;
+
+namespace Broker.Chaos.Reports;
+
+/// <summary>Puts the nemesis's beginnings and ends together.</summary>
+internal static class FaultWindows
+{
+    /// <summary>By their beginnings. What had no end was on until the run's.</summary>
+    public static ImmutableArray<FaultWindow> Of(History history)
+    {
+        long end = history.Operations.IsEmpty ? 0 : history.Operations[^1].Time;
+        Dictionary<string, FaultWindow> open = [];
+        List<FaultWindow> found = [];
+        foreach (Operation operation in history.Operations.Where(each => each.Process == Operation.Nemesis))
+        {
+            string told = operation.Value is Told said ? said.Text : "";
+            if (NameOf(operation, Functions.Start) is { } begun)
+            {
+                open[begun] = new FaultWindow(begun, told, "", operation.Time, end, TimeSpan.Zero);
+            }
+            else if (NameOf(operation, Functions.Stop) is { } ended && open.Remove(ended, out FaultWindow? window))
+            {
+                found.Add(With(window, told) with { To = operation.Time });
+            }
+            else if (open.TryGetValue(operation.Function, out FaultWindow? still))
+            {
+                open[operation.Function] = With(still, told);
+            }
+        }
+
+        found.AddRange(open.Values);
+        List<Outage> outages = [.. Outages.Of(history).OrderByDescending(outage => outage.Length)];
+        return
+        [
+            .. found.OrderBy(window => window.From)
+                .Select(window => window with { LongestOutage = Longest(window, outages) }),
+        ];
+    }
+
+    private static FaultWindow With(FaultWindow window, string deed) => deed.Length == 0
+        ? window
+        : window with { Deeds = window.Deeds.Length == 0 ? deed : $"{window.Deeds}; {deed}" };
+
+    private static string? NameOf(Operation operation, string prefix) =>
+        operation.Function.StartsWith(prefix, StringComparison.Ordinal) ? operation.Function[prefix.Length..] : null;
+
+    private static TimeSpan Longest(FaultWindow window, List<Outage> outages) =>
+        outages.Find(outage => outage.From < window.To && outage.To > window.From)?.Length ?? TimeSpan.Zero;
+}

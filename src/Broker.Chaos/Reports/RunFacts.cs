@@ -1,0 +1,26 @@
+using System.Collections.Immutable;
+using Broker.Chaos.Checkers;
+
+namespace Broker.Chaos.Reports;
+
+/// <summary>What a history does not say of its run. Kept beside it, so that it can be judged and shown again.</summary>
+internal sealed record RunFacts
+{
+    public string Workload { get; init; } = "unknown";
+
+    public ImmutableArray<string> Faults { get; init; } = [];
+
+    public int Nodes { get; init; }
+
+    /// <summary>The library that clients used.</summary>
+    public string Client { get; init; } = "unknown";
+
+    public int? Seed { get; init; }
+
+    /// <summary>What repeats the run.</summary>
+    public string? Command { get; init; }
+
+    public DateTimeOffset? Started { get; init; }
+
+    public Promises Promises { get; init; } = Promises.Default;
+}

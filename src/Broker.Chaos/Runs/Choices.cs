@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using Broker.Chaos.Clients;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Network;
+using Broker.Chaos.Workloads;
+using Broker.Chaos.Workloads.Metadata;
+using Broker.Chaos.Workloads.Queues;
+using Broker.Chaos.Workloads.Transactions;
+using Broker.Client;
+
+namespace Broker.Chaos.Runs;
+
+/// <summary>What the command line can name, and what each name stands for.</summary>
+internal static class Choices
+{
+    private static readonly (string Name, Func<IWorkload> Make)[] WorkloadTable =
+    [
+        ("queue", () => new Queue()),
+        ("group", () => new Group()),
+        ("txn", () => new Txn()),
+        ("bank", () => new Bank()),
+        ("register", () => new Registers()),
+        ("topics", () => new Topics()),
+        ("share", () => new Share()),
+    ];
+
+    private static readonly (string Name, Func<int, bool, Task<INetwork>> Make)[] NetworkTable =
+    [
+        ("namespaces", async (nodes, _) => await NamespaceNetwork.CreateAsync(nodes)),
+        ("proxy", async (nodes, proxiesClients) => await ProxyNetwork.CreateAsync(nodes, proxiesClients)),
+    ];
+
+    public static ImmutableArray<string> Workloads { get; } = [.. WorkloadTable.Select(each => each.Name)];
+
+    public static ImmutableArray<string> Networks { get; } = [.. NetworkTable.Select(each => each.Name)];
+
+    public static IWorkload Workload(string name) => Find(WorkloadTable, name)();
+
+    public static Task<INetwork> NetworkAsync(string name, int nodes, bool proxiesClients) =>
+        Find(NetworkTable, name)(nodes, proxiesClients);
+
+    private static T Find<T>((string Name, T Make)[] table, string name) =>
+        Array.Find(table, each => each.Name == name).Make
+        ?? throw new ClusterException($"'{name}' is not one of {string.Join(", ", table.Select(each => each.Name))}");
+}

@@ -1,0 +1,134 @@
+using System.Diagnostics;
+using System.Globalization;
+using Broker.Chaos.Clients;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Histories;
+using Broker.Client;
+using Broker.Client.Queues;
+using Broker.Model;
+using Broker.Protocol.Records;
+
+namespace Broker.Chaos.Workloads.Queues;
+
+/// <summary>
+/// Producers send jobs, some delayed or expiring, and the workers of one share group accept, release, reject, renew
+/// and abandon them. In the end the queue is drained and its dead letters are read. Workers always use the SDK.
+/// </summary>
+internal sealed class Share : IWorkload
+{
+    internal const string Topic = "jobs";
+    internal const string Group = "workers";
+
+    private const string DeadLetters = "jobs-dead";
+    private const int Partitions = 3;
+    private const int Workers = 6;
+    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(1);
+
+    private readonly ValueCounter _values = new();
+    private readonly KnownOffsets _known = new();
+
+    public string Name => "share";
+
+    public async Task PrepareAsync(Stage stage, CancellationToken token)
+    {
+        Keys keys = new(await stage.CreateTopicAsync(Topic, Partitions, token));
+        stage.Recorder.Record(Operation.Nemesis, OperationType.Info, Jobs.Queue, keys);
+        await using BrokerClient client = BrokerClient.Create(stage.Library.Connection);
+        await client.Admin.CreateTopicAsync(DeadLetters, Stage.TopicWith(1), token);
+        Dictionary<string, string?> configs = new()
+        {
+            ["share.auto.offset.reset"] = "earliest",
+            ["share.record.lock.duration.ms"] = Jobs.LockDuration.TotalMilliseconds
+                .ToString(CultureInfo.InvariantCulture),
+            ["share.delivery.count.limit"] = "3",
+            ["share.retry.backoff.ms"] = "100",
+            ["share.session.timeout.ms"] = "10000",
+            ["errors.deadletterqueue.topic.name"] = DeadLetters,
+        };
+        await client.Queues.ConfigureAsync(Group, configs, token);
+    }
+
+    public async Task PlayAsync(Stage stage, int client, CancellationToken until)
+    {
+        Random dice = stage.DiceOf(client);
+        if (client < Workers)
+        {
+            await new ShareWorker(stage, dice).RunAsync(until);
+            return;
+        }
+
+        await using QueueClient sending = new(stage, _values, _known) { HeadersOf = HeadersOf };
+        await stage.TakeTurnsAsync(() => sending.SendAsync(dice.Next(Partitions)), until);
+    }
+
+    public async Task ReadBackAsync(Stage stage, CancellationToken token)
+    {
+        await using BrokerClient client = BrokerClient.Create(stage.Library.Connection);
+        using var drained = CancellationTokenSource.CreateLinkedTokenSource(token);
+        Task working = Task.WhenAll(
+            Enumerable.Range(0, Workers).Select(_ => new ShareWorker(stage, dice: null).RunAsync(drained.Token)));
+        await WaitUntilDrainedAsync(client, token);
+        await drained.CancelAsync();
+        await working;
+        await ReadDeadLettersAsync(stage, client, token);
+        await FinalReads.RunAsync(stage, _known.ToDictionary(), token);
+    }
+
+    private static IEnumerable<KeyValuePair<string, byte[]?>> HeadersOf(long value)
+    {
+        if (Jobs.DelayOf(value) is { } delay)
+            yield return new(QueueHeaders.Delay, RecordValue.Write((long)delay.TotalMilliseconds));
+        if (Jobs.TimeToLiveOf(value) is { } timeToLive)
+            yield return new(QueueHeaders.TimeToLive, RecordValue.Write((long)timeToLive.TotalMilliseconds));
+    }
+
+    /// <summary>Gives up when the backlog stops shrinking. The checkers then report the remaining jobs.</summary>
+    private static async Task WaitUntilDrainedAsync(BrokerClient client, CancellationToken token)
+    {
+        (long least, long since) = (long.MaxValue, Stopwatch.GetTimestamp());
+        while (least > 0 && Stopwatch.GetElapsedTime(since) < StallLimit)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(250), token);
+            try
+            {
+                var progress = await client.Queues.ListOffsetsAsync(Group, token);
+                long left = progress.Sum(each => (each.Backlog ?? 1) + each.PendingDeadLetters);
+                if (progress.Count == Partitions && left < least)
+                    (least, since) = (left, Stopwatch.GetTimestamp());
+            }
+            catch (Exception e) when (e is RequestException or IOException)
+            {
+                // The next round asks again.
+            }
+        }
+    }
+
+    private static async Task ReadDeadLettersAsync(Stage stage, BrokerClient client, CancellationToken token)
+    {
+        ClientProcess process = stage.NewProcess();
+        TopicPartition[] partitions = [new(DeadLetters, 0)];
+        await using var consumer = client.CreateConsumer<byte[], byte[]>();
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
+        limit.CancelAfter(StallLimit);
+        try
+        {
+            await consumer.AssignAsync(partitions, limit.Token);
+            var ends = await client.Partitions.ListOffsetsAsync(partitions, StartPosition.Latest, token: limit.Token);
+            await foreach (var record in consumer.ReadUntilAsync(ends, limit.Token))
+            {
+                if (DeadLetter.From(record.Headers) is not { Group: Group } origin)
+                    continue;
+                await process.DoAsync(
+                    origin.Reason == "expired" ? Jobs.Expired : Jobs.DeadLetter,
+                    Nothing.Value,
+                    () => Task.FromResult<OperationValue>(
+                        new Register(stage.Keys.KeyOf(origin.Partition), RecordValue.Read(record.Value))));
+            }
+        }
+        catch (Exception e) when (
+            e is RequestException or IOException or OperationCanceledException && !token.IsCancellationRequested)
+        {
+            await process.DoAsync(Jobs.DeadLetter, Nothing.Value, () => throw new InDoubtException(e.Message, e));
+        }
+    }
+}
