@@ -18,6 +18,14 @@ groups:
           summary: "Broker {{ $labels.broker }} does not serve clients"
           description: Check its log. It needs a majority of the metadata voters to start.
 
+      - alert: BrokerNotCaughtUp
+        expr: broker_caught_up == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} has not caught up"
+          description: Do not stop another broker. Its /health/ready returns the reason.
+
       - alert: NoMetadataLeader
         expr: sum by (job) (broker_metadata_leader) == 0
         for: 1m
@@ -49,6 +57,14 @@ groups:
         annotations:
           summary: "{{ $value }} partitions are under-replicated"
           description: Run broker cluster health. Do not stop another broker.
+
+      - alert: TopicsWithTwoReplicas
+        expr: max by (job) (broker_topics_two_replicas) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} topics tolerate no stopped broker"
+          description: Run broker cluster health for their names, and add a third replica.
 
       - alert: ReplicasAbstaining
         expr: broker_replication_abstaining > 0

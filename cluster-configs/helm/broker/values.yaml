@@ -39,6 +39,6 @@ nodeSelector: {}
 tolerations: []
 podAnnotations: {}
 
-# Time for a restarted broker to catch up before a rolling update stops the next one.
+# A pause in rolling updates after a restarted broker has caught up, for clients to reconnect.
 minReadySeconds: 30
 clusterDomain: cluster.local
