@@ -203,7 +203,7 @@ public sealed class BrokerNode
     private async Task ServeAsync(NodeParts parts, CancellationToken stop)
     {
         NodeReplicas? replicas = null;
-        var control = new NodeControl(parts, _options, _environment, () => replicas?.Partitions);
+        var control = new NodeControl(parts, _options, _environment, () => replicas?.Partitions, Disk.IsAvoided);
         control.Watch.Changed += () => parts.Peers.Follow(control.Watch.Image);
         control.Watch.Begin();
         _control = control;

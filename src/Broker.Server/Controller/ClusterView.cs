@@ -14,7 +14,8 @@ internal sealed class ClusterView(
     GoneProcesses gone,
     SilentBrokers silent,
     LeaderSettling settling,
-    Func<PartitionId, LeaderView?> ownReplica) : IClusterView
+    Func<PartitionId, LeaderView?> ownReplica,
+    Predicate<BrokerId>? hasStalledDisk = null) : IClusterView
 {
     public BrokerId Self => self;
 
@@ -77,6 +78,8 @@ internal sealed class ClusterView(
         Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
         && found.IsAlive
         && !gone.Contains(broker, found.Process);
+
+    public bool HasStalledDisk(BrokerId broker) => hasStalledDisk?.Invoke(broker) == true;
 
     public bool WasAliveLately(BrokerId broker) => IsAlive(broker) || silent.FellSilentLately(broker);
 

@@ -33,6 +33,9 @@ public interface IClusterView
     /// <summary>Registered, not fenced, and its process not known to be gone.</summary>
     bool IsAlive(BrokerId broker);
 
+    /// <summary>Whether the broker is known to have a hung or slow disk.</summary>
+    bool HasStalledDisk(BrokerId broker) => false;
+
     /// <summary>Alive, or lost not longer ago than <c>broker.session.timeout.ms</c>.</summary>
     bool WasAliveLately(BrokerId broker);
 

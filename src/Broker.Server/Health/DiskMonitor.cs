@@ -28,7 +28,7 @@ internal sealed partial class DiskMonitor(
     private volatile string? _problem;
     private volatile int _oldestAge;
     private volatile int _stalls;
-    private Session? _session;
+    private volatile Session? _session;
     private long _samples;
     private int _blockedThreads;
 
@@ -43,6 +43,9 @@ internal sealed partial class DiskMonitor(
 
     /// <summary>How often a healthy disk has become slow or hung.</summary>
     public int Stalls => _stalls;
+
+    /// <summary>Whether a broker, this one included, is known to have a hung or slow disk.</summary>
+    public bool IsAvoided(BrokerId broker) => _session?.Avoided.Contains(broker) == true;
 
     public void Register(HealthConditions health)
     {
@@ -84,20 +87,26 @@ internal sealed partial class DiskMonitor(
 
     /// <summary>Starts probing and comparing, until <see cref="SuperviseAsync"/> ends. Takes over the probe.</summary>
     /// <param name="avoidLeaders">Receives every change of the brokers that should not lead. Must not block.</param>
+    /// <param name="whileHung">Called once per window while the disk is hung. Must not block.</param>
     public void Join(
         DiskProbe probe,
         PeerMesh mesh,
         Func<IEnumerable<BrokerId>> brokers,
-        Action<IReadOnlySet<BrokerId>> avoidLeaders)
+        Action<IReadOnlySet<BrokerId>> avoidLeaders,
+        Action whileHung)
     {
         var peers = new PeerDisks(mesh, brokers, () => _status);
         peers.Serve();
         lock (_gate)
         {
             if (_session is { } session)
-                (session.Probe, session.Peers, session.AvoidLeaders) = (probe, peers, avoidLeaders);
-            else
-                probe.Dispose();
+            {
+                (session.Probe, session.Peers) = (probe, peers);
+                (session.AvoidLeaders, session.WhileHung) = (avoidLeaders, whileHung);
+                return;
+            }
+
+            probe.Dispose();
         }
     }
 
@@ -124,6 +133,8 @@ internal sealed partial class DiskMonitor(
             if (hasChanged || (++_samples % PeerDisks.ExchangeSamples == 0 && _assessment.IsSuspect))
                 session.Peers?.Exchange();
             PublishAvoided(session, peers);
+            if (endsWindow && _assessment.IsHung(sample))
+                session.WhileHung?.Invoke();
 
             bool isIdle = Activity.SamplesSinceFlush > _assessment.WindowSamples;
             if (session.IsStopping())
@@ -212,6 +223,8 @@ internal sealed partial class DiskMonitor(
         public Action<IReadOnlySet<BrokerId>>? AvoidLeaders { get; set; }
 
         public ImmutableSortedSet<BrokerId> Avoided { get; set; } = [];
+
+        public Action? WhileHung { get; set; }
 
         public long SampledAt { get; set; }
 

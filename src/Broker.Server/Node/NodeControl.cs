@@ -22,7 +22,8 @@ internal sealed class NodeControl
         NodeParts parts,
         BrokerOptions options,
         BrokerEnvironment environment,
-        Func<HostedPartitions?> hosted)
+        Func<HostedPartitions?> hosted,
+        Predicate<BrokerId> hasStalledDisk)
     {
         (NodeIdentity identity, IMetadataLog log, NodePeers peers) = (parts.Identity, parts.Log, parts.Peers);
         ControllerTimings timings = ControllerTimings.Default with { Session = options.Raft.BrokerSession };
@@ -51,7 +52,8 @@ internal sealed class NodeControl
         Watch.Changed += Settling.Changed;
         peers.Gone.Lost += Settling.Lost;
         View = new ClusterView(
-            identity.Broker, Watch, peers.Gone, peers.Silent, Settling, id => hosted()?.Find(id)?.Leader);
+            identity.Broker, Watch, peers.Gone, peers.Silent, Settling, id => hosted()?.Find(id)?.Leader,
+            hasStalledDisk);
         Announcer = new FormerLeaderAnnouncer(
             peers.Mesh, Watch, View.FormerLeaders, id => hosted()?.Find(id)?.Leader, time);
         Watch.Changed += Announcer.Changed;

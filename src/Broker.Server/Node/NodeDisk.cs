@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 
@@ -16,11 +17,14 @@ internal static class NodeDisk
         if (!disk.IsEnabled)
             return;
         var probe = new DiskProbe(environment.Files, parts.Directory.Root, environment.Scheduler, fatal);
-        disk.Join(probe, parts.Peers.Mesh, () => parts.Log.Image.Brokers.Keys.Order(), brokers =>
+        disk.Join(
+            probe, parts.Peers.Mesh, () => parts.Log.Image.Brokers.Keys.Order(), Avoid, replicas.AbandonStalledReads);
+
+        void Avoid(IReadOnlySet<BrokerId> brokers)
         {
             replicas.AvoidLeaders(brokers);
             parts.Log.AvoidLeaders(brokers);
-        });
+        }
     }
 
     public static void Observe(DiskMonitor disk, BrokerMeter meter)

@@ -114,6 +114,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     public void AvoidLeaders(IReadOnlySet<BrokerId> brokers) => _host.AvoidLeaders(brokers);
 
+    public void AbandonStalledReads() => _diskReads.AbandonStalled();
+
     public bool Counts(PartitionId id) => _host.Find(id) is { Status: { Abstains: false, MustReopen: false } };
 
     public bool IsLevel(PartitionId id) =>

@@ -68,6 +68,16 @@ public sealed class LogSlices : IDisposable
 
     public void Dispose() => Clear();
 
+    /// <summary>Moves a read of batches to slices with the same budget, replacing their contents.</summary>
+    public void MoveTo(LogSlices other)
+    {
+        other.Clear();
+        (other.IsThrottled, other.ReadAhead) = (IsThrottled, ReadAhead);
+        other.SwapBatches(this);
+        _reserved = 0;
+        Clear();
+    }
+
     /// <summary>Call before adding the entry. A slice keeps its whole buffer alive, so all of it is charged.</summary>
     internal bool TryReserve(in LogEntry entry)
     {
@@ -84,12 +94,17 @@ public sealed class LogSlices : IDisposable
     {
         if (!Budget!.TryReserve(other._reserved))
             return false;
+        SwapBatches(other);
+        other.Clear();
+        return true;
+    }
+
+    private void SwapBatches(LogSlices other)
+    {
         (_pieces, other._pieces) = (other._pieces, _pieces);
         (_held, other._held) = (other._held, _held);
         (_reserved, Bytes, Entries) = (other._reserved, other.Bytes, other.Entries);
         (FirstOffset, NextOffset, LastIndex) = (other.FirstOffset, other.NextOffset, other.LastIndex);
-        other.Clear();
-        return true;
     }
 
     internal void AddFrame(in LogEntry entry)

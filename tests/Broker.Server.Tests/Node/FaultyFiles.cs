@@ -7,6 +7,7 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
 {
     private volatile string _failingIn = "";
     private volatile string? _failedPath;
+    private volatile Hanging? _hang;
     private int _failing;
     private int _failed;
     private int _flushes;
@@ -28,7 +29,14 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
         Volatile.Write(ref _failing, count);
     }
 
-    public IFile Open(string path, FileMode mode) => new File(this, inner.Open(path, mode), path);
+    /// <summary>Blocks such operations on paths that contain the text, until the result is disposed.</summary>
+    public IDisposable Hang(DiskOperationKind kind, string of) => _hang = new Hanging(kind, of);
+
+    public IFile Open(string path, FileMode mode)
+    {
+        _hang?.Pass(DiskOperationKind.Access, path);
+        return new File(this, inner.Open(path, mode), path);
+    }
 
     public bool FileExists(string path) => inner.FileExists(path);
 
@@ -72,6 +80,7 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
 
     private void Flushing(string path)
     {
+        _hang?.Pass(DiskOperationKind.Flush, path);
         Interlocked.Increment(ref _flushes);
         if (_failedPath?.StartsWith(path, StringComparison.Ordinal) == true)
             Interlocked.Increment(ref _afterFailure);
@@ -82,19 +91,39 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
         throw new FlushFailedException($"the flush of {path} was made to fail");
     }
 
+    private sealed class Hanging(DiskOperationKind kind, string of) : IDisposable
+    {
+        private volatile bool _isOver;
+
+        // Sleeps like a system call. The thread pool would compensate for a thread that waits on a task.
+        public void Pass(DiskOperationKind operation, string path)
+        {
+            while (!_isOver && operation == kind && path.Contains(of, StringComparison.Ordinal))
+                Thread.Sleep(10);
+        }
+
+        public void Dispose() => _isOver = true;
+    }
+
     private sealed class File(FaultyFiles system, IFile inner, string path) : IFile
     {
         public long Length => inner.Length;
 
-        public int Read(Span<byte> into, long position) => inner.Read(into, position);
+        public int Read(Span<byte> into, long position)
+        {
+            system._hang?.Pass(DiskOperationKind.Read, path);
+            return inner.Read(into, position);
+        }
 
         public void Write(ReadOnlySpan<byte> bytes, long position)
         {
+            system._hang?.Pass(DiskOperationKind.Write, path);
             inner.Write(bytes, position);
         }
 
         public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
         {
+            system._hang?.Pass(DiskOperationKind.Write, path);
             inner.Write(pieces, position);
         }
 

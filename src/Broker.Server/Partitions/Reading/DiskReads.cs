@@ -14,20 +14,48 @@ internal sealed class DiskReads : IDisposable
 {
     private readonly ConcurrentQueue<Read> _waiting = new();
     private readonly ILoop[] _loops;
+    private readonly Read?[] _running;
     private int _next;
 
     public DiskReads(IScheduler scheduler, int loops, string name = "disk-read")
     {
         _loops = new ILoop[loops];
-        for (int i = 0; i < loops; i++)
-            _loops[i] = scheduler.CreateLoop(name + "-" + i, LoopKind.Disk, ReadAll);
+        _running = new Read?[loops];
+        foreach (int i in Enumerable.Range(0, loops))
+            _loops[i] = scheduler.CreateLoop(name + "-" + i, LoopKind.Disk, () => ReadAll(i));
     }
 
     /// <summary>Runs <paramref name="read"/> on one of the loops; it may block. Its bound is the requests in
     /// flight.</summary>
-    public Task<T> RunAsync<T>(Func<T> read)
+    public Task<T> RunAsync<T>(Func<T> read) => Enqueue(new Read<T>(read, null));
+
+    /// <summary>Runs a read that a client is waiting for.</summary>
+    /// <param name="read">Must write to nothing that the caller reuses, because it can outlive the call.</param>
+    /// <param name="discard">Releases what the read holds if it fails, or finishes after it was abandoned.</param>
+    /// <exception cref="TimeoutException">The disk is hung, and the read was abandoned.</exception>
+    public Task<T> RunForClientAsync<T>(Func<T> read, Action? discard = null) =>
+        Enqueue(new Read<T>(read, discard ?? (static () => { })));
+
+    /// <summary>
+    /// Call periodically while the disk is hung. Abandons the clients' reads that the previous call saw too: each
+    /// blocks all later responses on its connection.
+    /// </summary>
+    public void AbandonStalled()
     {
-        var job = new Read<T>(read);
+        foreach (Read? running in _running)
+            running?.AbandonIfSeen();
+        for (int left = _waiting.Count; left > 0 && _waiting.TryDequeue(out Read? read); left--)
+        {
+            if (!read.AbandonIfSeen())
+                _waiting.Enqueue(read);
+        }
+
+        foreach (ILoop loop in _loops)
+            loop.Signal();
+    }
+
+    private Task<T> Enqueue<T>(Read<T> job)
+    {
         _waiting.Enqueue(job);
         _loops[(uint)Interlocked.Increment(ref _next) % _loops.Length].Signal();
         return job.Task;
@@ -41,10 +69,14 @@ internal sealed class DiskReads : IDisposable
             read.Refuse();
     }
 
-    private void ReadAll()
+    private void ReadAll(int loop)
     {
         while (_waiting.TryDequeue(out Read? read))
+        {
+            _running[loop] = read;
             read.Run();
+            _running[loop] = null;
+        }
     }
 
     private abstract class Read
@@ -52,11 +84,14 @@ internal sealed class DiskReads : IDisposable
         public abstract void Run();
 
         public abstract void Refuse();
+
+        public abstract bool AbandonIfSeen();
     }
 
-    private sealed class Read<T>(Func<T> read) : Read
+    private sealed class Read<T>(Func<T> read, Action? discard) : Read
     {
         private readonly TaskCompletionSource<T> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private bool _wasSeen;
 
         public Task<T> Task => _done.Task;
 
@@ -64,14 +99,19 @@ internal sealed class DiskReads : IDisposable
         {
             try
             {
-                _done.SetResult(read());
+                if (!_done.TrySetResult(read()))
+                    discard?.Invoke();
             }
             catch (Exception failure)
             {
-                _done.SetException(failure);
+                discard?.Invoke();
+                _done.TrySetException(failure);
             }
         }
 
-        public override void Refuse() => _done.SetCanceled();
+        public override void Refuse() => _done.TrySetCanceled();
+
+        public override bool AbandonIfSeen() => discard is not null && Interlocked.Exchange(ref _wasSeen, true)
+            && _done.TrySetException(new TimeoutException("The disk is hung."));
     }
 }

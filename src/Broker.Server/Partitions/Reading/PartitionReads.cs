@@ -31,6 +31,8 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
 
     private bool Leads => partition.Status is { IsLeader: true };
 
+    private PartitionFault HungDiskFault => Leads ? PartitionFault.Storage : PartitionFault.NotLeader;
+
     public static FetchOutcome Refuse(PartitionFault fault) =>
         new(fault, new Offset(-1), new Offset(-1), new Offset(-1), null);
 
@@ -91,14 +93,14 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
         if (fault != PartitionFault.None)
             return ValueTask.FromResult(RefuseLookUp(fault));
         if (!Leads)
-            return new ValueTask<OffsetOutcome>(LookUpWithoutLeaderAsync(replica, timestamp, readCommitted));
+            return UnlessHungAsync(LookUpWithoutLeaderAsync(replica, timestamp, readCommitted));
 
         // A client that names the epoch is answered by its leader as that knows it; one that doesn't must not be
         // answered by a
         // leader that is none any more.
         return expectedEpoch.Value >= 0 && timestamp is Latest or Earliest or EarliestLocal
             ? ValueTask.FromResult(AnswerPlace(replica, timestamp, readCommitted))
-            : new ValueTask<OffsetOutcome>(
+            : UnlessHungAsync(
                 LookUpSlowlyAsync(replica, timestamp, barrier: expectedEpoch.Value < 0, readCommitted));
     }
 
@@ -127,8 +129,20 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
         bool atLeastOne,
         LogSlices into)
     {
-        ReadOutcome read = await diskReads.RunAsync(() => replica.ReadBatches(
-            position.Offset, limit, maxBytes, atLeastOne, memoryOnly: false, into));
+        var slices = new LogSlices { Budget = into.Budget };
+        ReadOutcome read;
+        try
+        {
+            read = await diskReads.RunForClientAsync(
+                () => replica.ReadBatches(position.Offset, limit, maxBytes, atLeastOne, memoryOnly: false, slices),
+                slices.Clear);
+        }
+        catch (TimeoutException)
+        {
+            return Refuse(HungDiskFault);
+        }
+
+        slices.MoveTo(into);
         StartReadAhead(into);
         return Conclude(found, read, position, into);
     }
@@ -157,6 +171,18 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
         partition.Transactions.Aborted(from, below) is { } aborted
             ? found with { Aborted = aborted }
             : found with { Fault = PartitionFault.OffsetOutOfRange };
+
+    private async ValueTask<OffsetOutcome> UnlessHungAsync(Task<OffsetOutcome> lookUp)
+    {
+        try
+        {
+            return await lookUp;
+        }
+        catch (TimeoutException)
+        {
+            return RefuseLookUp(HungDiskFault);
+        }
+    }
 
     private async Task<OffsetOutcome> LookUpSlowlyAsync(
         IPartitionReplica replica, long timestamp, bool barrier, bool readCommitted)

@@ -12,11 +12,11 @@ internal sealed class RecordLookUp(DiskReads diskReads, BatchRules rules)
 
     /// <summary>The first record at or after the timestamp.</summary>
     public Task<Found?> FindAsync(IPartitionReplica replica, long timestamp, Offset limit) =>
-        diskReads.RunAsync(() => Find(replica, timestamp, limit));
+        diskReads.RunForClientAsync(() => Find(replica, timestamp, limit));
 
     /// <summary>The first record with the largest timestamp.</summary>
-    public Task<Found?> FindMaxAsync(IPartitionReplica replica, Offset limit) => diskReads.RunAsync<Found?>(() =>
-        replica.FindMaxTimestamp(limit) is { } batch
+    public Task<Found?> FindMaxAsync(IPartitionReplica replica, Offset limit) =>
+        diskReads.RunForClientAsync<Found?>(() => replica.FindMaxTimestamp(limit) is { } batch
             ? Find(replica, batch.MaxTimestamp, limit)
                 ?? new Found(Offset.Max(batch.BaseOffset, replica.LogStart), batch.MaxTimestamp)
             : null);

@@ -14,7 +14,7 @@ internal sealed class ReplicaSelector(BrokerOptions options, IClusterView cluste
     public bool Heeds(string rack) => options.HasNearReaders && rack.Length > 0;
 
     /// <summary>Whether this broker is near enough: nobody is sent away from here, and followers answer too.</summary>
-    public bool IsNear(string rack) => rack == options.Rack;
+    public bool IsNear(string rack) => rack == options.Rack && !cluster.HasStalledDisk(cluster.Self);
 
     /// <summary>
     /// None if there is no replica there that lives, can be reached by the client, and was in sync by the last report.
@@ -29,6 +29,7 @@ internal sealed class ReplicaSelector(BrokerOptions options, IClusterView cluste
             if (cluster.Image.Brokers.TryGetValue(candidate, out BrokerRegistration? broker)
                 && broker.Rack == rack
                 && cluster.IsAlive(candidate)
+                && !cluster.HasStalledDisk(candidate)
                 && BrokerAddresses.On(broker, listener) is not null)
             {
                 return candidate;
