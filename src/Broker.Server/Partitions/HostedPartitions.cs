@@ -10,6 +10,7 @@ internal sealed class HostedPartitions(
 {
     // Never enumerated but to be sorted: its order is a hash's.
     private readonly ConcurrentDictionary<PartitionId, Partition> _partitions = new();
+    private readonly ConcurrentDictionary<PartitionId, long> _retentionLoweredAt = new();
 
     IPartition? IPartitions.Find(in PartitionId id) => Find(id);
 
@@ -38,12 +39,25 @@ internal sealed class HostedPartitions(
 
     public void Update(PartitionId id, TopicSettings settings)
     {
-        if (_partitions.TryGetValue(id, out Partition? partition))
-            partition.Configure(settings);
+        if (!_partitions.TryGetValue(id, out Partition? partition))
+            return;
+
+        // As an unsigned number, -1 (no limit) is the highest.
+        TopicSettings before = partition.Settings;
+        partition.Configure(settings);
+        if (unchecked((ulong)settings.RetentionMs < (ulong)before.RetentionMs
+            || (ulong)settings.RetentionBytes < (ulong)before.RetentionBytes) || (settings.Deletes && !before.Deletes))
+        {
+            _retentionLoweredAt[id] = resources.Time.GetTimestamp();
+        }
     }
+
+    /// <summary>The monotonic timestamp of the last config change that made the partition retain less.</summary>
+    public long? RetentionLoweredAt(PartitionId id) => _retentionLoweredAt.TryGetValue(id, out long at) ? at : null;
 
     public void Remove(PartitionId id)
     {
+        _retentionLoweredAt.TryRemove(id, out _);
         if (_partitions.TryRemove(id, out Partition? partition))
         {
             partition.Budget.Close();

@@ -13,7 +13,8 @@ namespace Broker.Server.Reconciliation;
 /// <summary>
 /// Retention: the leader of a partition looks from time to time which of its oldest segments have outlived the topic's
 /// limits, and asks for a log start behind them. What really goes, and when, the group decides by an entry in its log.
-/// Forgets idle producers on the way, on every replica, and lets coordinators look at their offsets.
+/// Forgets idle producers on the way, on every replica, and lets coordinators look at their offsets. Between two
+/// checks it visits the partitions that cannot wait: those with a full disk, a lowered limit or an unfinished deletion.
 /// </summary>
 internal sealed class RetentionKeeper(
     ReplicaHost host,
@@ -24,6 +25,8 @@ internal sealed class RetentionKeeper(
     TimeProvider time,
     ILogger logger)
 {
+    private const int MaxStepsPerCheck = 100;
+
     private readonly SortedDictionary<PartitionId, BrokerId> _told = [];
 
     /// <summary>The first offset of a partition that must outlive retention, if there is one.</summary>
@@ -31,18 +34,22 @@ internal sealed class RetentionKeeper(
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(options.RetentionCheckInterval, time);
-        while (await timer.WaitForNextTickAsync(cancellation))
+        int steps = (int)Math.Clamp(options.RetentionCheckInterval.TotalSeconds, 1, MaxStepsPerCheck);
+        using var timer = new PeriodicTimer(options.RetentionCheckInterval / steps, time);
+        for (long step = 1; await timer.WaitForNextTickAsync(cancellation); step++)
         {
-            Look();
-            await VerifyTimestampsAsync(cancellation);
+            bool isCheck = step % steps == 0;
+            List<Replica> due = Look(isCheck);
+            if (isCheck)
+                expireOffsets();
+            await VerifyTimestampsAsync(due, cancellation);
         }
     }
 
-    private async Task VerifyTimestampsAsync(CancellationToken cancellation)
+    private async Task VerifyTimestampsAsync(List<Replica> leaders, CancellationToken cancellation)
     {
         long now = time.ExpiryNow();
-        foreach (Replica replica in host.Replicas.Where(replica => replica.Status.IsLeaderReady).ToArray())
+        foreach (Replica replica in leaders)
         {
             if (partitions.Find(replica.Id) is not { Settings: { Deletes: true, RetentionMs: >= 0 } settings } partition
                 || !replica.Log.HasUnverifiedTimestamps(now - settings.RetentionMs))
@@ -60,20 +67,31 @@ internal sealed class RetentionKeeper(
         }
     }
 
-    private void Look()
+    /// <summary>Returns the leaders to which it applied retention.</summary>
+    private List<Replica> Look(bool isCheck)
     {
         long now = time.ExpiryNow();
+        List<Replica> due = [];
         foreach (Replica replica in host.Replicas)
         {
             if (partitions.Find(replica.Id) is not { } partition)
                 continue;
-            partition.ExpireProducersBefore(now - (long)options.ProducerIdExpiration.TotalMilliseconds);
-            if (replica.Status.IsLeaderReady)
+            if (isCheck)
+                partition.ExpireProducersBefore(now - (long)options.ProducerIdExpiration.TotalMilliseconds);
+            if (replica.Status.IsLeaderReady && (isCheck || replica.HasFullMember || WasLowered(partition)))
+            {
                 Trim(replica, partition.Settings, now);
+                due.Add(replica);
+            }
+
+            replica.ReclaimDeleted();
         }
 
-        expireOffsets();
+        return due;
     }
+
+    private bool WasLowered(Partition partition) => partitions.RetentionLoweredAt(partition.Id) is { } lowered
+        && time.GetElapsedTime(lowered) < options.RetentionCheckInterval;
 
     private void Trim(Replica replica, TopicSettings settings, long now)
     {
