@@ -105,6 +105,30 @@ groups:
           summary: "The disk of broker {{ $labels.broker }} is far slower than the other brokers' disks"
           description: Check the device and its I/O limits. See disk_slow in docs/runbooks.md.
 
+      - alert: DiskFull
+        expr: broker_replication_storage_full > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.broker }} refuses records because its disk is full"
+          description: Delete records, lower retention or grow the disk. See disk_full in docs/runbooks.md.
+
+      - alert: DiskReserveExhausted
+        expr: broker_health_condition{condition="disk_reserve_exhausted"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.broker }} has no disk space for commits and acknowledgements"
+          description: Free disk space. See disk_reserve_exhausted in docs/runbooks.md.
+
+      - alert: ReplicaStateLost
+        expr: broker_replication_state_lost > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.broker }} lost a checkpoint and has not found another copy"
+          description: Start the other replicas. See state_lost in docs/runbooks.md.
+
       - alert: SlowDiskFlush
         expr: histogram_quantile(0.99, rate(broker_replication_flush_seconds_bucket[5m])) > 0.5
         for: 10m

@@ -192,8 +192,8 @@ public static class Settings
 
     public static readonly Setting<long> DiskReserveBytes = SettingKind.Long(
         "disk.reserve.bytes", 33_554_432, 0, long.MaxValue,
-        "Disk space reserved for votes, the metadata log and Raft control entries when the disk is full. Part of it is "
-        + "preallocated in a file and released as needed; 0: none.");
+        "Disk space reserved for votes, metadata, deletions and consumers' progress when the disk is full. It is "
+        + "preallocated; records also leave 1% of the disk free, at most 16 times this size. 0: none.");
 
     public static readonly Setting<TimeSpan> DiskStallTimeout = SettingKind.Milliseconds(
         "disk.stall.timeout.ms", 10_000, 1000, int.MaxValue,
