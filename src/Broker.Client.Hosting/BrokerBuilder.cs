@@ -26,12 +26,12 @@ public sealed class BrokerBuilder
         return this;
     }
 
-    /// <summary>Adds a singleton <see cref="IBrokerProducer{TKey, TValue}"/>. Disposing the host flushes it.</summary>
+    /// <summary>Adds a singleton <see cref="IBrokerProducer{TKey, TValue}"/>. Stopping the host flushes it.</summary>
     public BrokerBuilder AddProducer<TKey, TValue>(Func<ProducerOptions, ProducerOptions>? configure = null)
     {
-        Services.AddSingleton(provider => provider.GetRequiredService<BrokerClient>().CreateProducer(
+        Services.AddSingleton(provider => provider.GetRequiredService<IBrokerClient>().CreateProducer(
             Apply(configure, _source.Producer()), SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)));
-        Services.AddHostedService(provider => new StartupCheck<IBrokerProducer<TKey, TValue>>(provider));
+        Services.AddHostedService(provider => new ProducerLifetime<TKey, TValue>(provider));
         return this;
     }
 
@@ -50,6 +50,7 @@ public sealed class BrokerBuilder
         HandlerStatus status = new(group, [.. topics]);
         Services.TryAddScoped<THandler>();
         Services.AddSingleton(status);
+        _source.HandlerGroups.Add(group);
         Services.AddSingleton<IHostedService>(provider => new HandlerService(
             provider.GetRequiredService<BrokerClient>(),
             provider.GetRequiredService<ClientOptions>(),
@@ -76,6 +77,7 @@ public sealed class BrokerBuilder
         HandlerStatus status = new(group, [.. topics]);
         Services.TryAddScoped<THandler>();
         Services.AddSingleton(status);
+        _source.QueueGroups.Add(group);
         Services.AddSingleton<IHostedService>(provider =>
         {
             QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
@@ -101,13 +103,4 @@ public sealed class BrokerBuilder
     internal static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
         provider.GetService<ISerde<T>>() ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
             $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.Json<{typeof(T).Name}>())");
-
-    /// <summary>Resolves a service, so that invalid options fail the host's start and not its first request.</summary>
-    private sealed class StartupCheck<T>(IServiceProvider provider) : IHostedService
-        where T : notnull
-    {
-        public Task StartAsync(CancellationToken token) => Task.FromResult(provider.GetRequiredService<T>());
-
-        public Task StopAsync(CancellationToken token) => Task.CompletedTask;
-    }
 }

@@ -1,12 +1,15 @@
 using System.Diagnostics.CodeAnalysis;
+using Broker.Client.Hosting.Processing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Hosting;
 
-/// <summary>Registers a singleton <see cref="BrokerClient"/>, which connects on first use.</summary>
+/// <summary>Registers a singleton <see cref="BrokerClient"/> and its interfaces. It connects on first use.</summary>
 public static class BrokerRegistration
 {
     /// <summary>Adds a client for a comma-separated list of <c>host:port</c>.</summary>
@@ -58,7 +61,53 @@ public static class BrokerRegistration
             ClientOptions options = source.Client();
             return options with { LoggerFactory = options.LoggerFactory ?? provider.GetService<ILoggerFactory>() };
         });
-        services.AddSingleton(provider => BrokerClient.Create(provider.GetRequiredService<ClientOptions>()));
+        services.AddSingleton(provider => new ClientOwner(provider.GetRequiredService<ClientOptions>()));
+        services.AddSingleton(provider => provider.GetRequiredService<ClientOwner>().Client);
+        services.TryAddSingleton<IBrokerClient>(provider => provider.GetRequiredService<BrokerClient>());
+        AddPart(client => client.Admin);
+        AddPart(client => client.Quorum);
+        AddPart(client => client.Features);
+        AddPart(client => client.Acls);
+        AddPart(client => client.Users);
+        AddPart(client => client.Quotas);
+        AddPart(client => client.BrokerConfigs);
+        AddPart(client => client.Draining);
+        AddPart(client => client.Replicas);
+        AddPart(client => client.Disks);
+        AddPart(client => client.Groups);
+        AddPart(client => client.Queues);
+        AddPart(client => client.Partitions);
+        AddPart(client => client.Transactions);
+        AddPart(client => client.Configs);
+        services.AddHostedService(provider => new StartupCheck(source, provider.GetService<ILoggerFactory>()));
         return new BrokerBuilder(services, source);
+
+        void AddPart<T>(Func<IBrokerClient, T> part)
+            where T : class => services.TryAddSingleton(provider => part(provider.GetRequiredService<IBrokerClient>()));
+    }
+
+    private sealed class StartupCheck(OptionSource source, ILoggerFactory? loggers) : IHostedService
+    {
+        public Task StartAsync(CancellationToken token)
+        {
+            if (loggers is not null)
+                source.Check(loggers.CreateLogger(HandlerTelemetry.LogCategory));
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken token) => Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// Closes the client after all its users. The container disposes a service once for each type that it was resolved
+    /// as, and the first of those calls can precede a user's disposal.
+    /// </summary>
+    private sealed class ClientOwner(ClientOptions options) : IAsyncDisposable, IDisposable
+    {
+        public BrokerClient Client { get; } = BrokerClient.CreateShared(options);
+
+        public ValueTask DisposeAsync() => Client.Connections.DisposeAsync();
+
+        public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
     }
 }

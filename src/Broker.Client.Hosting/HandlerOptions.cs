@@ -5,7 +5,10 @@ namespace Broker.Client.Hosting;
 /// <summary>How one instance of a handler runs. Immutable; validated when the host starts.</summary>
 public sealed partial record HandlerOptions
 {
-    /// <summary>Records in progress at once, including those that wait for a retry. Default 16.</summary>
+    /// <summary>
+    /// Handler calls at once. Partitions with failing records share the same number of those, and each starts no
+    /// further record while it has its share. Default 16.
+    /// </summary>
     public int MaxConcurrency { get; init; } = 16;
 
     /// <summary>Default: by key.</summary>
@@ -41,6 +44,9 @@ public sealed partial record HandlerOptions
     /// <summary>How long a shutdown or rebalance waits for handlers before cancelling them. Default 15 s.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>A record in progress for this long is logged, and degrades the health check. Default 30 s.</summary>
+    public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>The consumer's options. AutoCommit is always on, and AutoStoreOffsets always off.</summary>
     public ConsumerOptions Consumer { get; init; } = new();
 
@@ -57,6 +63,7 @@ public sealed partial record HandlerOptions
         Require(
             DrainTimeout >= TimeSpan.Zero && DrainTimeout < Consumer.MaxProcessingTime,
             "DrainTimeout must be an hh:mm:ss below Consumer.MaxProcessingTime");
+        Require(StuckAfter is { Ticks: > 0, Days: 0 }, "StuckAfter must be a positive hh:mm:ss below a day");
         Require(topics.Length > 0, "name at least one topic");
         Require(!topics.Contains(DeadLetterTopic), "DeadLetterTopic must not be a topic that the handler reads");
         foreach (string topic in DeadLetterTopic is null ? topics : topics.Append(DeadLetterTopic))

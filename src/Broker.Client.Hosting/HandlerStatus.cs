@@ -20,6 +20,9 @@ internal sealed class HandlerStatus(string group, string[] topics)
     /// <summary>Descriptions of current failures, by the record or service that has them.</summary>
     public ConcurrentDictionary<object, string> Failures { get; } = [];
 
+    /// <summary>Descriptions of the records that have been in progress for too long.</summary>
+    public ConcurrentDictionary<object, string> Stuck { get; } = [];
+
     public IEnumerable<string> Problems(IReadOnlySet<string> existingTopics)
     {
         foreach (string? topic in topics.Append(DeadLetterTopic))

@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using Broker.Client.Hosting.Processing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Hosting;
 
@@ -16,15 +18,63 @@ internal sealed record OptionSource(
     /// <summary>Binds a subsection to the options of another package.</summary>
     public Func<string, object, object> Extension { get; init; } = (_, defaults) => defaults;
 
+    /// <summary>The groups of the registered handlers.</summary>
+    public List<string> HandlerGroups { get; private init; } = [];
+
+    public List<string> QueueGroups { get; private init; } = [];
+
+    /// <summary>Logs suspect configuration, once all handlers are registered.</summary>
+    public Action<ILogger> Check { get; private init; } = _ => { };
+
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
     public static OptionSource From(IConfiguration section)
     {
-        return new(BindClient, () => Bind<ProducerOptions>(section.GetSection("Producer"), new()), BindHandler)
+        List<string> handlers = [], queues = [];
+        List<(string Name, Type Options)> extensions = [];
+        return new(BindClient, BindProducer, BindHandler)
         {
-            Extension = (name, defaults) => Bind(section.GetSection(name), defaults),
+            HandlerGroups = handlers,
+            QueueGroups = queues,
+            Check = Check,
+            Extension = (name, defaults) =>
+            {
+                lock (extensions)
+                    extensions.Add((name, defaults.GetType()));
+                return Bind(section.GetSection(name), defaults);
+            },
             Queue = group => Bind<QueueHandlerOptions>(section.GetSection($"Queues:{group}"), new()),
         };
+
+        void Check(ILogger log)
+        {
+            ConfigurationCheck.WarnOfUnusedSections(section.GetSection("Handlers"), handlers, log);
+            ConfigurationCheck.WarnOfUnusedSections(section.GetSection("Queues"), queues, log);
+            List<(string Name, Type Options)> subsections =
+            [
+                ("Producer", typeof(ProducerOptions)),
+                ("Consumer", typeof(ConsumerOptions)),
+                .. handlers.Select(group => ($"Handlers:{group}", typeof(HandlerOptions))),
+                .. queues.Select(group => ($"Queues:{group}", typeof(QueueHandlerOptions))),
+            ];
+            lock (extensions)
+                subsections.AddRange(extensions);
+            var ambiguous = subsections.Distinct()
+                .SelectMany(each => ConfigurationCheck.AmbiguousDurations(section.GetSection(each.Name), each.Options))
+                .Concat(ConfigurationCheck.AmbiguousDurations(section, typeof(ClientOptions)));
+            foreach ((string key, string problem) in ambiguous)
+                log.SuspectConfiguration(key, problem);
+        }
+
+        // Other durations in the wrong unit only get a warning. With this one, no send would succeed.
+        ProducerOptions BindProducer()
+        {
+            ProducerOptions options = Bind<ProducerOptions>(section.GetSection("Producer"), new());
+            IConfigurationSection linger = section.GetSection("Producer:Linger");
+            return options.Linger >= options.DeliveryTimeout && ConfigurationCheck.AmbiguityOf(linger.Value) is { } why
+                ? throw new InvalidOperationException($"configuration '{linger.Path}' {why}")
+                : options;
+        }
 
         ClientOptions BindClient()
         {

@@ -12,7 +12,7 @@ namespace Broker.Client;
 /// Creates, describes, alters and deletes topics, deletes their records, moves their replicas, and describes the
 /// cluster. Any thread.
 /// </summary>
-public sealed class AdminClient
+public sealed class AdminClient : IAdminClient
 {
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;
@@ -282,7 +282,8 @@ public sealed class AdminClient
         where TResponse : class, IResponse, new()
     {
         await DiscoverAsync(token).ConfigureAwait(false);
-        return await _metadata.AskAnyAsync(request, token).ConfigureAwait(false);
+        return await _metadata.ThroughOutageAsync(each => _metadata.AskAnyAsync(request, each), null, token)
+            .ConfigureAwait(false);
     }
 
     /// <summary>
@@ -293,7 +294,8 @@ public sealed class AdminClient
     internal async Task<TResponse> TellAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
         where TResponse : class, IResponse, new()
     {
-        BrokerConnection connection = await ConnectToControllerAsync(token).ConfigureAwait(false);
+        BrokerConnection connection =
+            await _metadata.ThroughOutageAsync(ConnectToControllerAsync, null, token).ConfigureAwait(false);
         return await connection.SendAsync(request, _options.RequestTimeout, token).ConfigureAwait(false);
     }
 
@@ -313,7 +315,8 @@ public sealed class AdminClient
         long giveUp = Deadlines.After(_options, _options.OperationTimeout);
         while (true)
         {
-            BrokerConnection connection = await ConnectToControllerAsync(token).ConfigureAwait(false);
+            BrokerConnection connection =
+                await _metadata.ThroughOutageAsync(ConnectToControllerAsync, giveUp, token).ConfigureAwait(false);
             TResponse response = await connection
                 .SendAsync(request, _options.RequestTimeout, token)
                 .ConfigureAwait(false);
@@ -326,7 +329,7 @@ public sealed class AdminClient
             }
 
             await Task.Delay(backoff.Next(), _options.Clock, token).ConfigureAwait(false);
-            await _metadata.RefreshAsync(token).ConfigureAwait(false);
+            await _metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
         }
     }
 

@@ -20,11 +20,12 @@ namespace Broker.Client;
 /// consumers and the admin client made from it share its metadata, and its connections but for those that consumers
 /// read over. Any thread may use it; dispose it last.
 /// </summary>
-public sealed class BrokerClient : IAsyncDisposable
+public sealed class BrokerClient : IBrokerClient
 {
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;
     private readonly MetadataCache _metadata;
+    private bool _isShared;
 
     private BrokerClient(ClientOptions options)
     {
@@ -93,6 +94,22 @@ public sealed class BrokerClient : IAsyncDisposable
     /// <summary>The configs of topics, groups, brokers and loggers.</summary>
     public ConfigClient Configs { get; }
 
+    IAdminClient IBrokerClient.Admin => Admin;
+    IQuorumClient IBrokerClient.Quorum => Quorum;
+    IFeatureClient IBrokerClient.Features => Features;
+    IAclClient IBrokerClient.Acls => Acls;
+    IUserClient IBrokerClient.Users => Users;
+    IQuotaClient IBrokerClient.Quotas => Quotas;
+    IBrokerConfigClient IBrokerClient.BrokerConfigs => BrokerConfigs;
+    IDrainMarks IBrokerClient.Draining => Draining;
+    IReplicaClient IBrokerClient.Replicas => Replicas;
+    IDiskClient IBrokerClient.Disks => Disks;
+    IGroupClient IBrokerClient.Groups => Groups;
+    IQueueClient IBrokerClient.Queues => Queues;
+    IPartitionClient IBrokerClient.Partitions => Partitions;
+    ITransactionClient IBrokerClient.Transactions => Transactions;
+    IConfigClient IBrokerClient.Configs => Configs;
+
     internal ClientOptions Options => _options;
 
     internal ConnectionPool Connections => _pool;
@@ -129,7 +146,7 @@ public sealed class BrokerClient : IAsyncDisposable
     public IBrokerConsumer<TKey, TValue> CreateConsumer<TKey, TValue>(
         ConsumerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null)
     {
-        ConsumerOptions settings = (options ?? ConsumerOptions.Default).Validated()
+        ConsumerOptions settings = (options ?? ConsumerOptions.Default).Validated(_options.CreateLogger())
             .WithDefaults(Isolation.ReadCommitted, OffsetResetPolicy.Earliest);
         return new TypedConsumer<TKey, TValue>(
             _options, settings, _pool, _metadata, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
@@ -146,10 +163,16 @@ public sealed class BrokerClient : IAsyncDisposable
         CreateQueueConsumer<byte[], byte[]>(options);
 
     public Producer CreateProducer(ProducerOptions? options = null) =>
-        new(_options, (options ?? ProducerOptions.Default).Validated(), _pool, _metadata);
+        new(_options, (options ?? ProducerOptions.Default).Validated(_options.CreateLogger()), _pool, _metadata);
 
     public Consumer CreateConsumer(ConsumerOptions? options = null) =>
-        new(_options, (options ?? ConsumerOptions.Default).Validated(), _pool, _metadata);
+        new(_options, (options ?? ConsumerOptions.Default).Validated(_options.CreateLogger()), _pool, _metadata);
 
-    public ValueTask DisposeAsync() => _pool.DisposeAsync();
+    public ValueTask DisposeAsync() => _isShared ? default : _pool.DisposeAsync();
+
+    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    /// <summary>A client that ignores disposal. Its creator closes <see cref="Connections"/>.</summary>
+    internal static BrokerClient CreateShared(ClientOptions options) => new(options.Validated()) { _isShared = true };
 }

@@ -99,6 +99,13 @@ public sealed record ClientOptions
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(RetryBackoff, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(RetryBackoffMax, RetryBackoff);
         Sasl?.Validate();
+        ILogger log = CreateLogger();
+        OptionChecks.WarnIfDays(log, ConnectTimeout);
+        OptionChecks.WarnIfDays(log, RequestTimeout);
+        OptionChecks.WarnIfDays(log, SilenceLimit);
+        OptionChecks.WarnIfDays(log, RetryBackoffMax);
+        OptionChecks.WarnIfDays(log, OperationTimeout);
+        OptionChecks.WarnIfDays(log, MetadataMaxAge);
         return this;
     }
 }

@@ -10,7 +10,7 @@ namespace Broker.Client;
 /// of its owner by a bounded amount, over connections of its own: brokers answer in order, so whatever came behind a
 /// fetch that waits for records would wait with it. One owner at a time.
 /// </summary>
-public sealed class Consumer : IAsyncDisposable
+public sealed class Consumer : IAsyncDisposable, IDisposable
 {
     private readonly TypedConsumer<byte[], byte[]> _consumer;
 
@@ -58,6 +58,9 @@ public sealed class Consumer : IAsyncDisposable
         _consumer.ReadUntilAsync(ends, token).Select(Untyped);
 
     public ValueTask DisposeAsync() => _consumer.DisposeAsync();
+
+    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private static ConsumedRecord Untyped(ConsumedRecord<byte[], byte[]> record) =>
         new(record.Partition, record.Offset, record.Timestamp, record.Key, record.Value, record.Headers);

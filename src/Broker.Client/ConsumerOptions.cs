@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+
 namespace Broker.Client;
 
 /// <summary>How a consumer fetches, joins its group and commits. Immutable.</summary>
@@ -59,6 +61,13 @@ public sealed record ConsumerOptions
     public bool AutoStoreOffsets { get; init; } = true;
 
     /// <summary>
+    /// After a loop ends by an exception or a <c>break</c>, the next loop starts with the interrupted record or batch,
+    /// unless that was stored or committed. Default false: the next loop continues after it, and commits are held
+    /// (<see cref="IConsumerControl.HeldOffsets"/>).
+    /// </summary>
+    public bool RedeliverInterrupted { get; init; }
+
+    /// <summary>
     /// The member gives up its partitions after this long without a successful heartbeat. A classic group removes it
     /// after the same time; in the consumer protocol, the broker's own setting applies. Default 45 s.
     /// </summary>
@@ -76,7 +85,7 @@ public sealed record ConsumerOptions
     internal ConsumerOptions WithDefaults(Isolation isolation, OffsetResetPolicy reset) =>
         this with { Isolation = Isolation ?? isolation, OffsetReset = OffsetReset ?? reset };
 
-    internal ConsumerOptions Validated()
+    internal ConsumerOptions Validated(ILogger log)
     {
         if (GroupId?.Trim() is "" || GroupInstanceId?.Trim() is "")
             throw new ArgumentException("GroupId and GroupInstanceId must not be empty; set a name or null");
@@ -99,6 +108,11 @@ public sealed record ConsumerOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxPartitionBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(ReadAhead, 1);
+        OptionChecks.WarnIfDays(log, MaxWait);
+        OptionChecks.WarnIfDays(log, AutoCommitInterval);
+        OptionChecks.WarnIfDays(log, SessionTimeout);
+        OptionChecks.WarnIfDays(log, MaxProcessingTime);
+        OptionChecks.WarnIfDays(log, SubscriptionRefreshInterval);
         return this;
     }
 }

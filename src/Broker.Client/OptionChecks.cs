@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Broker.Client.Telemetry;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Client;
 
@@ -10,6 +12,14 @@ internal static class OptionChecks
     {
         if (!Enum.IsDefined(value))
             throw new ArgumentOutOfRangeException(name, value, $"use one of {string.Join(", ", Enum.GetNames<T>())}");
+    }
+
+    /// <summary>The configuration binder reads <c>5</c> as five days, which is hardly ever meant.</summary>
+    public static void WarnIfDays(
+        ILogger log, TimeSpan value, [CallerArgumentExpression(nameof(value))] string name = "")
+    {
+        if (value.Days > 0 && value.Ticks % TimeSpan.TicksPerDay == 0)
+            log.DurationInDays(name, value.Days);
     }
 
     /// <summary>A duration that fits the protocol's 32-bit milliseconds.</summary>

@@ -1,7 +1,9 @@
 using Broker.Client.Connections;
 using Broker.Client.Metadata;
 using Broker.Client.Producing;
+using Broker.Client.Telemetry;
 using Broker.Client.Transactions;
+using Broker.Protocol;
 
 namespace Broker.Client;
 
@@ -9,14 +11,21 @@ namespace Broker.Client;
 /// Writes records: collects them into batches for each partition, sends each batch to the partition's leader, and tries
 /// again when leaders move. Order within a partition is the order of the calls. Any thread may send.
 /// </summary>
-public sealed class Producer : ITransactionalProducer, IAsyncDisposable
+public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDisposable
 {
+    private static readonly TimeSpan AbortGrace = TimeSpan.FromSeconds(1);
+
+    private readonly ClientOptions _options;
+    private readonly bool? _emptyMemoryIsNull;
     private readonly TransactionSession? _transactions;
     private readonly CancellationTokenSource _closing = new();
     private readonly Task _sending;
+    private bool _hasWarnedOfEmptyMemory;
 
     internal Producer(ClientOptions options, ProducerOptions settings, ConnectionPool pool, MetadataCache metadata)
     {
+        (_options, _emptyMemoryIsNull) = (options, settings.EmptyMemoryIsNull);
+        CloseTimeout = settings.CloseTimeout;
         BufferBudget budget = new(settings.BufferBytes);
         Queues = new BatchQueues(options, settings, budget);
         Admission = new RecordAdmission(options, settings, metadata, budget, Queues);
@@ -24,6 +33,11 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable
         _transactions = protocol is null ? null : new TransactionSession(options, protocol, Admission, Queues);
         _sending = new BatchSender(options, settings, pool, metadata, Queues, protocol).RunAsync(_closing.Token);
     }
+
+    /// <summary>A host lowers it once it has stopped.</summary>
+    internal TimeSpan? CloseTimeout { get; set; }
+
+    internal TimeProvider Clock => _options.Clock;
 
     internal RecordAdmission Admission { get; }
 
@@ -67,7 +81,7 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable
     /// <summary>Sends the records of all earlier calls and waits until each is acknowledged or fails.</summary>
     public Task FlushAsync(CancellationToken token = default) => Admission.FlushAsync(token);
 
-    /// <summary>Aborts an open transaction, flushes, then ends.</summary>
+    /// <summary>Aborts an open transaction, and flushes within <see cref="ProducerOptions.CloseTimeout"/>.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!Admission.Close())
@@ -75,23 +89,59 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable
             return;
         }
 
-        if (_transactions is not null)
+        Task finished = FinishAsync().Observed();
+        try
         {
-            await _transactions.DisposeAsync().ConfigureAwait(false);
+            await finished.WaitAsync(CloseTimeout ?? Timeout.InfiniteTimeSpan, _options.Clock).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            FailUnacknowledged();
+            await finished.WaitAsync(AbortGrace, _options.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await FlushAsync(CancellationToken.None).ConfigureAwait(false);
         await _closing.CancelAsync().ConfigureAwait(false);
         await _sending.ConfigureAwait(false);
         _closing.Dispose();
+    }
+
+    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    /// <summary>Applies <see cref="ProducerOptions.EmptyMemoryIsNull"/> to a key or value.</summary>
+    internal ReadOnlyMemory<byte>? Resolve(ReadOnlyMemory<byte>? bytes, string topic, string field)
+    {
+        if (bytes is null || ProducerRecord.NullIfDefault(bytes) is not null)
+            return bytes;
+        if (_emptyMemoryIsNull == false)
+            return ProducerRecord.Empty;
+        if (_emptyMemoryIsNull is null && !Interlocked.Exchange(ref _hasWarnedOfEmptyMemory, true))
+            _options.CreateLogger().AmbiguousEmptyMemory(topic, field);
+        return null;
+    }
+
+    private async Task FinishAsync()
+    {
+        if (_transactions is not null)
+            await _transactions.DisposeAsync().ConfigureAwait(false);
+        await FlushAsync(CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private void FailUnacknowledged()
+    {
+        KeyValuePair<string, int>[] counts = Admission.CountUnacknowledged();
+        string topics = string.Join(", ", counts.Select(each => $"{each.Value} for topic '{each.Key}'"));
+        if (counts.Length > 0)
+            _options.CreateLogger().ClosedWithUnsent(counts.Sum(each => each.Value), topics);
+        Admission.Abort(new(ErrorCode.RequestTimedOut, "the producer was closed with unacknowledged records", topics));
     }
 
     private OutgoingRecord Outgoing(ProducerRecord record) => new()
     {
         Topic = record.Topic,
         Partition = record.Partition,
-        Key = record.Key,
-        Value = record.Value,
+        Key = Resolve(record.GivenKey, record.Topic, "key"),
+        Value = Resolve(record.GivenValue, record.Topic, "value"),
         Headers = record.Headers,
         Timestamp = Admission.TimestampOf(record.Timestamp),
         Ack = OutgoingRecord.NewAck(),

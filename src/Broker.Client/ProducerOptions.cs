@@ -1,4 +1,5 @@
 using Broker.Protocol.Compression;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Client;
 
@@ -51,7 +52,25 @@ public sealed record ProducerOptions
     /// <summary>The coordinator aborts a transaction that stays open this long. Default 1 min.</summary>
     public TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
-    internal ProducerOptions Validated()
+    /// <summary>
+    /// How long disposal waits for unacknowledged records before it fails them. Default: until each has its result,
+    /// which <see cref="DeliveryTimeout"/> limits.
+    /// </summary>
+    public TimeSpan? CloseTimeout { get; init; }
+
+    /// <summary>
+    /// The meaning of a key or value of <c>ReadOnlyMemory&lt;byte&gt;.Empty</c>, to which C# converts a null array.
+    /// True: no key, or a tombstone. False: zero bytes. Default: as true, with one warning per producer.
+    /// </summary>
+    public bool? EmptyMemoryIsNull { get; init; }
+
+    /// <summary>
+    /// The first send to a topic throws <see cref="UnreachableException"/> at once if no broker is reachable. Default
+    /// false: it is retried, and then throws a <see cref="RequestException"/> with that as its inner exception.
+    /// </summary>
+    public bool FailFastIfUnreachable { get; init; }
+
+    internal ProducerOptions Validated(ILogger log)
     {
         if (TransactionalId is not null && (TransactionalId.Length == 0 || Acks != Acks.All || !Idempotent))
         {
@@ -62,10 +81,16 @@ public sealed record ProducerOptions
         OptionChecks.Defined(Compression);
         OptionChecks.Defined(KeyHash);
         OptionChecks.Duration(TransactionTimeout);
+        if (CloseTimeout is { Ticks: not 0 } close)
+            OptionChecks.Duration(close, nameof(CloseTimeout));
         ArgumentOutOfRangeException.ThrowIfLessThan(Linger, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(BatchBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(BufferBytes, BatchBytes);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(DeliveryTimeout, TimeSpan.Zero);
+        OptionChecks.WarnIfDays(log, Linger);
+        OptionChecks.WarnIfDays(log, DeliveryTimeout);
+        OptionChecks.WarnIfDays(log, TransactionTimeout);
+        OptionChecks.WarnIfDays(log, CloseTimeout.GetValueOrDefault(), nameof(CloseTimeout));
         return this;
     }
 }

@@ -8,7 +8,8 @@ namespace Broker.Client;
 /// </summary>
 public sealed class RequestException : Exception
 {
-    internal RequestException(ErrorCode code, string what, string? detail = null, Exception? inner = null)
+    /// <summary>The message is <paramref name="what"/> failed, followed by the detail or the code's text.</summary>
+    public RequestException(ErrorCode code, string what, string? detail = null, Exception? inner = null)
         : base($"{what}: {detail ?? ErrorText.MessageFor(code)} ({ErrorText.NameOf(code)})", inner) => Code = code;
 
     private RequestException(string message, RequestException cause)
@@ -21,13 +22,13 @@ public sealed class RequestException : Exception
     /// For a failed send or transaction commit: true if it may have taken effect, so that repeating it could create a
     /// duplicate; false if it certainly did not. Not set by other operations.
     /// </summary>
-    public bool MayHaveBeenWritten { get; internal init; }
+    public bool MayHaveBeenWritten { get; init; }
 
     /// <summary>The partition that a send or read failed on, if the error concerns one.</summary>
-    public TopicPartition? Partition { get; internal init; }
+    public TopicPartition? Partition { get; init; }
 
     /// <summary>After log truncation: the first offset at which the log differs from what was consumed.</summary>
-    public Offset? TruncatedAt { get; internal init; }
+    public Offset? TruncatedAt { get; init; }
 
     /// <summary>This error as the result of a write to a partition.</summary>
     internal RequestException ForWrite(TopicPartition partition, bool mayBeWritten) =>

@@ -1,8 +1,10 @@
 using Broker.Client.Security;
+using Broker.Client.Tests;
 using Broker.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Xunit;
 using static Broker.Client.Hosting.Tests.Scenario;
 
@@ -51,6 +53,7 @@ public sealed class BrokerRegistrationTests
         await CheckAsync("BootstrapServers=", "BootstrapServers");
         await CheckAsync("ClientName=x", "ClientName");
         await CheckAsync("Producer:Linger=soon", "Broker:Producer:Linger");
+        await CheckAsync("Producer:Linger=5", "'Broker:Producer:Linger' is '5', which means 5 days");
         await CheckAsync("Handlers:pay:Concurrency=2", "'Concurrency'");
         await CheckAsync("Handlers:pay:MaxConcurrency=0", "MaxConcurrency must");
         await CheckAsync("Handlers:pay:RateLimit=NaN", "RateLimit must");
@@ -69,6 +72,72 @@ public sealed class BrokerRegistrationTests
             Exception error = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync(Token));
             Assert.Contains(cause, error.Message, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData("RequestTimeout=30", "'Broker:RequestTimeout' is '30', which means 30 days")]
+    [InlineData("Consumer:MaxWait=00:30", "'Broker:Consumer:MaxWait' is '00:30', which means 30 minutes")]
+    [InlineData("Producer:CloseTimeout=24:00:00", "which means 24 days")]
+    [InlineData("Handlers:pay:Consumer:SessionTimeout=9", "'Broker:Handlers:pay:Consumer:SessionTimeout' is '9'")]
+    [InlineData("Handlers:pya:MaxAttempts=2", "'Broker:Handlers:pya' is ignored")]
+    [InlineData("Queues:pay:MaxConcurrency=2", "'Broker:Queues:pay' is ignored")]
+    public void Suspect_configuration_gets_a_warning_that_names_its_key(string setting, string warning)
+    {
+        using LogLines log = new();
+        OptionSource source = OptionSource.From(Section(
+            $"{setting} Producer:Linger=0 MetadataMaxAge=1.00:00:00 Handlers:PAY:DrainTimeout=00:00:05"));
+        new BrokerBuilder(new ServiceCollection(), source).AddHandler<string, int, Handler>("in", "pay");
+
+        source.Check(log);
+
+        Assert.Contains(warning, Assert.Single(log.Containing("Configuration")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Tier", "Default")]
+    public async Task A_shutdown_in_an_outage_ends_and_reports_the_unsent_records()
+    {
+        await using Scenario test = await CreateAsync();
+        using LogLines log = new();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<ILoggerFactory>(log).AddScoped(_ => new Handler(test, null))
+            .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromMilliseconds(50))
+            .AddBroker(test.Cluster.BootstrapServers)
+            .AddHandler<string, int, Handler>("in", "workers")
+            .AddProducer<string, int>(options => options with { DeliveryTimeout = TimeSpan.FromHours(1) });
+        IHost host = builder.Build();
+        await host.StartAsync(Token);
+        var producer = host.Services.GetRequiredService<IBrokerProducer<string, int>>();
+        await producer.SendAsync("in", "k", 0, Token);
+        await Until(() => !test.Handled.IsEmpty);
+        await test.Cluster[1].KillAsync();
+        Task[] sends = [producer.SendAsync("in", "k", 1, Token), producer.SendAsync("dead", "k", 2, Token)];
+
+        await host.StopAsync(Token);
+        host.Dispose();
+
+        Assert.Single(log.Containing("2 unacknowledged records: 1 for topic 'dead', 1 for topic 'in'"));
+        await Assert.AllAsync(sends, send => Assert.ThrowsAsync<RequestException>(() => send));
+    }
+
+    [Fact]
+    [Trait("Tier", "Default")]
+    public async Task The_interfaces_resolve_and_synchronous_disposal_closes_the_client_last()
+    {
+        await using Scenario test = await CreateAsync();
+        IServiceCollection services = new ServiceCollection().AddBroker(test.Cluster.BootstrapServers).Services;
+        services.AddSingleton(provider => provider.GetRequiredService<BrokerClient>()
+            .CreateProducer<string, int>(new() { Linger = TimeSpan.FromMinutes(1) }));
+        using (ServiceProvider provider = services.BuildServiceProvider())
+        {
+            await provider.GetRequiredService<IBrokerProducer<string, int>>().PostAsync("dead", "k", 1, Token);
+            var client = provider.GetRequiredService<IBrokerClient>();
+            Assert.All(
+                typeof(IBrokerClient).GetProperties(),
+                part => Assert.Same(part.GetValue(client), provider.GetService(part.PropertyType)));
+        }
+
+        Assert.Single(await test.DeadLettersAsync());
     }
 
     [Fact]

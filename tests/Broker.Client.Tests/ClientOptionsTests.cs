@@ -1,5 +1,6 @@
 using Broker.Model;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Broker.Client.Tests;
@@ -45,7 +46,8 @@ public sealed class ClientOptionsTests
     [InlineData("MaxBatchRecords=0")]
     public void An_invalid_consumer_option_is_named(string setting) => Assert.Contains(
         setting.Split('=')[0],
-        Assert.ThrowsAny<ArgumentException>(() => Bind<ConsumerOptions>(setting).Validated()).Message,
+        Assert.ThrowsAny<ArgumentException>(() => Bind<ConsumerOptions>(setting).Validated(NullLogger.Instance))
+            .Message,
         StringComparison.Ordinal);
 
     private static T Bind<T>(string settings) =>

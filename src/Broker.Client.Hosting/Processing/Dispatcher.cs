@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Broker.Client.Consuming;
 using Broker.Model;
 
 namespace Broker.Client.Hosting.Processing;
@@ -7,7 +8,7 @@ namespace Broker.Client.Hosting.Processing;
 /// Starts one consumer's records in parallel, oldest first, and stores the offsets that are safe to commit. A full
 /// partition is paused, so the read loop never blocks and the member stays in its group. Thread-safe.
 /// </summary>
-internal sealed class Dispatcher(IConsumerControl consumer, HandlerOptions options, TimeProvider clock)
+internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions options, TimeProvider clock)
 {
     private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(1);
 
@@ -16,6 +17,7 @@ internal sealed class Dispatcher(IConsumerControl consumer, HandlerOptions optio
     private readonly SemaphoreSlim _slots = new(options.MaxConcurrency);
     private readonly Channel<PendingRecord> _ready = Channel.CreateUnboundedPrioritized<PendingRecord>(
         new() { Comparer = Comparer<PendingRecord>.Create((left, right) => left.Sequence.CompareTo(right.Sequence)) });
+    private readonly HashSet<PartitionWindow> _failing = [];
     private long _sequence;
 
     public Task AssignAsync(IEnumerable<TopicPartition> partitions)
@@ -50,14 +52,34 @@ internal sealed class Dispatcher(IConsumerControl consumer, HandlerOptions optio
     {
         while (true)
         {
-            await _slots.WaitAsync(token).ConfigureAwait(false);
             await _ready.Reader.WaitToReadAsync(token).ConfigureAwait(false);
+            await _slots.WaitAsync(token).ConfigureAwait(false);
             await processor.Rate.WaitAsync(token).ConfigureAwait(false);
             if (StartNext() is { } record)
                 _ = Task.Run(() => ProcessAsync(processor, record), CancellationToken.None);
             else
                 _slots.Release();
         }
+    }
+
+    /// <summary>Frees a failed record's slot while it waits for a retry or for its dead letter.</summary>
+    public void Suspend(PendingRecord record)
+    {
+        lock (_lock)
+        {
+            if (!record.HasFailed)
+                record.Window.Failing++;
+            _failing.Add(record.Window);
+            record.HasFailed = record.IsSuspended = true;
+        }
+
+        _slots.Release();
+    }
+
+    public async Task ResumeAsync(PendingRecord record, CancellationToken token)
+    {
+        await _slots.WaitAsync(token).ConfigureAwait(false);
+        record.IsSuspended = false;
     }
 
     /// <summary>Gives up partitions. Returns false if the timeout or the token cancelled unfinished work.</summary>
@@ -78,6 +100,9 @@ internal sealed class Dispatcher(IConsumerControl consumer, HandlerOptions optio
         {
             foreach (PartitionWindow window in windows)
             {
+                if (window.Closed.IsCancellationRequested)
+                    continue;
+                consumer.StoreCompleted(window.Partition, window.Completed);
                 window.Close();
                 _windows.Remove(window.Partition);
             }
@@ -109,7 +134,9 @@ internal sealed class Dispatcher(IConsumerControl consumer, HandlerOptions optio
         {
             while (_ready.Reader.TryRead(out PendingRecord? record))
             {
-                if (record.Window.TryStart(record))
+                if (IsThrottled(record.Window))
+                    record.Window.Deferred.Add(record);
+                else if (record.Window.TryStart(record))
                     return record;
             }
 
@@ -119,7 +146,7 @@ internal sealed class Dispatcher(IConsumerControl consumer, HandlerOptions optio
 
     private async Task ProcessAsync(RecordProcessor processor, PendingRecord record)
     {
-        Task processing = processor.ProcessAsync(record);
+        Task processing = processor.ProcessAsync(record, this);
         await processing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_lock)
         {
@@ -127,9 +154,29 @@ internal sealed class Dispatcher(IConsumerControl consumer, HandlerOptions optio
                 Complete(record, record.Window);
             else
                 record.Window.Abandon(record);
+            if (record.HasFailed)
+                EndFailure(record.Window);
         }
 
-        _slots.Release();
+        if (!record.IsSuspended)
+            _slots.Release();
+    }
+
+    /// <summary>
+    /// Limits failing records, so that an outage of the handler's database does not use up the attempts of the whole
+    /// buffer. A partition without failures is never throttled.
+    /// </summary>
+    private bool IsThrottled(PartitionWindow window) => window.Failing * _failing.Count >= options.MaxConcurrency;
+
+    private void EndFailure(PartitionWindow window)
+    {
+        if (--window.Failing == 0)
+            _failing.Remove(window);
+        foreach (PartitionWindow freed in _failing.Append(window).Where(each => !IsThrottled(each)))
+        {
+            freed.Deferred.ForEach(record => _ready.Writer.TryWrite(record));
+            freed.Deferred.Clear();
+        }
     }
 
     private void Complete(PendingRecord record, PartitionWindow window)

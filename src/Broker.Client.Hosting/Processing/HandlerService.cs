@@ -1,3 +1,4 @@
+using Broker.Client.Consuming;
 using Broker.Model;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,9 +21,10 @@ internal sealed class HandlerService(
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
 
     private static readonly TimeSpan ReadRetryPause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan ProducerCloseTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CommitGrace = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _abort = new();
+    private readonly CancellationTokenSource _shutdownExpired = new();
     private readonly TimeProvider _clock = clientOptions.Clock;
     private readonly ILogger _log =
         clientOptions.LoggerFactory?.CreateLogger(HandlerTelemetry.LogCategory) ?? NullLogger.Instance;
@@ -47,6 +49,7 @@ internal sealed class HandlerService(
     public override async Task StopAsync(CancellationToken token)
     {
         await base.StopAsync(token).ConfigureAwait(false);
+        await _shutdownExpired.CancelAsync().ConfigureAwait(false);
         await _abort.CancelAsync().ConfigureAwait(false);
     }
 
@@ -54,16 +57,23 @@ internal sealed class HandlerService(
     public async ValueTask DisposeAsync()
     {
         await _abort.CancelAsync().ConfigureAwait(false);
-        Dispose();
+        base.Dispose();
         await (ExecuteTask ?? Task.CompletedTask).ConfigureAwait(Quietly);
     }
+
+    public override void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     protected override async Task ExecuteAsync(CancellationToken token)
     {
         // The host stops services one at a time. Its earlier signal lets all handlers drain in parallel.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(token, _hostStopping);
-        var deadLetters = client.CreateProducer<byte[], byte[]>(
-            producerOptions with { Acks = Acks.All, Idempotent = true, TransactionalId = null });
+        var deadLetters = client.CreateProducer<byte[], byte[]>(producerOptions with
+        {
+            Acks = Acks.All,
+            Idempotent = true,
+            TransactionalId = null,
+            CloseTimeout = TimeSpan.Zero,
+        });
         RecordProcessor processor = new(options, binding, scopes, deadLetters, status, _clock, _log);
         try
         {
@@ -76,15 +86,16 @@ internal sealed class HandlerService(
         finally
         {
             // Any unacknowledged dead letter belongs to a record that was not committed.
-            await deadLetters.DisposeAsync().AsTask().WaitAsync(ProducerCloseTimeout, _clock, CancellationToken.None)
-                .ConfigureAwait(Quietly);
+            await deadLetters.DisposeAsync().ConfigureAwait(false);
         }
     }
 
     private async Task ConsumeAsync(RecordProcessor processor, CancellationToken stop)
     {
         var consumer = client.CreateConsumer<byte[], byte[]>(options.Consumer);
-        Dispatcher dispatcher = new(consumer, options, _clock);
+        var control = (ConsumerControl)consumer;
+        control.SkipCompleted();
+        Dispatcher dispatcher = new(control, options, _clock);
         consumer.Rebalance = new()
         {
             OnAssigned = (partitions, _) => dispatcher.AssignAsync(partitions),
@@ -107,7 +118,7 @@ internal sealed class HandlerService(
         {
             status.Consumer = null;
             await DrainAsync(consumer.Assignment, options.DrainTimeout).ConfigureAwait(false);
-            await consumer.DisposeAsync().ConfigureAwait(false);
+            await CloseAsync(control).ConfigureAwait(false);
             await closed.CancelAsync().ConfigureAwait(false);
             await dispatching.ConfigureAwait(Quietly);
         }
@@ -123,6 +134,15 @@ internal sealed class HandlerService(
             if (!await dispatcher.DrainAsync(partitions, timeout, _abort.Token).ConfigureAwait(false))
                 _log.DrainIncomplete(status.Group);
         }
+    }
+
+    /// <summary>Commits and leaves within the host's timeout, or a moment later if the drain used that up.</summary>
+    private async Task CloseAsync(ConsumerControl consumer)
+    {
+        Task closed = consumer.DisposeAsync().AsTask();
+        await closed.WaitAsync(CommitGrace, _clock).ConfigureAwait(Quietly);
+        using CancellationTokenRegistration abort = _shutdownExpired.Token.Register(consumer.AbortClose);
+        await closed.ConfigureAwait(false);
     }
 
     private async Task RetryAsync(Func<Task> run, Func<Exception, bool> isRetriable, CancellationToken stop)

@@ -53,6 +53,12 @@ internal static partial class HandlerTelemetry
     [LoggerMessage(5, LogLevel.Warning, "Group {Group}: cancelled unfinished handlers; their records will be repeated")]
     public static partial void DrainIncomplete(this ILogger log, string group);
 
+    [LoggerMessage(20, LogLevel.Warning, "Group {Group}: {Record} has been in progress for over {Duration}")]
+    public static partial void Stuck(this ILogger log, string group, string record, TimeSpan duration);
+
+    [LoggerMessage(21, LogLevel.Warning, "Configuration '{Key}' {Problem}")]
+    public static partial void SuspectConfiguration(this ILogger log, string key, string problem);
+
     [LoggerMessage(6, LogLevel.Warning, "Group {Group}: delivery {Count} of {Partition} offset {Offset} failed")]
     public static partial void DeliveryFailed(
         this ILogger log, Exception error, string group, int count, TopicPartition partition, Offset offset);

@@ -35,6 +35,16 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
 
     public bool IsPaused { get; set; }
 
+    /// <summary>The number of records that have failed and are not finished.</summary>
+    public int Failing { get; set; }
+
+    /// <summary>Records that are ready, but wait until fewer are failing.</summary>
+    public List<PendingRecord> Deferred { get; } = [];
+
+    /// <summary>The processed records after the first unfinished one.</summary>
+    public IEnumerable<Offset> Completed =>
+        _records.Where(record => record.IsDone && !record.IsTruncated).Select(record => record.Raw.Offset);
+
     /// <summary>Cancelled when the member starts to give up the partition.</summary>
     public CancellationToken Draining => _draining.Token;
 
@@ -141,6 +151,11 @@ internal sealed class PendingRecord(ConsumedRecord<byte[], byte[]> raw, Partitio
         + raw.Headers.Sum(header => header.Key.Length + (header.Value?.Length ?? 0L));
 
     public PendingRecord? NextOfKey { get; set; }
+
+    public bool HasFailed { get; set; }
+
+    /// <summary>Whether it has given up its place among the concurrent calls.</summary>
+    public bool IsSuspended { get; set; }
 
     public bool IsDone { get; set; }
 

@@ -63,11 +63,13 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     /// <summary>Sends the acknowledgements and leaves the group before the container disposes the client.</summary>
     public async ValueTask DisposeAsync()
     {
-        Dispose();
+        base.Dispose();
         await _abort.CancelAsync().ConfigureAwait(false);
         TimeSpan limit = _isStopOverdue ? OverdueCloseTimeout : Timeout.InfiniteTimeSpan;
         await consumer.DisposeAsync().AsTask().WaitAsync(limit, _clock).ConfigureAwait(Quietly);
     }
+
+    public override void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     protected override async Task ExecuteAsync(CancellationToken token)
     {

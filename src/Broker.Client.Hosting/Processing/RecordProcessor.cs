@@ -24,14 +24,17 @@ internal sealed class RecordProcessor(
     private string Group => options.Consumer.GroupId!;
 
     /// <summary>Returns when the record may be committed. Throws when its partition or the host goes away.</summary>
-    public async Task ProcessAsync(PendingRecord record)
+    public async Task ProcessAsync(PendingRecord record, Dispatcher dispatcher)
     {
+        ITimer watchdog =
+            clock.CreateTimer(_ => ReportStuck(record), null, options.StuckAfter, Timeout.InfiniteTimeSpan);
         try
         {
             for (int attempt = 1; await AttemptAsync(record).ConfigureAwait(false) is { } failure; attempt++)
             {
                 CancellationToken token = record.Window.Closed;
                 token.ThrowIfCancellationRequested();
+                dispatcher.Suspend(record);
                 if (failure.IsRetriable && attempt < options.MaxAttempts)
                 {
                     log.Retrying(failure.Error, Group, attempt, record.ToString());
@@ -43,17 +46,21 @@ internal sealed class RecordProcessor(
                 }
                 else
                 {
-                    ReportBlocked(record, failure.Error, "it failed and no DeadLetterTopic is set");
+                    string subject = record.Raw.IsTombstone ? "this tombstone (a null value)" : "it";
+                    ReportBlocked(record, failure.Error, $"{subject} failed and no DeadLetterTopic is set");
                     token = record.Window.Draining;
                 }
 
                 TimeSpan pause = failure.IsRetriable ? Backoff(attempt) : Timeout.InfiniteTimeSpan;
                 await Task.Delay(pause, clock, token).ConfigureAwait(false);
+                await dispatcher.ResumeAsync(record, token).ConfigureAwait(false);
                 await Rate.WaitAsync(token).ConfigureAwait(false);
             }
         }
         finally
         {
+            await watchdog.DisposeAsync().ConfigureAwait(false);
+            status.Stuck.TryRemove(record, out _);
             status.Failures.TryRemove(record, out _);
         }
     }
@@ -140,6 +147,12 @@ internal sealed class RecordProcessor(
 
         log.DeadLettered(error, Group, record.ToString(), topic);
         HandlerTelemetry.DeadLetters.Add(1, HandlerTelemetry.Tags(Group, record, error));
+    }
+
+    private void ReportStuck(PendingRecord record)
+    {
+        status.Stuck[record] = $"{record} has been in progress for over {options.StuckAfter}";
+        log.Stuck(Group, record.ToString(), options.StuckAfter);
     }
 
     private void ReportBlocked(PendingRecord record, Exception error, string reason)

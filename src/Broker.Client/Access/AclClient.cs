@@ -7,7 +7,7 @@ namespace Broker.Client.Access;
 /// Manages ACLs and role memberships. Listing needs Describe on the cluster, and changing needs Alter. A change is
 /// committed on return and reaches all brokers moments later. Every call is safe to repeat. Thread-safe.
 /// </summary>
-public sealed class AclClient
+public sealed class AclClient : IAclClient
 {
     private readonly AdminClient _admin;
 

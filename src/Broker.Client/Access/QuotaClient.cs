@@ -6,7 +6,7 @@ namespace Broker.Client.Access;
 /// <summary>
 /// Manages client quotas. Listing needs DescribeConfigs on the cluster, and changing needs AlterConfigs. Thread-safe.
 /// </summary>
-public sealed class QuotaClient
+public sealed class QuotaClient : IQuotaClient
 {
     private readonly AdminClient _admin;
 

@@ -8,7 +8,7 @@ namespace Broker.Client.Access;
 /// <summary>
 /// Manages the users of SCRAM and PLAIN. Listing needs Describe on the cluster, and changing needs Alter. Thread-safe.
 /// </summary>
-public sealed class UserClient
+public sealed class UserClient : IUserClient
 {
     private readonly AdminClient _admin;
 

@@ -18,7 +18,9 @@ internal sealed class AdminRequests(ClientOptions options, ConnectionPool pool, 
         where TResponse : class, IResponse, new()
     {
         string failed = $"{partition}: {request.ApiKey} failed";
-        ClusterSnapshot known = await metadata.RefreshAsync([partition.Topic], token).ConfigureAwait(false);
+        ClusterSnapshot known = await metadata
+            .ThroughOutageAsync(each => metadata.RefreshAsync([partition.Topic], each), null, token)
+            .ConfigureAwait(false);
         if (known.LeaderOf(partition) is null)
         {
             throw new RequestException(
@@ -42,7 +44,7 @@ internal sealed class AdminRequests(ClientOptions options, ConnectionPool pool, 
         IRequestFor<TResponse> request, Func<TResponse, ErrorCode> codeOf, CancellationToken token)
         where TResponse : class, IResponse, new()
     {
-        await metadata.RefreshAsync(token).ConfigureAwait(false);
+        await metadata.RefreshThroughOutageAsync(null, token).ConfigureAwait(false);
         return await RetryAsync(() => Task.WhenAll(metadata.Current.Brokers.Values.Select(SendAsync)), token)
             .ConfigureAwait(false);
 
@@ -83,7 +85,7 @@ internal sealed class AdminRequests(ClientOptions options, ConnectionPool pool, 
             catch (Exception e) when (Retriable.Is(e) && !Deadlines.HasPassed(options, deadline))
             {
                 await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
-                await metadata.RefreshAsync(token).ConfigureAwait(false);
+                await metadata.RefreshThroughOutageAsync(deadline, token).ConfigureAwait(false);
             }
         }
     }

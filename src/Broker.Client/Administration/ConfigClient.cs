@@ -8,7 +8,7 @@ namespace Broker.Client.Administration;
 /// The configs of topics, groups, brokers and their loggers. Brokers and loggers are named by broker id; the empty
 /// broker name is the cluster-wide default. Thread-safe.
 /// </summary>
-public sealed class ConfigClient
+public sealed class ConfigClient : IConfigClient
 {
     private const sbyte DefaultSource = 5;
     private const sbyte Set = 0;

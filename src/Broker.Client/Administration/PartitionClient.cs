@@ -8,7 +8,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Administration;
 
 /// <summary>Looks up the offsets of partitions and elects their leaders. Thread-safe.</summary>
-public sealed class PartitionClient
+public sealed class PartitionClient : IPartitionClient
 {
     private const sbyte PreferredElection = 0;
     private const sbyte UncleanElection = 1;

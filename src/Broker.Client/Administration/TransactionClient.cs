@@ -4,7 +4,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Administration;
 
 /// <summary>Inspects and aborts the transactions of other producers (KIP-664). Thread-safe.</summary>
-public sealed class TransactionClient
+public sealed class TransactionClient : ITransactionClient
 {
     // The coordinator requires a valid timeout, although no transaction follows.
     private const int FenceTransactionTimeoutMs = 1000;

@@ -10,7 +10,7 @@ namespace Broker.Client.Configs;
 /// Shows brokers' settings, and changes those that can be changed while brokers run (KIP-226), of one broker or of all.
 /// Any thread.
 /// </summary>
-public sealed class BrokerConfigClient
+public sealed class BrokerConfigClient : IBrokerConfigClient
 {
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;

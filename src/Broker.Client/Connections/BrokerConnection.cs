@@ -108,7 +108,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         IRequestFor<TResponse> request, short maxVersion, TimeSpan timeout, CancellationToken token)
         where TResponse : class, IResponse, new()
     {
-        short version = Math.Min(maxVersion, _versions.Choose(request.ApiKey));
+        short version = Math.Min(maxVersion, _versions.Choose(request));
         ResponseFrame frame = await ExchangeAsync(request, version, timeout, token).ConfigureAwait(false);
         return Decode<TResponse>(frame, request.ApiKey, version);
     }
@@ -195,7 +195,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
     {
         short version = _versions.Choose(request.ApiKey);
         Task<ResponseFrame> response = _pending.Add(Encode(request, version));
-        await _socket.SendAsync(_writer).WaitAsync(token).ConfigureAwait(false);
+        await _socket.SendAsync(_writer).Observed().WaitAsync(token).ConfigureAwait(false);
         return Decode<TResponse>(await response.WaitAsync(token).ConfigureAwait(false), request.ApiKey, version);
     }
 

@@ -22,7 +22,7 @@ internal sealed class ConnectionPool(ClientOptions options) : IAsyncDisposable
             if (!_connections.TryGetValue(address, out connection!) || IsUseless(connection))
             {
                 // Shared by all that ask, so it is not bound to the token of the one that came first.
-                connection = BrokerConnection.OpenAsync(address, options, _names, _closing.Token);
+                connection = BrokerConnection.OpenAsync(address, options, _names, _closing.Token).Observed();
                 _connections[address] = connection;
             }
         }

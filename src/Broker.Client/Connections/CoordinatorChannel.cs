@@ -31,8 +31,14 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
     /// <summary>The error that decides what happens to a request. An unknown topic hides no other error.</summary>
     public static ErrorCode FirstError(IEnumerable<ErrorCode> codes) => codes
         .Where(code => code is not (ErrorCode.None or ErrorCode.OperationNotAttempted))
-        .OrderBy(code => code == ErrorCode.UnknownTopicOrPartition)
+        .OrderBy(IsUnknownTopic)
         .FirstOrDefault();
+
+    public static bool IsUnknownTopic(ErrorCode code) =>
+        code is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId;
+
+    /// <summary>The version negotiated with the coordinator; null while there is no connection.</summary>
+    public short? VersionOf(ApiKey api) => _connection?.VersionOf(api);
 
     /// <summary>Returns the first response that has no error, or one that is not retriable.</summary>
     /// <exception cref="RequestException">There was none in time. The message names the last error.</exception>
@@ -49,7 +55,7 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
             {
                 TResponse response = await SendAsync(request, call, deadline, token).ConfigureAwait(false);
                 ErrorCode code = codeOf(response);
-                bool isDeleted = code == ErrorCode.UnknownTopicOrPartition && ++unknownTopic > UnknownTopicRetries;
+                bool isDeleted = IsUnknownTopic(code) && ++unknownTopic > UnknownTopicRetries;
                 return Retriable.Is(code) && !isDeleted
                     ? throw new RequestException(code, $"{request.ApiKey} failed")
                     : response;
@@ -104,11 +110,12 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
             if (pending.IsCompleted || token.IsCancellationRequested)
                 return await pending.ConfigureAwait(false);
 
-            Task<HostAndPort> lookup = FindAsync(token);
+            Task<HostAndPort> lookup = FindAsync(token).Observed();
             await Task.WhenAny(pending, lookup).ConfigureAwait(false);
             if (!pending.IsCompleted && lookup.Exception is null && !lookup.IsCanceled && lookup.Result != address)
             {
                 UnreachableException moved = new($"{address} does not respond and is no longer the coordinator");
+                _ = pending.Observed();
                 _pool.GiveUp(address, moved);
                 throw moved;
             }

@@ -22,7 +22,7 @@ internal sealed class FirstAnswer(ClientOptions options, ConnectionPool pool)
         {
             if (next.TryDequeue(out HostAndPort address))
             {
-                asked.Add(AskAsync(address, request, token));
+                asked.Add(AskAsync(address, request, token).Observed());
             }
 
             if (await FirstAsync(asked, mayWait: next.Count == 0, token).ConfigureAwait(false) is not { } ended)
@@ -33,9 +33,7 @@ internal sealed class FirstAnswer(ClientOptions options, ConnectionPool pool)
             asked.Remove(ended);
             try
             {
-                TResponse response = await ended.ConfigureAwait(false);
-                asked.ForEach(Forget);
-                return response;
+                return await ended.ConfigureAwait(false);
             }
             catch (Exception e) when (e is UnreachableException or RequestException)
             {
@@ -71,11 +69,4 @@ internal sealed class FirstAnswer(ClientOptions options, ConnectionPool pool)
             return null;
         }
     }
-
-    /// <summary>Nobody needs its outcome. It ends by itself, if need be with its connection.</summary>
-    private static void Forget(Task asked) => asked.ContinueWith(
-        static ended => _ = ended.Exception,
-        CancellationToken.None,
-        TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
-        TaskScheduler.Default);
 }

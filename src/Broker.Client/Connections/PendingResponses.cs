@@ -63,6 +63,7 @@ internal sealed class PendingResponses
         foreach (TaskCompletionSource<ResponseFrame> answer in lost)
         {
             answer.SetException(cause);
+            _ = answer.Task.Exception; // a cancelled caller no longer observes it
         }
 
         return true;

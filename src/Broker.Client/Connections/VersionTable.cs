@@ -35,11 +35,18 @@ internal sealed class VersionTable
                 $"{_broker} and this client have no version of {key} in common; upgrade the older one"
             );
 
+    /// <summary>As for its API, except that a commit without topic ids needs a version that has names.</summary>
+    public short Choose(IRequest request) =>
+        request is OffsetCommitRequest commit && commit.Topics.Any(topic => topic.TopicId.IsEmpty)
+            ? Math.Min(Choose(request.ApiKey), (short)9)
+            : Choose(request.ApiKey);
+
     // The schemas also cover versions in which requests or responses have another shape or meaning.
     private static short HighestImplemented(ApiDescription api) => api.Key switch
     {
         ApiKey.Produce or ApiKey.Metadata => 12,
-        ApiKey.OffsetCommit or ApiKey.OffsetFetch => 9,
+        ApiKey.OffsetCommit => 10,
+        ApiKey.OffsetFetch => 9,
         ApiKey.DescribeGroups => 5,
         ApiKey.AddPartitionsToTxn or ApiKey.AddOffsetsToTxn => 3,
         _ => api.MaxVersion,

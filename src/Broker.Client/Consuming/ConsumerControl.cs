@@ -25,7 +25,7 @@ internal abstract class ConsumerControl : IConsumerControl
         ClientOptions options, ConsumerOptions settings, ConnectionPool pool, MetadataCache metadata)
     {
         (_options, Settings, _metadata) = (options, settings, metadata);
-        State = new ConsumerState(options.Clock);
+        State = new ConsumerState(options.Clock, options.CreateLogger());
         _connections = new ConnectionPool(options);
         _lookup = new OffsetLookup(options, pool, metadata, settings.Isolation.GetValueOrDefault());
         _offsets = settings.GroupId is null ? null : new GroupOffsets(options, settings, metadata, State);
@@ -37,6 +37,8 @@ internal abstract class ConsumerControl : IConsumerControl
 
     public ConsumerOptions Settings { get; }
 
+    public ClientOptions ClientOptions => _options;
+
     public GroupOffsets Offsets =>
         _offsets ?? throw new InvalidOperationException("subscribing and committing need ConsumerOptions.GroupId");
 
@@ -45,6 +47,27 @@ internal abstract class ConsumerControl : IConsumerControl
     public bool IsMember => _offsets?.Generation is not null;
 
     public RebalanceCallbacks? Rebalance { get; set; }
+
+    public IReadOnlyDictionary<TopicPartition, Offset> HeldOffsets
+    {
+        get
+        {
+            lock (State.Lock)
+            {
+                return State.Cursors.Values.Where(cursor => cursor.Hold is not null)
+                    .ToDictionary(cursor => cursor.Partition, cursor => cursor.Stored);
+            }
+        }
+    }
+
+    public bool IsClosed
+    {
+        get
+        {
+            lock (State.Lock)
+                return State.IsClosed;
+        }
+    }
 
     protected ConsumerState State { get; }
 
@@ -90,8 +113,43 @@ internal abstract class ConsumerControl : IConsumerControl
     public void Seek(TopicPartition partition, StartPosition position)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(position.Offset?.Value ?? 0, nameof(position));
-        State.Update(() => State.CursorOf(partition).Restart(position));
+        State.Update(() => State.CursorOf(partition).Seek(position));
     }
+
+    /// <summary>Returns each partition's records again from the given one on, unless it was rewound further.</summary>
+    public void Redeliver(IEnumerable<RecordPosition> firsts) => State.Update(() =>
+    {
+        foreach ((TopicPartition partition, Offset offset) in firsts)
+        {
+            if (!State.Cursors.TryGetValue(partition, out var cursor) || !cursor.HasPosition)
+                continue;
+            if (offset < cursor.Delivered)
+                cursor.Rewind(offset);
+            if (offset <= cursor.IterationStart)
+                cursor.IterationStart = null;
+        }
+    });
+
+    public void LimitBatches(int records)
+    {
+        lock (State.Lock)
+            State.BatchLimit = records;
+    }
+
+    /// <summary>Skips the records that a partition's previous owner passed to <see cref="StoreCompleted"/>.</summary>
+    public void SkipCompleted() => State.Update(() => State.SkipsCompleted = true);
+
+    /// <summary>Adds records that were processed out of order to the partition's commits.</summary>
+    public void StoreCompleted(TopicPartition partition, IEnumerable<Offset> offsets) => State.Update(() =>
+    {
+        if (!State.Cursors.TryGetValue(partition, out PartitionCursor? cursor))
+            return;
+        IEnumerable<long> returned = offsets.Where(each => each < cursor.Delivered).Select(each => each.Value);
+        cursor.Completed = [.. cursor.Completed.Union(returned).Order()];
+    });
+
+    /// <summary>Makes disposal give up its final commit and its request to leave the group.</summary>
+    public void AbortClose() => State.CloseDeadline.Cancel();
 
     public void Skip(RecordDeserializationException error) => State.Update(() =>
     {
@@ -150,7 +208,7 @@ internal abstract class ConsumerControl : IConsumerControl
         {
             if (!State.Cursors.TryGetValue(partition, out PartitionCursor? cursor) || next > cursor.Position)
                 return false;
-            cursor.Stored = Offset.Max(cursor.Stored, Offset.Min(next, cursor.Delivered));
+            cursor.Store(next);
             return true;
         }
     }
@@ -162,7 +220,11 @@ internal abstract class ConsumerControl : IConsumerControl
         lock (State.Lock)
         {
             foreach (PartitionCursor cursor in State.Cursors.Values)
-                cursor.Stored = storesCurrent ? cursor.Delivered : cursor.Stored;
+            {
+                // A loop body confirms its own records, not those on which an earlier loop failed.
+                if (storesCurrent && !(cursor.Hold is not null && (State.IsProcessing || State.IsWaiting)))
+                    cursor.Store(cursor.Delivered);
+            }
         }
 
         return Offsets.CommitAsync(null, token);
@@ -179,7 +241,7 @@ internal abstract class ConsumerControl : IConsumerControl
 
     public async Task<Offset?> CommittedAsync(TopicPartition partition, CancellationToken token = default)
     {
-        var committed = await Offsets.FetchAsync([partition], token).ConfigureAwait(false);
+        var committed = await Offsets.FetchAsync([partition], requireStable: true, token).ConfigureAwait(false);
         return committed.TryGetValue(partition, out PartitionOffset found) ? found.Offset : null;
     }
 

@@ -1,4 +1,6 @@
+using Broker.Client.Telemetry;
 using Broker.Model;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Consuming;
 
@@ -6,8 +8,10 @@ namespace Broker.Client.Consuming;
 /// A consumer's assignment, shared by its reader, fetcher and group member. Methods take <see cref="Lock"/> unless they
 /// say otherwise; properties and cursors need the caller to hold it.
 /// </summary>
-internal sealed class ConsumerState(TimeProvider clock)
+internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
 {
+    private static readonly TimeSpan HoldReportInterval = TimeSpan.FromMinutes(1);
+
     private TaskCompletionSource? _changed;
 
     public Lock Lock { get; } = new();
@@ -19,6 +23,15 @@ internal sealed class ConsumerState(TimeProvider clock)
     public bool IsSubscribed { get; set; }
 
     public bool IsClosed { get; set; }
+
+    /// <summary>Cancelled when disposal must stop waiting for the coordinator. Needs no lock.</summary>
+    public CancellationTokenSource CloseDeadline { get; } = new();
+
+    /// <summary>Whether to skip the records that a commit lists in <see cref="PartitionCursor.Completed"/>.</summary>
+    public bool SkipsCompleted { get; set; }
+
+    /// <summary>Lowers <see cref="ConsumerOptions.MaxBatchRecords"/> while processing is slow.</summary>
+    public int BatchLimit { get; set; } = int.MaxValue;
 
     /// <summary>No records are returned while a rebalance changes the assignment.</summary>
     public bool IsRebalancing { get; set; }
@@ -91,6 +104,20 @@ internal sealed class ConsumerState(TimeProvider clock)
     /// <summary>The caller holds the lock.</summary>
     public PartitionCursor CursorOf(TopicPartition partition) => Cursors.GetValueOrDefault(partition)
         ?? throw new InvalidOperationException($"{partition} is not assigned to this consumer");
+
+    /// <summary>Warns of interrupted records that reading has passed. The caller holds the lock.</summary>
+    public void ReportHolds(string group)
+    {
+        foreach (PartitionCursor cursor in Cursors.Values)
+        {
+            if (cursor.Hold is { IsPassed: true } hold
+                && (hold.ReportedAt is not { } last || clock.GetElapsedTime(last) >= HoldReportInterval))
+            {
+                hold.ReportedAt = clock.GetTimestamp();
+                log?.CommitsHeld(group, cursor.Partition, cursor.Stored);
+            }
+        }
+    }
 
     /// <summary>Partitions that stay assigned keep their state.</summary>
     public void Assign(IReadOnlyCollection<TopicPartition> partitions) => Update(() =>

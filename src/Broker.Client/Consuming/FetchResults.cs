@@ -33,7 +33,7 @@ internal sealed class FetchResults(
         cursor.MissingSince = null;
         if (cursor.TopicId is { } id && id != snapshot.IdOf(cursor.Partition.Topic))
         {
-            Reset(cursor, "the topic was deleted and created again");
+            Reset(cursor, "the topic was deleted and created again", isRecreated: true);
             return null;
         }
 
@@ -153,25 +153,31 @@ internal sealed class FetchResults(
         else
         {
             _log.PositionReset(cursor.Partition, cause);
-            cursor.MoveTo(end);
+            cursor.Rewind(end);
         }
     }
 
-    private void Reset(PartitionCursor cursor, string cause)
+    private void Reset(PartitionCursor cursor, string cause, bool isRecreated = false)
     {
         if (settings.OffsetReset == OffsetResetPolicy.Error)
         {
+            cursor.IsRecreationReported = isRecreated;
             Report(cursor, ErrorCode.OffsetOutOfRange, cause);
         }
-        else if (cursor.Buffered.Count > 0)
+        else if (cursor.Buffered.Count > 0 || cursor.IterationStart is not null)
         {
-            // The buffered records can't be fetched again, so they are returned first.
+            // The buffered records can't be fetched again, so they are returned first. The loop body may still commit
+            // their offsets, which must not be taken for offsets after the reset.
             cursor.NotBefore = Deadlines.After(options, options.RetryBackoffMax);
         }
         else
         {
             _log.PositionReset(cursor.Partition, cause);
-            cursor.Restart(PositionResolver.StartOf(settings));
+            cursor.Hold = null;
+            if (isRecreated)
+                cursor.StartOver();
+            else
+                cursor.Restart(PositionResolver.StartOf(settings));
         }
     }
 

@@ -7,13 +7,19 @@ namespace Broker.Client;
 /// A consumer's subscription, positions and offsets. Members may be called from any thread, from the loop body and from
 /// rebalance callbacks. Callbacks must not await <see cref="UnsubscribeAsync"/> or disposal, which wait for them.
 /// </summary>
-public interface IConsumerControl : IAsyncDisposable
+public interface IConsumerControl : IAsyncDisposable, IDisposable
 {
     /// <summary>A snapshot of the assigned partitions.</summary>
     IReadOnlyList<TopicPartition> Assignment { get; }
 
     /// <summary>Whether the consumer is a member of its group now, with or without partitions.</summary>
     bool IsMember { get; }
+
+    /// <summary>
+    /// The partitions whose commits are held because a loop ended by an exception or a <c>break</c>, each with its
+    /// first unprocessed offset. Seek to it to retry, or store or commit a later offset to accept the records.
+    /// </summary>
+    IReadOnlyDictionary<TopicPartition, Offset> HeldOffsets => new Dictionary<TopicPartition, Offset>();
 
     /// <summary>Called when the group changes the assignment. Set it before subscribing.</summary>
     RebalanceCallbacks? Rebalance { get; set; }
@@ -70,7 +76,7 @@ public interface IConsumerControl : IAsyncDisposable
     /// <summary>
     /// Commits the stored offsets. With <see cref="ConsumerOptions.AutoStoreOffsets"/>, first stores every record
     /// returned so far, including the current one. In <see cref="RebalanceCallbacks.OnRevoked"/>, it leaves out the
-    /// records of an iteration that did not complete.
+    /// records of an iteration that did not complete. While a loop runs, it does not pass <see cref="HeldOffsets"/>.
     /// </summary>
     /// <exception cref="RequestException">The member lost its partitions, or the commit failed.</exception>
     Task CommitAsync(CancellationToken token = default);
@@ -80,4 +86,7 @@ public interface IConsumerControl : IAsyncDisposable
 
     /// <summary>The group's committed offset, if any. Waits for a transaction that is committing it.</summary>
     Task<Offset?> CommittedAsync(TopicPartition partition, CancellationToken token = default);
+
+    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    void IDisposable.Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

@@ -66,7 +66,7 @@ internal sealed class OffsetLookup(
             }
 
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
-            await metadata.RefreshAsync(token).ConfigureAwait(false);
+            await metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
         }
     }
 

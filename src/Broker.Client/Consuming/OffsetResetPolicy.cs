@@ -6,7 +6,7 @@ public enum OffsetResetPolicy
     /// <summary>From the start of the log.</summary>
     Earliest,
 
-    /// <summary>From the end of the log.</summary>
+    /// <summary>From the end of the log. Partitions created under a group are read from their start.</summary>
     Latest,
 
     /// <summary>Reading throws until the application seeks. Log truncation is reported the same way.</summary>

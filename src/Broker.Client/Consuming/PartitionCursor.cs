@@ -17,6 +17,9 @@ internal sealed class PartitionCursor(TopicPartition partition)
     /// <summary>The topic that the position refers to; null until the first fetch.</summary>
     public TopicId? TopicId { get; set; }
 
+    /// <summary>Whether the application was notified that <see cref="TopicId"/> names a deleted topic.</summary>
+    public bool IsRecreationReported { get; set; }
+
     public bool HasPosition { get; private set; }
 
     /// <summary>Without a position: where to start; null for the group's committed offset.</summary>
@@ -36,6 +39,17 @@ internal sealed class PartitionCursor(TopicPartition partition)
 
     /// <summary>The group's committed offset, if known.</summary>
     public Offset Committed { get; set; } = Unknown;
+
+    public string CommittedMetadata { get; set; } = "";
+
+    /// <summary>The first offset of the running loop iteration; null if that has no record of this partition.</summary>
+    public Offset? IterationStart { get; set; }
+
+    /// <summary>While set, only the application advances <see cref="Stored"/>.</summary>
+    public CommitHold? Hold { get; set; }
+
+    /// <summary>Sorted offsets after <see cref="Stored"/> that are processed, and are not returned again.</summary>
+    public long[] Completed { get; set; } = [];
 
     /// <summary>Where an aborted transaction rewinds to: the last commit or seek.</summary>
     public Offset Checkpoint { get; set; } = Unknown;
@@ -90,13 +104,64 @@ internal sealed class PartitionCursor(TopicPartition partition)
         (FetchOffset, FetchEpoch) = (fetched.NextOffset, fetched.LastEpoch);
     }
 
+    /// <summary>Marks the returned records before an offset as processed, including interrupted ones.</summary>
+    public void Store(Offset next)
+    {
+        Stored = Offset.Max(Stored, Offset.Min(next, Delivered));
+        if (Stored >= Delivered || Stored >= Hold?.LastEnd)
+            Hold = null;
+    }
+
+    /// <summary>Keeps the records of an iteration that did not complete from being stored automatically.</summary>
+    public void HoldUnstored()
+    {
+        if (Stored < Delivered)
+            (Hold ??= new CommitHold(Delivered)).LastEnd = Delivered;
+    }
+
+    /// <summary>Returns the running iteration's records again, except for those that are stored.</summary>
+    public void RewindIteration()
+    {
+        if (HasPosition && IterationStart is { } start && Offset.Max(start, Stored) < Delivered)
+            Rewind(Offset.Max(start, Stored));
+        IterationStart = null;
+    }
+
+    /// <summary>Moves within the same topic, so that the offset is never applied to a recreated one.</summary>
+    public void Rewind(Offset offset)
+    {
+        TopicId? topic = TopicId;
+        MoveTo(offset);
+        TopicId = topic;
+    }
+
+    /// <summary>A seek to an unprocessed record is a retry. Any other refers to the topic that exists now.</summary>
+    public void Seek(StartPosition position)
+    {
+        if (position.Offset is { } offset && offset >= Stored && offset < Delivered && !IsRecreationReported)
+            Rewind(offset);
+        else
+            Restart(position);
+    }
+
+    /// <summary>Forgets the offsets of a deleted topic, and reads its successor from the start.</summary>
+    public void StartOver()
+    {
+        Position = Delivered = Stored = Committed = Checkpoint = Unknown;
+        Restart(StartPosition.Earliest);
+    }
+
     /// <summary>Seeking forward does not mark unfinished records as processed.</summary>
     public void MoveTo(Offset offset, int epoch = NoEpoch)
     {
         Stored = Stored >= Delivered ? offset : Offset.Min(Stored, offset);
         Checkpoint = HasUncommitted ? Offset.Min(Checkpoint, offset) : offset;
         (Position, Delivered, PositionEpoch, HasPosition) = (offset, offset, epoch, true);
-        TopicId = null;
+        (TopicId, IsRecreationReported, Completed) = (null, false, []);
+
+        // Once reading has continued, a seek may concern a later record than the interrupted one.
+        if (Hold is { } hold && (!hold.IsPassed || offset < hold.FirstEnd || offset <= Stored))
+            Hold = null;
         DropBuffer();
     }
 

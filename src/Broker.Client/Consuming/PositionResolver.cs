@@ -74,17 +74,25 @@ internal sealed class PositionResolver(
     {
         Dictionary<TopicPartition, PartitionOffset> committed = group is null
             ? []
-            : await group.FetchAsync(requests.Select(request => request.Cursor.Partition), token).ConfigureAwait(false);
+            : await group.FetchStartsAsync([.. requests.Select(request => request.Cursor.Partition)], token)
+                .ConfigureAwait(false);
         return cursor =>
         {
             if (committed.TryGetValue(cursor.Partition, out PartitionOffset found))
             {
                 cursor.MoveTo(found.Offset, found.Epoch);
-                cursor.Committed = found.Offset;
+                (cursor.Committed, cursor.CommittedMetadata) = (found.Offset, found.Metadata);
+                cursor.TopicId = found.TopicId;
+                if (state.SkipsCompleted)
+                    cursor.Completed = CommitMetadata.Parse(found.Metadata, found.Offset).Completed;
             }
             else if (cursor.Checkpoint != PartitionCursor.Unknown)
             {
-                cursor.MoveTo(cursor.Checkpoint);
+                cursor.Rewind(cursor.Checkpoint);
+            }
+            else if (state.IsSubscribed && group?.Initial?.IsAddedLater(cursor.Partition) == true)
+            {
+                cursor.Restart(StartPosition.Earliest);
             }
             else if (settings.OffsetReset != OffsetResetPolicy.Error)
             {

@@ -42,7 +42,7 @@ internal sealed class RecordDeletion(ClientOptions options, ConnectionPool pool,
             }
 
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
-            await metadata.RefreshAsync(token).ConfigureAwait(false);
+            await metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class RecordReader<TKey, TValue>(
 {
     private readonly ISerde<TKey> _keys = PooledMemorySerde.ForOneConsumer(keys);
     private readonly ISerde<TValue> _values = PooledMemorySerde.ForOneConsumer(values);
-    private readonly List<PartitionCursor> _unstored = [];
+    private readonly List<PartitionCursor> _inIteration = [];
     private readonly string?[] _headerNames = new string?[16];
     private int _turn;
     private int _takenInTurn;
@@ -90,12 +90,32 @@ internal sealed class RecordReader<TKey, TValue>(
         foreach (TopicPartition partition in ends?.Keys ?? [])
             state.CursorOf(partition);
         foreach (PartitionCursor cursor in state.Cursors.Values)
+        {
             cursor.Limit = ends?.GetValueOrDefault(cursor.Partition) ?? PartitionCursor.NoLimit;
+            if (cursor.HasPosition)
+                cursor.Hold?.IsPassed = true;
+        }
+
+        if (settings.GroupId is { } group)
+            state.ReportHolds(group);
         _isReading = true;
     });
 
-    // The last records stay unstored: the loop body may have thrown.
-    private void End() => state.Update(() => _isReading = state.IsProcessing = state.IsWaiting = false);
+    // An iteration that is still open was interrupted: the loop body may have thrown.
+    private void End() => state.Update(() =>
+    {
+        foreach (PartitionCursor cursor in _inIteration)
+        {
+            if (settings.RedeliverInterrupted)
+                cursor.RewindIteration();
+            else if (settings is { AutoStoreOffsets: true, GroupId: not null } && cursor.IterationStart is not null)
+                cursor.HoldUnstored();
+            cursor.IterationStart = null;
+        }
+
+        _inIteration.Clear();
+        _isReading = state.IsProcessing = state.IsWaiting = false;
+    });
 
     /// <summary>If no record is ready, <paramref name="changed"/> is what to wait for, or null at the end.</summary>
     private int Poll(
@@ -114,7 +134,7 @@ internal sealed class RecordReader<TKey, TValue>(
                 ExceptionDispatchInfo.Throw(error);
             }
 
-            int count = state.IsRebalancing ? 0 : Fill(into);
+            int count = state.IsRebalancing ? 0 : Fill(into[..Math.Min(into.Length, state.BatchLimit)]);
             (state.IsProcessing, state.IsWaiting) = (count > 0, count == 0);
             if (count == 0 && !(isBounded && state.Cursors.Values.All(c => c.HasPosition && c.Position >= c.Limit)))
                 changed = state.Changed;
@@ -124,9 +144,14 @@ internal sealed class RecordReader<TKey, TValue>(
 
     private void FinishProcessing()
     {
-        foreach (PartitionCursor cursor in _unstored)
-            cursor.Stored = cursor.Delivered;
-        _unstored.Clear();
+        foreach (PartitionCursor cursor in _inIteration)
+        {
+            if (settings.AutoStoreOffsets && cursor.Hold is null)
+                cursor.Stored = cursor.Delivered;
+            cursor.IterationStart = null;
+        }
+
+        _inIteration.Clear();
         (_keys as PooledMemorySerde)?.Reset();
         (_values as PooledMemorySerde)?.Reset();
         if (state.IsProcessing && state.IsRebalancing)
@@ -143,10 +168,14 @@ internal sealed class RecordReader<TKey, TValue>(
             _turn = _turn < state.Cursors.Count ? _turn : 0;
             PartitionCursor cursor = state.Cursors.GetAt(_turn).Value;
             int taken = Take(cursor, into[count..]);
+            if (taken > 0)
+            {
+                cursor.IterationStart = into[count].Offset;
+                _inIteration.Add(cursor);
+            }
+
             count += taken;
             _takenInTurn += taken;
-            if (taken > 0 && settings.AutoStoreOffsets)
-                _unstored.Add(cursor);
 
             // An error gets the next read to itself, after the records before it.
             Exception? error = cursor.Undecodable ?? (cursor.Buffered.Count == 0 ? cursor.Error : null);
@@ -184,6 +213,10 @@ internal sealed class RecordReader<TKey, TValue>(
                 {
                     (cursor.Position, cursor.PositionEpoch) = (cursor.Limit, PartitionCursor.NoEpoch);
                     cursor.DropBuffer();
+                }
+                else if (cursor.Completed.Length > 0 && Array.BinarySearch(cursor.Completed, record.Offset.Value) >= 0)
+                {
+                    (cursor.Position, cursor.PositionEpoch) = (record.Offset + 1, fetched.Epoch);
                 }
                 else if (TryDecode(cursor, record, ref into[count]))
                 {

@@ -6,7 +6,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Disks;
 
 /// <summary>Asks brokers how much of their disks their replicas take, by DescribeLogDirs. Any thread.</summary>
-public sealed class DiskClient
+public sealed class DiskClient : IDiskClient
 {
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;

@@ -9,7 +9,7 @@ namespace Broker.Client.Features;
 /// Describes and raises the cluster's feature level, which says what its brokers may write while some of them are of an
 /// older version (KIP-584). Any thread.
 /// </summary>
-public sealed class FeatureClient
+public sealed class FeatureClient : IFeatureClient
 {
     private const string Feature = "broker.version";
     private const sbyte UpOnly = 1;

@@ -9,7 +9,7 @@ namespace Broker.Client.Groups;
 /// Lists, describes, deletes and resets groups of consumers, without being a member of any. A group's coordinator that
 /// moves or loads is waited for, 15 s at most. Any thread.
 /// </summary>
-public sealed class GroupClient
+public sealed class GroupClient : IGroupClient
 {
     private const string NothingIsKnown = "Dead";
 
@@ -54,16 +54,27 @@ public sealed class GroupClient
             .AskAsync(group, question, response => response.Groups.Single().ErrorCode, token)
             .ConfigureAwait(false);
         DescribeGroupsResponse.DescribedGroup told = answer.OrThrow(failed).Groups.Single();
-        if (told.GroupState == NothingIsKnown)
+        (string state, string type, string protocol) = (told.GroupState, told.ProtocolType, told.ProtocolData);
+        IEnumerable<MemberDescription> found = told.Members.Select(member => Describe(member, told.ProtocolType));
+        if (state == NothingIsKnown)
         {
-            throw new RequestException(
-                ErrorCode.GroupIdNotFound, failed, "the group does not exist: it has no members or committed offsets");
+            // Apache Kafka's DescribeGroups covers only classic groups.
+            try
+            {
+                ConsumerGroupDescription other = await DescribeConsumerGroupAsync(group, token).ConfigureAwait(false);
+                (state, type, protocol) = (other.State, Assignments.ProtocolType, other.Assignor);
+                found = other.Members.Select(member => member.Member);
+            }
+            catch (RequestException e) when (e.Code is ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion)
+            {
+                const string cause = "the group does not exist: it has no members or committed offsets";
+                throw new RequestException(ErrorCode.GroupIdNotFound, failed, cause);
+            }
         }
 
         MemberDescription[] members =
         [
-            .. told.Members
-                .Select(member => Describe(member, told.ProtocolType))
+            .. found
                 .OrderBy(member => member.ClientId, StringComparer.Ordinal)
                 .ThenBy(member => member.Id, StringComparer.Ordinal),
         ];
@@ -75,8 +86,7 @@ public sealed class GroupClient
         TopicPartition[] lagging = [.. progress.Where(one => one.Lag > 0).Select(one => one.Partition)];
         progress = Progress.WithExpired(
             progress, await _bounds.FindAsync(lagging, StartPosition.Earliest, token).ConfigureAwait(false));
-        return new GroupDescription(
-            group, told.GroupState, told.ProtocolType, told.ProtocolData, answer.Coordinator, members, progress);
+        return new GroupDescription(group, state, type, protocol, answer.Coordinator, members, progress);
     }
 
     /// <summary>Deletes a group that has no members, with its offsets; returns when that is committed.</summary>

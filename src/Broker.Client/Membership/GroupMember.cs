@@ -37,7 +37,7 @@ internal sealed class GroupMember(
 
     public string GroupId => offsets.GroupId;
 
-    public Subscription Subscription { get; } = new(options, settings, metadata);
+    public Subscription Subscription { get; } = new(options, settings, metadata, offsets.Initial);
 
     public TopicPartition[] Owned => state.Partitions();
 
@@ -203,6 +203,7 @@ internal sealed class GroupMember(
 
         // If this fails, the session timeout removes the member.
         using CancellationTokenSource timeout = new(LeaveTimeout, options.Clock);
+        using CancellationTokenRegistration abort = state.CloseDeadline.Token.Register(timeout.Cancel);
         await protocol.LeaveAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

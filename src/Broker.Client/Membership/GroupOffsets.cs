@@ -25,11 +25,15 @@ internal sealed class GroupOffsets(
     private readonly SemaphoreSlim _committing = new(1, 1);
     private readonly ILogger _log = options.CreateLogger();
     private volatile Generation? _generation;
+    private volatile bool _omitsMetadata;
 
     public string GroupId => settings.GroupId!;
 
     /// <summary>Null while the consumer is not a member.</summary>
     public Generation? Generation { get => _generation; set => _generation = value; }
+
+    /// <summary>Null unless the reset policy needs it.</summary>
+    public InitialPartitions? Initial { get; } = settings.OffsetReset == OffsetResetPolicy.Latest ? new() : null;
 
     public async Task RunAsync(CancellationToken token)
     {
@@ -59,6 +63,7 @@ internal sealed class GroupOffsets(
     public async Task FinalCommitAsync()
     {
         using CancellationTokenSource timeout = new(FinalCommitTimeout, options.Clock);
+        using CancellationTokenRegistration abort = state.CloseDeadline.Token.Register(timeout.Cancel);
         await AutoCommitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (timeout.IsCancellationRequested)
             _log.GroupStepFailed(GroupId, "final commit", "the coordinator is unavailable");
@@ -71,7 +76,10 @@ internal sealed class GroupOffsets(
         long started = options.Clock.GetTimestamp();
         try
         {
-            PartitionOffset[] committed = await AsMemberAsync(Select, SendAsync, token).ConfigureAwait(false);
+            lock (state.Lock)
+                state.ReportHolds(GroupId);
+            bool byId = _coordinator.VersionOf(ApiKey.OffsetCommit) >= OffsetRequests.CommitById;
+            PartitionOffset[] committed = await AsMemberAsync(Select, SendAsync, byId, token).ConfigureAwait(false);
             MarkCommitted(committed);
             if (committed.Length > 0)
                 ClientMetrics.Committed(GroupId, options.Clock.GetElapsedTime(started), null);
@@ -102,11 +110,26 @@ internal sealed class GroupOffsets(
     /// <summary>Adds the positions to the open transaction, and returns them.</summary>
     public Task<PartitionOffset[]> AddToTransactionAsync(TransactionProtocol transaction, CancellationToken token)
     {
-        return AsMemberAsync(Select, SendAsync, token);
+        return AsMemberAsync(Select, SendAsync, byId: false, token);
 
-        PartitionOffset[] Select() => state.LostUncommitted
-            ? throw Failure(ErrorCode.RebalanceInProgress, "a partition was revoked before its records were committed")
-            : Changed(cursor => cursor.Position);
+        PartitionOffset[] Select()
+        {
+            if (state.LostUncommitted)
+            {
+                throw Failure(
+                    ErrorCode.RebalanceInProgress, "a partition was revoked before its records were committed");
+            }
+
+            // Committing only up to the hold would repeat this transaction's output. The abort rewinds instead.
+            if (state.IsProcessing && state.Cursors.Values.FirstOrDefault(each => each.Hold is not null) is { } held)
+            {
+                throw Failure(
+                    ErrorCode.TransactionAbortable,
+                    $"an earlier loop did not complete {held.Partition} offset {held.Stored}, which is read again");
+            }
+
+            return Changed(cursor => cursor.Position);
+        }
 
         async Task<ErrorCode> SendAsync(Generation member, PartitionOffset[] selected)
         {
@@ -119,14 +142,18 @@ internal sealed class GroupOffsets(
         }
     }
 
-    public void MarkCommitted(PartitionOffset[] offsets)
+    public void MarkCommitted(PartitionOffset[] offsets, bool store = false)
     {
         lock (state.Lock)
         {
             foreach (PartitionOffset each in offsets)
             {
-                if (each.Cursor is { } cursor)
-                    (cursor.Committed, cursor.Checkpoint) = (each.Offset, Offset.Min(each.Offset, cursor.Position));
+                if (each.Cursor is not { } cursor || IsOfDeletedTopic(each))
+                    continue;
+                (cursor.Committed, cursor.Checkpoint) = (each.Offset, Offset.Min(each.Offset, cursor.Position));
+                cursor.CommittedMetadata = each.Metadata;
+                if (store)
+                    cursor.Store(each.Offset);
             }
         }
     }
@@ -137,16 +164,35 @@ internal sealed class GroupOffsets(
         state.LostUncommitted = false;
         foreach (PartitionCursor cursor in state.Cursors.Values.Where(cursor => cursor.HasUncommitted))
         {
-            cursor.MoveTo(cursor.Checkpoint);
+            cursor.Rewind(cursor.Checkpoint);
             if (isInDoubt)
                 cursor.Restart(null);
         }
     });
 
-    public async Task<Dictionary<TopicPartition, PartitionOffset>> FetchAsync(
-        IEnumerable<TopicPartition> partitions, CancellationToken token)
+    /// <summary>Fetches newly assigned partitions' offsets and topic ids, and updates <see cref="Initial"/>.</summary>
+    public async Task<Dictionary<TopicPartition, PartitionOffset>> FetchStartsAsync(
+        TopicPartition[] partitions, CancellationToken token)
     {
-        OffsetFetchRequest request = OffsetRequests.Fetch(GroupId, partitions);
+        string[] topics = [.. partitions.Select(partition => partition.Topic).Distinct()];
+        ClusterSnapshot cluster = await metadata.RefreshAsync(topics, token).ConfigureAwait(false);
+        if (Initial is not null)
+        {
+            IEnumerable<TopicPartition> all =
+                from topic in topics.Where(cluster.Topics.ContainsKey)
+                from index in Enumerable.Range(0, cluster.Topics[topic].Leaders.Length)
+                select new TopicPartition(topic, index);
+            Initial.Learn((await FetchAsync(all, requireStable: false, token).ConfigureAwait(false)).Values);
+        }
+
+        return (await FetchAsync(partitions, requireStable: true, token).ConfigureAwait(false))
+            .ToDictionary(each => each.Key, each => each.Value with { TopicId = cluster.IdOf(each.Key.Topic) });
+    }
+
+    public async Task<Dictionary<TopicPartition, PartitionOffset>> FetchAsync(
+        IEnumerable<TopicPartition> partitions, bool requireStable, CancellationToken token)
+    {
+        OffsetFetchRequest request = OffsetRequests.Fetch(GroupId, partitions, requireStable);
         var response = await _coordinator.CallAsync(request, OffsetRequests.ErrorOf, default, token)
             .ConfigureAwait(false);
         AdminClient.ThrowIfFailed(OffsetRequests.ErrorOf(response), $"group '{GroupId}': offset fetch failed", null);
@@ -157,28 +203,54 @@ internal sealed class GroupOffsets(
 
     /// <summary>
     /// Retries while a rebalance changes the generation. Each attempt selects the offsets and reads the generation
-    /// under one lock, so a revoked partition is never committed in a later generation.
+    /// under one lock, so a revoked partition is never committed in a later generation. Offsets of a topic that was
+    /// created again are left out. Where the coordinator gets no topic id to check, fresh metadata decides that.
     /// </summary>
     private async Task<PartitionOffset[]> AsMemberAsync(
         Func<PartitionOffset[]> select,
         Func<Generation, PartitionOffset[], Task<ErrorCode>> send,
+        bool byId,
         CancellationToken token)
     {
         Backoff backoff = new(options);
         long deadline = Deadlines.After(options, options.OperationTimeout);
+        bool isRefreshed = false;
         while (true)
         {
             Generation? member;
             PartitionOffset[] offsets;
             lock (state.Lock)
                 (member, offsets) = (state.IsSubscribed ? Generation : NoMember, select());
+            offsets = [.. offsets.Where(each => !IsOfDeletedTopic(each))];
             if (offsets.Length == 0)
                 return offsets;
+            if (!isRefreshed && (!byId || offsets.Any(each => each.Cursor?.TopicId is null)))
+            {
+                await RefreshTopicsAsync(offsets, token).ConfigureAwait(false);
+                isRefreshed = true;
+                continue;
+            }
 
             ErrorCode code = member is null ? ErrorCode.UnknownMemberId : await send(member, offsets)
                 .ConfigureAwait(false);
             if (code == ErrorCode.None)
                 return offsets;
+            if (code is ErrorCode.OffsetMetadataTooLarge or ErrorCode.InvalidCommitOffsetSize
+                && offsets.Any(each => each.Metadata.Length > 0))
+            {
+                _log.GroupStepFailed(GroupId, "committing with metadata", ErrorText.MessageFor(code));
+                _omitsMetadata = true;
+                continue;
+            }
+
+            if (code == ErrorCode.UnknownTopicId)
+            {
+                await RefreshTopicsAsync(offsets, token).ConfigureAwait(false);
+                if (offsets.Any(IsOfDeletedTopic))
+                    continue;
+                code = ErrorCode.UnknownTopicOrPartition;
+            }
+
             if (code == ErrorCode.UnknownMemberId)
             {
                 throw Failure(code, member == NoMember
@@ -196,11 +268,28 @@ internal sealed class GroupOffsets(
         }
     }
 
+    private async Task RefreshTopicsAsync(PartitionOffset[] offsets, CancellationToken token)
+    {
+        try
+        {
+            await metadata.RefreshAsync(offsets.Select(each => each.Partition.Topic), token).ConfigureAwait(false);
+        }
+        catch (UnreachableException)
+        {
+            // The commit retries through the outage, or reports it.
+        }
+    }
+
+    private bool IsOfDeletedTopic(PartitionOffset offset) =>
+        offset.TopicId is { } id && metadata.Current.IdOf(offset.Partition.Topic) is { } current && id != current;
+
     private PartitionOffset[] Changed(Func<PartitionCursor, Offset> offsetOf) =>
     [
         .. from cursor in state.Cursors.Values
-           where (cursor.HasPosition || cursor.HasUncommitted) && offsetOf(cursor) != cursor.Committed
-           select Owned(cursor.Partition, offsetOf(cursor)),
+           where cursor.HasPosition || cursor.HasUncommitted
+           let next = Owned(cursor.Partition, offsetOf(cursor))
+           where next.Offset != cursor.Committed || (next.Metadata != "" && next.Metadata != cursor.CommittedMetadata)
+           select next,
     ];
 
     private PartitionOffset Owned(TopicPartition partition, Offset offset)
@@ -208,7 +297,12 @@ internal sealed class GroupOffsets(
         if (!state.Cursors.TryGetValue(partition, out PartitionCursor? cursor) && state.IsSubscribed)
             throw Failure(ErrorCode.RebalanceInProgress, $"{partition} is not assigned to this member");
         int epoch = cursor is not null && cursor.Position == offset ? cursor.PositionEpoch : PartitionCursor.NoEpoch;
-        return new PartitionOffset(partition, offset, epoch, cursor);
+        CommitMetadata details = new(Initial?.CountOf(partition.Topic), cursor?.Completed ?? []);
+        return new PartitionOffset(partition, offset, epoch, cursor)
+        {
+            TopicId = cursor?.TopicId ?? metadata.Current.IdOf(partition.Topic),
+            Metadata = _omitsMetadata ? "" : details.Format(offset),
+        };
     }
 
     private RequestException Failure(ErrorCode code, string? cause) =>
@@ -220,4 +314,10 @@ internal sealed record Generation(string MemberId, int Epoch, string? InstanceId
 
 /// <summary>An offset to read next, with the leader epoch of the offset before it.</summary>
 internal readonly record struct PartitionOffset(
-    TopicPartition Partition, Offset Offset, int Epoch, PartitionCursor? Cursor = null);
+    TopicPartition Partition, Offset Offset, int Epoch, PartitionCursor? Cursor = null)
+{
+    /// <summary>The topic that the offset belongs to, if known.</summary>
+    public TopicId? TopicId { get; init; }
+
+    public string Metadata { get; init; } = "";
+}

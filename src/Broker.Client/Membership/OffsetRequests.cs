@@ -8,19 +8,23 @@ namespace Broker.Client.Membership;
 /// <summary>Builds the requests that commit and fetch offsets, and reads their responses.</summary>
 internal static class OffsetRequests
 {
+    /// <summary>The first OffsetCommit version that identifies topics by id.</summary>
+    public const short CommitById = 10;
+
     public static OffsetCommitRequest Commit(string group, Generation member, PartitionOffset[] offsets)
     {
         OffsetCommitRequest request = new() { GroupId = group };
         (request.MemberId, request.GenerationId, request.GroupInstanceId) = member;
-        foreach (var byTopic in offsets.GroupBy(each => each.Partition.Topic))
+        foreach (var byTopic in offsets.GroupBy(each => (each.Partition.Topic, each.TopicId)))
         {
             var topic = request.Topics.Add();
-            topic.Name = byTopic.Key;
+            (topic.Name, topic.TopicId) = (byTopic.Key.Topic, byTopic.Key.TopicId.GetValueOrDefault());
             foreach (PartitionOffset each in byTopic)
             {
                 var partition = topic.Partitions.Add();
                 partition.PartitionIndex = each.Partition.Partition;
                 (partition.CommittedOffset, partition.CommittedLeaderEpoch) = (each.Offset.Value, each.Epoch);
+                partition.CommittedMetadata = each.Metadata;
             }
         }
 
@@ -39,13 +43,14 @@ internal static class OffsetRequests
                 var partition = topic.Partitions.Add();
                 partition.PartitionIndex = each.Partition.Partition;
                 (partition.CommittedOffset, partition.CommittedLeaderEpoch) = (each.Offset.Value, each.Epoch);
+                partition.CommittedMetadata = each.Metadata;
             }
         }
     }
 
-    public static OffsetFetchRequest Fetch(string group, IEnumerable<TopicPartition> partitions)
+    public static OffsetFetchRequest Fetch(string group, IEnumerable<TopicPartition> partitions, bool requireStable)
     {
-        OffsetFetchRequest request = new() { RequireStable = true };
+        OffsetFetchRequest request = new() { RequireStable = requireStable };
         var entry = request.Groups.Add();
         entry.GroupId = group;
         foreach (var byTopic in partitions.GroupBy(each => each.Topic, each => each.Partition))
@@ -63,7 +68,10 @@ internal static class OffsetRequests
         from each in topic.Partitions
         where each.CommittedOffset >= 0
         select new PartitionOffset(
-            new(topic.Name, each.PartitionIndex), new Offset(each.CommittedOffset), each.CommittedLeaderEpoch);
+            new(topic.Name, each.PartitionIndex), new Offset(each.CommittedOffset), each.CommittedLeaderEpoch)
+        {
+            Metadata = each.Metadata ?? "",
+        };
 
     public static ErrorCode ErrorOf(OffsetCommitResponse response) => CoordinatorChannel.FirstError(
         response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode));

@@ -11,7 +11,8 @@ namespace Broker.Client.Membership;
 /// The topics that a member subscribes to, and their metadata. Patterns are matched here, so that they have .NET syntax
 /// in both protocols. Used by the member's loop; only <see cref="Filter"/> is set from other threads.
 /// </summary>
-internal sealed class Subscription(ClientOptions options, ConsumerOptions settings, MetadataCache metadata)
+internal sealed class Subscription(
+    ClientOptions options, ConsumerOptions settings, MetadataCache metadata, InitialPartitions? initial = null)
 {
     private readonly ILogger _log = options.CreateLogger();
     private readonly HashSet<string> _reportedMissing = [];
@@ -50,6 +51,7 @@ internal sealed class Subscription(ClientOptions options, ConsumerOptions settin
                     _log.WaitingForTopic(topic, ErrorText.MessageFor(code));
             }
 
+            initial?.Observe(Topics, cluster, isNewSubscription: filter != _resolved);
             _resolved = filter;
             _nextRefresh = missing.Length > 0 ? 0 : Deadlines.After(options, settings.SubscriptionRefreshInterval);
         }

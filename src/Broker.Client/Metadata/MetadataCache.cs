@@ -30,7 +30,7 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
             return current;
         }
 
-        return await RefreshAsync([topic], token).ConfigureAwait(false);
+        return await ThroughOutageAsync(each => RefreshAsync([topic], each), null, token).ConfigureAwait(false);
     }
 
     /// <summary>Refreshes the metadata, which includes these topics from now on.</summary>
@@ -59,7 +59,7 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
         {
             if (_refreshing is null || _refreshing.IsCompleted)
             {
-                _refreshing = AskAsync([.. _topics]);
+                _refreshing = AskAsync([.. _topics]).Observed();
             }
 
             refreshing = _refreshing;
@@ -136,6 +136,31 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     /// <exception cref="UnreachableException">No broker answered.</exception>
     public Task<TResponse> AskAnyAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
         where TResponse : class, IResponse, new() => _anyBroker.AskAsync(Addresses(), request, token);
+
+    /// <summary>
+    /// Repeats a step while no broker is reachable, until the deadline or for the operation timeout. A client that has
+    /// never reached its cluster fails at once, because its addresses are more likely wrong.
+    /// </summary>
+    public async Task<T> ThroughOutageAsync<T>(
+        Func<CancellationToken, Task<T>> step, long? deadline, CancellationToken token)
+    {
+        Backoff backoff = new(options);
+        long end = deadline ?? Deadlines.After(options, options.OperationTimeout);
+        while (true)
+        {
+            try
+            {
+                return await step(token).ConfigureAwait(false);
+            }
+            catch (UnreachableException) when (Current.Brokers.Count > 0 && !Deadlines.HasPassed(options, end))
+            {
+                await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
+            }
+        }
+    }
+
+    public Task<ClusterSnapshot> RefreshThroughOutageAsync(long? deadline, CancellationToken token) =>
+        ThroughOutageAsync(RefreshAsync, deadline, token);
 
     // Shared by all that ask meanwhile, so it is not bound to the token of the one that came first.
     private async Task<ClusterSnapshot> AskAsync(string[] topics) => Adopt(

@@ -9,7 +9,7 @@ namespace Broker.Client.Moving;
 /// Marks brokers as ones that are to leave: they get no new replicas, and no leadership that another replica can have.
 /// What they have stays until it is moved. Any thread.
 /// </summary>
-public sealed class DrainMarks
+public sealed class DrainMarks : IDrainMarks
 {
     private const sbyte BrokerResource = 4;
     private const sbyte Set = 0;

@@ -14,12 +14,16 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     private readonly ILogger _log = options.CreateLogger();
     private readonly SemaphoreSlim _changed = new(0);
     private readonly long _linger = Deadlines.Ticks(options, settings.Linger);
+    private readonly CancellationTokenSource _aborted = new();
     private int _flushing;
     private Exception? _postError;
     private Exception? _rejection;
 
     /// <summary>While set, batches fail with this instead of being sent, as in a transaction that failed.</summary>
     public Exception? Rejection => Volatile.Read(ref _rejection);
+
+    /// <summary>Ends the requests in flight after <see cref="Abort"/>.</summary>
+    public CancellationToken Aborted => _aborted.Token;
 
     public ProducerBatch Append(TopicPartition partition, in OutgoingRecord record, int size)
     {
@@ -73,6 +77,35 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     {
         Interlocked.CompareExchange(ref _rejection, cause, null);
         Wake();
+    }
+
+    /// <summary>Fails all batches for good, including those in flight.</summary>
+    public void Abort(RequestException cause)
+    {
+        Reject(cause);
+        lock (_lock)
+        {
+            // A request that is stuck in a socket write fails too late for disposal to report it.
+            if (_queues.Values.FirstOrDefault(queue => queue.InFlight is { HasPostedRecords: true }) is { } sending)
+                RecordFailure(cause.ForWrite(sending.Partition, mayBeWritten: true), isPosted: true);
+        }
+
+        Blocked(cause, isFinal: true);
+        _aborted.Cancel();
+    }
+
+    /// <summary>One entry for each partition that has records.</summary>
+    public (string Topic, int Count)[] CountRecords()
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. from queue in _queues.Values
+                   where !queue.IsEmpty
+                   select (queue.Partition.Topic, queue.Batches.Sum(batch => batch.RecordCount)),
+            ];
+        }
     }
 
     public void ClearRejection() => Volatile.Write(ref _rejection, null);
@@ -264,6 +297,8 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                 ? ErrorText.MessageFor(code)
                 : queue.LastError?.Message ?? (snapshot.AddressOfLeader(queue.Partition) is null
                     ? "the partition has no leader"
+                    : settings.Linger >= settings.DeliveryTimeout
+                    ? $"Linger is {settings.Linger}; set it below DeliveryTimeout, as hh:mm:ss"
                     : "earlier requests have not completed");
             string what = $"not acknowledged within {settings.DeliveryTimeout.TotalSeconds:0.#} s";
             Fail(queue, batch, new RequestException(ErrorCode.RequestTimedOut, what, cause, queue.LastError));

@@ -85,7 +85,7 @@ internal sealed class BatchSender(
             }
             else
             {
-                await metadata.RefreshAsync(token).ConfigureAwait(false);
+                await RefreshAsync(token).ConfigureAwait(false);
             }
         }
         catch (Exception e)
@@ -97,6 +97,21 @@ internal sealed class BatchSender(
         await Task.Delay(pause, options.Clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _isPreparing = false;
         queues.Wake();
+    }
+
+    /// <summary>A topic that was deleted under waiting batches is auto-created, as for a first send.</summary>
+    private async Task RefreshAsync(CancellationToken token)
+    {
+        ClusterSnapshot snapshot = await metadata.RefreshAsync(token).ConfigureAwait(false);
+        foreach (string topic in queues.CountRecords().Select(each => each.Topic).Distinct())
+        {
+            // A refusal must not fail other topics. This one's batches expire with the cause.
+            if (snapshot.Errors.GetValueOrDefault(topic) == ErrorCode.UnknownTopicOrPartition)
+            {
+                await ((Task)metadata.RefreshForWriterAsync(topic, token))
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
     }
 
     private void Send(HostAndPort address, List<PartitionQueue> batches)
@@ -137,12 +152,12 @@ internal sealed class BatchSender(
                         sent = true;
                         return await SendAsync(connection, request, token).ConfigureAwait(false);
                     },
-                    CancellationToken.None)
+                    queues.Aborted)
                 .ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            HandleLost(batches, e, sent);
+            HandleLost(batches, queues.Aborted.IsCancellationRequested ? queues.Rejection ?? e : e, sent);
             if (e is UnreachableException)
             {
                 await RefreshQuietlyAsync().ConfigureAwait(false);

@@ -4,14 +4,12 @@ namespace Broker.Client.Producing;
 
 /// <summary>
 /// Places records as Java clients do: a key by its hash; records without a key stay on one partition until a batch is
-/// full and then go on to the next (KIP-480), which makes few large batches instead of many small ones.
+/// full or acknowledged and then go on to the next (KIP-480). Guarded by the caller's lock.
 /// </summary>
 internal sealed class Partitioner(ProducerOptions settings)
 {
-    private readonly uint _first = (uint)Random.Shared.Next();
-
-    // Bytes without a key, by topic. Guarded by the caller's lock.
-    private readonly Dictionary<string, long> _unkeyed = [];
+    private readonly Dictionary<string, Turn> _unkeyed = [];
+    private Turn? _chosen;
 
     public int Choose(in OutgoingRecord record, int partitions, int size)
     {
@@ -27,8 +25,25 @@ internal sealed class Partitioner(ProducerOptions settings)
             return (int)((isCrc ? Crc32.Hash(key.Span) : Murmur2.Hash(key.Span) & int.MaxValue) % (uint)partitions);
         }
 
-        ref long bytes = ref CollectionsMarshal.GetValueRefOrAddDefault(_unkeyed, record.Topic, out _);
-        bytes += Math.Min(size, settings.BatchBytes);
-        return (int)((_first + (bytes / settings.BatchBytes)) % partitions);
+        Turn turn = _chosen = CollectionsMarshal.GetValueRefOrAddDefault(_unkeyed, record.Topic, out _) ??= new();
+        if (turn.Bytes + size > settings.BatchBytes || turn.FirstBatch is { IsCompleted: true })
+            (turn.Number, turn.Bytes, turn.FirstBatch) = (turn.Number + 1, 0, null);
+        turn.Bytes += size;
+        return (int)(turn.Number % partitions);
+    }
+
+    /// <summary>Reports the batch that received the last record.</summary>
+    public void Appended(ProducerBatch batch)
+    {
+        _chosen?.FirstBatch ??= batch.Done;
+        _chosen = null;
+    }
+
+    /// <summary>The records without a key that a topic's current partition has received.</summary>
+    private sealed class Turn
+    {
+        public long Number { get; set; } = Random.Shared.Next();
+        public long Bytes { get; set; }
+        public Task? FirstBatch { get; set; }
     }
 }

@@ -39,7 +39,7 @@ internal sealed class RecordAdmission(
         Task admitted;
         lock (_lock)
             admitted = Task.WhenAll(_waiting.Values.SelectMany(line => line).Select(each => each.Admitted.Task));
-        await admitted.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await admitted.Observed().WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         token.ThrowIfCancellationRequested();
         await queues.FlushAsync(token).ConfigureAwait(false);
     }
@@ -59,6 +59,30 @@ internal sealed class RecordAdmission(
     {
         lock (_lock)
             return !Interlocked.Exchange(ref _isClosed, true);
+    }
+
+    /// <summary>The number of records without a result, by topic.</summary>
+    public KeyValuePair<string, int>[] CountUnacknowledged()
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. _waiting
+                    .Select(line => (Topic: line.Key, Count: line.Value.Count(each => !each.Admitted.Task.IsCompleted)))
+                    .Concat(queues.CountRecords())
+                    .Where(each => each.Count > 0)
+                    .AggregateBy(each => each.Topic, 0, (sum, each) => sum + each.Count),
+            ];
+        }
+    }
+
+    /// <summary>Fails every record that has no result yet.</summary>
+    public void Abort(RequestException cause)
+    {
+        lock (_lock)
+            _waiting.Values.SelectMany(line => line).ToList().ForEach(waiting => Fail(waiting, cause));
+        queues.Abort(cause);
     }
 
     /// <summary>The record's batch; or null, and a task for it if the record must wait or has failed.</summary>
@@ -112,10 +136,12 @@ internal sealed class RecordAdmission(
         try
         {
             int partition = record.Partition ?? _partitioner.Choose(record, partitions, reserved);
-            return (uint)partition < (uint)partitions
+            ProducerBatch batch = (uint)partition < (uint)partitions
                 ? queues.Append(new TopicPartition(record.Topic, partition), record, reserved)
                 : throw new ArgumentOutOfRangeException(
                     nameof(record), partition, $"topic '{record.Topic}' has {partitions} partitions");
+            _partitioner.Appended(batch);
+            return batch;
         }
         catch
         {
@@ -159,7 +185,7 @@ internal sealed class RecordAdmission(
                         next.Admitted.SetResult(Append(next.Record, partitions, next.Size));
                 }
             }
-            catch (RequestException e)
+            catch (Exception e) when (e is RequestException or UnreachableException)
             {
                 // The topic can't be written: every waiting record has the same result.
                 lock (_lock)
@@ -208,6 +234,7 @@ internal sealed class RecordAdmission(
         {
             (ErrorCode code, string cause) =
                 (ErrorCode.UnknownTopicOrPartition, "the topic does not exist; create it first");
+            UnreachableException? unreachable = null;
             try
             {
                 ClusterSnapshot snapshot = await metadata.RefreshForWriterAsync(topic, waiting.Token)
@@ -215,14 +242,14 @@ internal sealed class RecordAdmission(
                 if (snapshot.Topics.TryGetValue(topic, out TopicSnapshot? known) && known.Leaders.Length > 0)
                     return known.Leaders.Length;
             }
-            catch (UnreachableException e)
+            catch (UnreachableException e) when (!settings.FailFastIfUnreachable)
             {
-                (code, cause) = (ErrorCode.RequestTimedOut, e.Message);
+                (code, cause, unreachable) = (ErrorCode.RequestTimedOut, e.Message, e);
             }
 
             TimeSpan waited = options.Clock.GetElapsedTime(waiting.Since);
             if (waited >= options.OperationTimeout || waited >= settings.DeliveryTimeout)
-                throw new RequestException(code, $"topic '{topic}' can't be written", cause);
+                throw new RequestException(code, $"topic '{topic}' can't be written", cause, unreachable);
             if (attempt == 8)
                 _log.WaitingForTopic(topic, cause);
             await Task.Delay(backoff.Next(), options.Clock, waiting.Token).ConfigureAwait(false);

@@ -6,7 +6,7 @@ namespace Broker.Client;
 /// A member of a share group (KIP-932). Thread-safe: any number of loops may read at once, and each delivery goes to
 /// one of them. Disposal ends the loops, sends pending acknowledgements, releases all other records and leaves.
 /// </summary>
-public interface IQueueConsumer<TKey, TValue> : IAsyncDisposable
+public interface IQueueConsumer<TKey, TValue> : IAsyncDisposable, IDisposable
 {
     /// <summary>A snapshot of the assigned partitions. Other members may have the same ones.</summary>
     IReadOnlyList<TopicPartition> Assignment { get; }
@@ -36,4 +36,7 @@ public interface IQueueConsumer<TKey, TValue> : IAsyncDisposable
     /// <summary>Waits for the outcome of every earlier accept, release and reject.</summary>
     /// <returns>How many of them were not confirmed since the last flush.</returns>
     Task<long> FlushAsync(CancellationToken token = default);
+
+    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    void IDisposable.Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

@@ -7,8 +7,8 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Queues;
 
-/// <summary>Administers queues and share groups. A refusal throws <see cref="RequestException"/>. Thread-safe.</summary>
-public sealed class QueueClient
+/// <summary>Manages queues and share groups. A refusal throws <see cref="RequestException"/>. Thread-safe.</summary>
+public sealed class QueueClient : IQueueClient
 {
     private const string DeadLetterConfig = QueueLifecycle.DeadLetterConfig;
 

@@ -9,7 +9,7 @@ namespace Broker.Client.Replicas;
 /// Describes the Raft groups of partitions, replica by replica, for operators: by DescribeQuorum, with fields that only
 /// this cluster's brokers fill in. Any thread.
 /// </summary>
-public sealed class ReplicaClient
+public sealed class ReplicaClient : IReplicaClient
 {
     private const int PartitionsAtOnce = 500;
 

@@ -32,4 +32,25 @@ internal static partial class ClientLog
 
     [LoggerMessage(9, LogLevel.Warning, "Transaction {Step} failed: {Cause}")]
     public static partial void TransactionStepFailed(this ILogger log, string step, string cause);
+
+    [LoggerMessage(20, LogLevel.Warning, "Group '{Group}': commits of {Partition} are held at offset {Offset}, because "
+        + "a loop ended there by an exception or a break. To retry such records, use ConsumeAsync or "
+        + "RedeliverInterrupted. To accept them, call CommitAsync before the next loop")]
+    public static partial void CommitsHeld(this ILogger log, string group, TopicPartition partition, Offset offset);
+
+    [LoggerMessage(21, LogLevel.Warning, "{Partition}: attempt {Attempt} from offset {Offset} failed; retrying")]
+    public static partial void ProcessingRetrying(
+        this ILogger log, Exception error, TopicPartition partition, int attempt, Offset offset);
+
+    [LoggerMessage(22, LogLevel.Warning, "Topic '{Topic}': ReadOnlyMemory<byte>.Empty or a null array was sent as a "
+        + "null {Field}. A null value is a tombstone. Use ProducerRecord.Empty or ProducerRecord.Tombstone, or set "
+        + "ProducerOptions.EmptyMemoryIsNull")]
+    public static partial void AmbiguousEmptyMemory(this ILogger log, string topic, string field);
+
+    [LoggerMessage(23, LogLevel.Error, "The producer was closed with {Count} unacknowledged records: {Topics}")]
+    public static partial void ClosedWithUnsent(this ILogger log, int count, string topics);
+
+    [LoggerMessage(24, LogLevel.Warning, "{Option} is {Days} days. In configuration, a plain number means days; write "
+        + "durations as hh:mm:ss")]
+    public static partial void DurationInDays(this ILogger log, string option, int days);
 }

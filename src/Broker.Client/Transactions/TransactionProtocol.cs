@@ -24,6 +24,8 @@ internal sealed class TransactionProtocol(ClientOptions options, ProducerOptions
 
     public ProducerIdentity Identity => _identity;
 
+    public TimeSpan Timeout => settings.TransactionTimeout;
+
     public bool IsVersion2 { get; private set; }
 
     /// <summary>The highest protocol version to use, if the cluster supports it.</summary>

@@ -56,6 +56,9 @@ internal sealed class TransactionSession(
             ? control.Offsets
             : throw new ArgumentException("create the consumer with a GroupId and AutoCommit=false", nameof(consumer));
 
+    public static TimeSpan TimeoutOf(IBrokerTransaction transaction) =>
+        (transaction as Transaction)?.Timeout ?? ProducerOptions.Default.TransactionTimeout;
+
     public async ValueTask DisposeAsync()
     {
         if (_open is { } open)
@@ -99,7 +102,7 @@ internal sealed class TransactionSession(
                 : [];
             isEnding = true;
             await protocol.EndAsync(commit: true, () => isInDoubt = true, token).ConfigureAwait(false);
-            transaction.Offsets?.MarkCommitted(consumed);
+            transaction.Offsets?.MarkCommitted(consumed, store: true);
             (_open, transaction.IsCommitted) = (null, true);
         }
         catch (Exception e)
@@ -150,6 +153,8 @@ internal sealed class TransactionSession(
     private sealed class Transaction(TransactionSession session, GroupOffsets? offsets) : IBrokerTransaction
     {
         public GroupOffsets? Offsets => offsets;
+
+        public TimeSpan Timeout => session.Protocol.Timeout;
 
         public bool IsCommitted { get; set; }
 

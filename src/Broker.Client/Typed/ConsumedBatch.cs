@@ -26,6 +26,13 @@ public sealed class ConsumedBatch<TKey, TValue>(ArraySegment<ConsumedRecord<TKey
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
+    /// <summary>Each partition's first record at or after an index.</summary>
+    internal RecordPosition[] FirstPositions(int from = 0) =>
+    [
+        .. Records[from..].DistinctBy(record => record.Partition)
+            .Select(record => new RecordPosition(record.Partition, record.Offset)),
+    ];
+
     internal void Expire()
     {
         _isExpired = true;

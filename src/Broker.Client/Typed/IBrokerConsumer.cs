@@ -5,6 +5,7 @@ namespace Broker.Client;
 /// <summary>
 /// Reads records as a group member or from assigned partitions, in order within each partition. One loop reads at a
 /// time; a later loop continues after the last returned record. Disposal ends the loop, commits and leaves the group.
+/// Prefer <see cref="ConsumerCallbacks"/>, which retries a record whose processing fails.
 /// </summary>
 public interface IBrokerConsumer<TKey, TValue> : IConsumerControl
 {

@@ -4,7 +4,7 @@ namespace Broker.Client;
 /// Serializes and sends records. Thread-safe. Records are serialized before a call returns, and each partition stores
 /// them in call order, whether or not the calls are awaited. Disposal flushes, and aborts an open transaction.
 /// </summary>
-public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncDisposable
+public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncDisposable, IDisposable
 {
     /// <summary>Returns the record's position once it is acknowledged. A cancelled send may still be written.</summary>
     /// <exception cref="RequestException">See <see cref="RequestException.MayHaveBeenWritten"/>.</exception>
@@ -34,4 +34,7 @@ public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncD
     /// <summary>A view for other types, sharing this producer's buffer and transactions. Needs no disposal.</summary>
     IBrokerProducer<TOtherKey, TOtherValue> As<TOtherKey, TOtherValue>(
         ISerde<TOtherKey>? keys = null, ISerde<TOtherValue>? values = null);
+
+    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    void IDisposable.Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

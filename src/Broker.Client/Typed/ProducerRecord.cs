@@ -10,4 +10,7 @@ public readonly record struct ProducerRecord<TKey, TValue>(string Topic, TKey? K
 
     /// <summary>Null is the time of the call.</summary>
     public DateTimeOffset? Timestamp { get; init; }
+
+    /// <summary>Sends a tombstone whatever the value is, for types that have no null.</summary>
+    public bool AsTombstone { get; init; }
 }

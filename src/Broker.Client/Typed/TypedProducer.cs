@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.ExceptionServices;
 using Broker.Client.Producing;
+using Broker.Client.Serialization;
 
 namespace Broker.Client.Typed;
 
@@ -13,6 +14,8 @@ internal sealed class TypedProducer<TKey, TValue>(
     // Taken while in use, because a serializer or a log sink may itself send records.
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
+
+    public Producer Producer => producer;
 
     public Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         SendAsync(new(topic, key, value), token);
@@ -79,10 +82,13 @@ internal sealed class TypedProducer<TKey, TValue>(
             ExceptionDispatchInfo.Throw(error);
     }
 
-    private static ReadOnlyMemory<byte>? Serialize<T>(ISerde<T> serde, T? value, ArrayBufferWriter<byte> scratch)
+    private ReadOnlyMemory<byte>? Serialize<T>(
+        ISerde<T> serde, T? value, ArrayBufferWriter<byte> scratch, string topic, string field)
     {
-        if (value is null || serde.IsNull(value))
+        if (value is null)
             return null;
+        if (serde.IsNull(value))
+            return serde is PooledMemorySerde ? producer.Resolve(ReadOnlyMemory<byte>.Empty, topic, field) : null;
         int start = scratch.WrittenCount;
         serde.Serialize(value, scratch);
         return scratch.WrittenMemory[start..];
@@ -102,8 +108,8 @@ internal sealed class TypedProducer<TKey, TValue>(
         {
             Topic = record.Topic,
             Partition = record.Partition,
-            Key = Serialize(keySerde, record.Key, scratch),
-            Value = Serialize(valueSerde, record.Value, scratch),
+            Key = Serialize(keySerde, record.Key, scratch, record.Topic, "key"),
+            Value = record.AsTombstone ? null : Serialize(valueSerde, record.Value, scratch, record.Topic, "value"),
             Headers = record.Headers,
             Timestamp = producer.Admission.TimestampOf(record.Timestamp),
             Ack = ack,

@@ -5,7 +5,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Voters;
 
 /// <summary>Describes the group that keeps the cluster's metadata, and changes who votes in it. Any thread.</summary>
-public sealed class QuorumClient
+public sealed class QuorumClient : IQuorumClient
 {
     private const string MetadataTopic = "__cluster_metadata";
 

@@ -49,7 +49,9 @@ public sealed class HostingGuideTests
     public sealed class PaymentHandler(IBrokerProducer<string, long> ledger) : IRecordHandler<string, Order>
     {
         public Task HandleAsync(ConsumedRecord<string, Order> record, CancellationToken token) =>
-            ledger.SendAsync("ledger", record.Value.Id, record.Value.Cents, token);
+            record.IsTombstone
+                ? Task.CompletedTask
+                : ledger.SendAsync("ledger", record.Value.Id, record.Value.Cents, token);
     }
     // </snippet>
 

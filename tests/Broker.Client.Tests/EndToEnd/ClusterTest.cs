@@ -10,6 +10,7 @@ public abstract class ClusterTest(SharedCluster shared) : IAsyncLifetime
     private static int _names;
     private readonly CancellationTokenSource _deadline = new(TimeSpan.FromSeconds(40));
 
+    private protected LogLines Log { get; } = new();
     protected TestCluster Cluster { get; private set; } = null!;
     protected BrokerClient Client { get; private set; } = null!;
     protected string Topic { get; } = $"test-{Interlocked.Increment(ref _names)}";
@@ -20,7 +21,7 @@ public abstract class ClusterTest(SharedCluster shared) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Cluster = await shared.GetAsync();
-        Client = await Cluster.ConnectAsync(Token);
+        Client = await BrokerClient.ConnectAsync(Cluster.ClientOptions with { LoggerFactory = Log }, Token);
     }
 
     public async ValueTask DisposeAsync()

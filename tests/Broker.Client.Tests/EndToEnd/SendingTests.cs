@@ -32,6 +32,43 @@ public sealed class SendingTests(SharedCluster shared) : ClusterTest(shared)
         Assert.All(read, record => Assert.Equal([record.Value, record.Value], [record.Key, record.Headers[0].Value]));
     }
 
+    [Theory]
+    [InlineData(null, true, 1)]
+    [InlineData(true, true, 0)]
+    [InlineData(false, false, 0)]
+    public async Task Only_the_ambiguous_empty_value_depends_on_the_option(bool? option, bool isNull, int warnings)
+    {
+        await FillAsync(1, 0);
+        await using Producer raw = Client.CreateProducer(new() { EmptyMemoryIsNull = option });
+        await using var typed = Client.CreateProducer<int, ReadOnlyMemory<byte>>(new() { EmptyMemoryIsNull = option });
+        await raw.SendAsync(new() { Topic = Topic, Value = ProducerRecord.Empty }, Token);
+        await raw.SendAsync(ProducerRecord.Tombstone(Topic, new byte[1]), Token);
+        await typed.SendAsync(Topic, 1, ProducerRecord.Empty, Token);
+        await typed.SendAsync(new(Topic, 1, default) { AsTombstone = true }, Token);
+        Assert.Empty(Log.Containing("EmptyMemoryIsNull"));
+
+        await raw.SendAsync(new() { Topic = Topic, Value = ReadOnlyMemory<byte>.Empty }, Token);
+        await raw.SendAsync(new() { Topic = Topic, Value = ReadOnlyMemory<byte>.Empty }, Token);
+        Assert.Equal(warnings, Log.Containing("EmptyMemoryIsNull").Length);
+        await typed.SendAsync(Topic, 1, ReadOnlyMemory<byte>.Empty, Token);
+
+        Assert.Equal(
+            [false, true, false, true, isNull, isNull, isNull],
+            (await ReadAllAsync<byte[], byte[]>(Topic)).Select(record => record.IsTombstone));
+    }
+
+    [Fact]
+    public async Task Records_without_a_key_are_spread_batch_by_batch()
+    {
+        await FillAsync(3, 0);
+        await using var producer = Client.CreateProducer<string, int>();
+        foreach (int value in Numbers(0, 6))
+            await producer.SendBatchAsync([new(Topic, null, value)], Token);
+
+        var records = await ReadAllAsync<string, int>(Topic);
+        Assert.Equal([2, 2, 2], records.CountBy(record => record.Partition).Select(each => each.Value));
+    }
+
     [Fact]
     public async Task Null_and_empty_stay_distinct()
     {

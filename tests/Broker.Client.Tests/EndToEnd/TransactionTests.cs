@@ -113,6 +113,57 @@ public sealed class TransactionTests(SharedCluster shared) : ClusterTest(shared)
         Assert.Equal(Numbers(1, 1), await ValuesAsync(Topic));
     }
 
+    [Fact]
+    public async Task A_slow_transform_commits_in_the_middle_of_its_batch_and_repeats_nothing()
+    {
+        await FillAsync(2, 40);
+        await Cluster.CreateTopicAsync(Output, 1, Token);
+        await using var producer = await ProducerAsync(2);
+        await using var consumer = Client.CreateConsumer<string, int>(InGroup with { AutoCommit = false });
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        consumer.Subscribe(Topic);
+        Offset? afterSlowRecord = null;
+
+        Task running = consumer.TransformAsync(producer, CopyAsync, stop.Token);
+        while ((await Client.Groups.ListOffsetsAsync(Topic, Token)).Values.Sum(offset => offset.Value) < 40)
+            await Task.Delay(20, Token);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+
+        Assert.Equal(new Offset(3), afterSlowRecord);
+        Assert.Equal(Numbers(0, 40), (await ValuesAsync(Output)).Order());
+
+        async ValueTask CopyAsync(ConsumedRecord<string, int> record, CancellationToken token)
+        {
+            await Task.Delay(record.Value == 4 ? 1050 : 0, token);
+            if (record.Value == 6)
+                afterSlowRecord = await consumer.CommittedAsync(First, token);
+            await producer.PostAsync(Output, null, record.Value, token);
+        }
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_record_that_outlasts_every_transaction_is_reported()
+    {
+        await FillAsync(1, 1);
+        await Cluster.CreateTopicAsync(Output, 1, Token);
+        await using var producer = await ProducerAsync(2, timeoutSeconds: 1);
+        await using var consumer = Client.CreateConsumer<string, int>(InGroup with { AutoCommit = false });
+        consumer.Subscribe(Topic);
+
+        var error = await Assert.ThrowsAsync<RequestException>(() => consumer.TransformAsync(
+            producer,
+            async (record, token) =>
+            {
+                await producer.SendAsync(Output, null, record.Value, token);
+                Assert.Empty(await ValuesAsync(Output)); // waits until the coordinator aborts
+            },
+            Token));
+
+        Assert.Contains($"{First} offset 0 took too long", error.Message, StringComparison.Ordinal);
+    }
+
     private async Task CommitOneAsync(IBrokerProducer<string, int> producer, int value)
     {
         await using IBrokerTransaction transaction = await producer.BeginTransactionAsync(Token);

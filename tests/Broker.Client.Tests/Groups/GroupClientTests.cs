@@ -80,8 +80,29 @@ public sealed class GroupClientTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_group_that_is_not_there_is_said_to_be_none()
+    public async Task A_group_that_only_ConsumerGroupDescribe_knows_is_described()
     {
+        ConsumerGroupDescribeResponse response = new();
+        response.Groups.Add(new() { GroupState = "Stable", AssignorName = "uniform" });
+        response.Groups[0].Members.Add().MemberId = "one";
+        _broker.On<IRequest>(ApiKey.DescribeGroups, _ => Described("Dead", []));
+        _broker.On<IRequest>(ApiKey.ConsumerGroupDescribe, _ => response);
+        _broker.On<IRequest>(ApiKey.OffsetFetch, _ => Committed());
+
+        GroupDescription group = await DescribeAsync();
+
+        Assert.Equal(("Stable", "consumer", "uniform"), (group.State, group.ProtocolType, group.Protocol));
+        Assert.Equal("one", Assert.Single(group.Members).Id);
+    }
+
+    [Theory]
+    [InlineData(ErrorCode.GroupIdNotFound)]
+    [InlineData(ErrorCode.UnsupportedVersion)]
+    public async Task A_group_that_is_not_there_is_said_to_be_none(ErrorCode code)
+    {
+        ConsumerGroupDescribeResponse response = new();
+        response.Groups.Add().ErrorCode = code;
+        _broker.On<IRequest>(ApiKey.ConsumerGroupDescribe, _ => response);
         _broker.On<DescribeGroupsRequest>(ApiKey.DescribeGroups, _ => Described("Dead", []));
         RequestException none = await Assert.ThrowsAsync<RequestException>(DescribeAsync);
         Assert.Equal(ErrorCode.GroupIdNotFound, none.Code);

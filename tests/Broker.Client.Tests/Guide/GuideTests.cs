@@ -20,7 +20,8 @@ public sealed class GuideTests
     public void The_guide_names_every_option()
     {
         HashSet<string> named = [.. Find("sdk.md", @"`(\w+)`").Select(match => match.Groups[1].Value)];
-        Type[] records = [typeof(ClientOptions), typeof(ProducerOptions), typeof(ConsumerOptions)];
+        Type[] records =
+            [typeof(ClientOptions), typeof(ProducerOptions), typeof(ConsumerOptions), typeof(RetryOptions)];
 
         Assert.Empty(records.SelectMany(type => type.GetProperties()).Select(option => option.Name).Except(named));
     }

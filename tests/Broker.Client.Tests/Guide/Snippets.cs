@@ -18,8 +18,7 @@ internal static partial class Snippets
 
         await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "printers" });
         consumer.Subscribe("greetings");
-        await foreach (var record in consumer.ReadAsync())
-            Console.WriteLine($"{record.Key}: {record.Value}");
+        await consumer.ConsumeAsync((record, _) => Console.Out.WriteLineAsync($"{record.Key}: {record.Value}"));
         // </snippet>
     }
 
@@ -46,11 +45,22 @@ internal static partial class Snippets
         await using var consumer = client.CreateConsumer<string, Order>(
             new() { GroupId = "archive", AutoCommit = false }, values: Serdes.Json(ShopJson.Default.Order));
         consumer.Subscribe("orders");
-        await foreach (var batch in consumer.ReadBatchesAsync(token))
+        await consumer.ConsumeBatchesAsync(async (batch, cancel) =>
         {
-            await save([.. batch.Select(record => record.Value)]);
-            await consumer.CommitAsync(token);
-        }
+            await save([.. batch.Select(record => record.Value).OfType<Order>()]); // without tombstones
+            await consumer.CommitAsync(cancel);
+        }, token);
+        // </snippet>
+    }
+
+    public static async Task LoopAsync(BrokerClient client, CancellationToken token)
+    {
+        // <snippet>
+        await using var consumer = client.CreateConsumer<string, string>(
+            new() { GroupId = "printers", RedeliverInterrupted = true });
+        consumer.Subscribe("greetings");
+        await foreach (var record in consumer.ReadAsync(token))
+            Console.WriteLine(record.Value);
         // </snippet>
     }
 
@@ -76,8 +86,7 @@ internal static partial class Snippets
         {
             try
             {
-                await foreach (var record in consumer.ReadAsync(token))
-                    Console.WriteLine(record.Value);
+                await consumer.ConsumeAsync((record, _) => Console.Out.WriteLineAsync($"{record.Value}"), token);
             }
             catch (RecordDeserializationException error)
             {

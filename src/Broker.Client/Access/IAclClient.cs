@@ -1,0 +1,16 @@
+using Broker.Model.Acls;
+
+namespace Broker.Client.Access;
+
+/// <inheritdoc cref="AclClient"/>
+public interface IAclClient
+{
+    /// <inheritdoc cref="AclClient.ListAsync"/>
+    Task<IReadOnlyList<AclBinding>> ListAsync(AclFilter? filter = null, CancellationToken token = default);
+
+    /// <inheritdoc cref="AclClient.CreateAsync"/>
+    Task CreateAsync(IReadOnlyList<AclBinding> acls, CancellationToken token = default);
+
+    /// <inheritdoc cref="AclClient.DeleteAsync"/>
+    Task<IReadOnlyList<AclBinding>> DeleteAsync(IReadOnlyList<AclFilter> filters, CancellationToken token = default);
+}

@@ -1,0 +1,52 @@
+using Broker.Model;
+
+namespace Broker.Client;
+
+/// <inheritdoc cref="AdminClient"/>
+public interface IAdminClient
+{
+    /// <inheritdoc cref="AdminClient.CreateTopicAsync"/>
+    Task<TopicId> CreateTopicAsync(string name, TopicSettings settings, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.AlterTopicConfigsAsync"/>
+    Task AlterTopicConfigsAsync(
+        string name,
+        IReadOnlyDictionary<string, string?> configs,
+        IReadOnlyCollection<string> deleted,
+        CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.AddPartitionsAsync"/>
+    Task AddPartitionsAsync(string name, int count, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.DeleteTopicAsync"/>
+    Task DeleteTopicAsync(string name, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.DeleteRecordsAsync"/>
+    Task<Offset> DeleteRecordsAsync(TopicPartition partition, Offset? before, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.ListTopicsAsync"/>
+    Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.DescribeTopicAsync"/>
+    Task<TopicDescription> DescribeTopicAsync(string name, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.DescribePartitionAsync"/>
+    Task<PartitionDescription> DescribePartitionAsync(TopicPartition asked, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.DescribeClusterAsync"/>
+    Task<ClusterDescription> DescribeClusterAsync(CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.DescribeTopicConfigsAsync"/>
+    Task<IReadOnlyDictionary<string, string?>> DescribeTopicConfigsAsync(
+        string name, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.ReassignAsync"/>
+    Task ReassignAsync(
+        string topic, int partition, IReadOnlyList<BrokerId>? replicas, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.ListReassignmentsAsync"/>
+    Task<IReadOnlyList<ReassignmentDescription>> ListReassignmentsAsync(CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.UnregisterBrokerAsync"/>
+    Task UnregisterBrokerAsync(BrokerId broker, CancellationToken token = default);
+}

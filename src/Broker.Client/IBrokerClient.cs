@@ -1,0 +1,76 @@
+using Broker.Client.Access;
+using Broker.Client.Administration;
+using Broker.Client.Configs;
+using Broker.Client.Disks;
+using Broker.Client.Features;
+using Broker.Client.Groups;
+using Broker.Client.Moving;
+using Broker.Client.Queues;
+using Broker.Client.Replicas;
+using Broker.Client.Voters;
+
+namespace Broker.Client;
+
+/// <summary>The operations of <see cref="BrokerClient"/>, for applications that replace it in tests.</summary>
+public interface IBrokerClient : IAsyncDisposable, IDisposable
+{
+    /// <inheritdoc cref="BrokerClient.Admin"/>
+    IAdminClient Admin { get; }
+
+    /// <inheritdoc cref="BrokerClient.Quorum"/>
+    IQuorumClient Quorum { get; }
+
+    /// <inheritdoc cref="BrokerClient.Features"/>
+    IFeatureClient Features { get; }
+
+    /// <inheritdoc cref="BrokerClient.Acls"/>
+    IAclClient Acls { get; }
+
+    /// <inheritdoc cref="BrokerClient.Users"/>
+    IUserClient Users { get; }
+
+    /// <inheritdoc cref="BrokerClient.Quotas"/>
+    IQuotaClient Quotas { get; }
+
+    /// <inheritdoc cref="BrokerClient.BrokerConfigs"/>
+    IBrokerConfigClient BrokerConfigs { get; }
+
+    /// <inheritdoc cref="BrokerClient.Draining"/>
+    IDrainMarks Draining { get; }
+
+    /// <inheritdoc cref="BrokerClient.Replicas"/>
+    IReplicaClient Replicas { get; }
+
+    /// <inheritdoc cref="BrokerClient.Disks"/>
+    IDiskClient Disks { get; }
+
+    /// <inheritdoc cref="BrokerClient.Groups"/>
+    IGroupClient Groups { get; }
+
+    /// <inheritdoc cref="BrokerClient.Queues"/>
+    IQueueClient Queues { get; }
+
+    /// <inheritdoc cref="BrokerClient.Partitions"/>
+    IPartitionClient Partitions { get; }
+
+    /// <inheritdoc cref="BrokerClient.Transactions"/>
+    ITransactionClient Transactions { get; }
+
+    /// <inheritdoc cref="BrokerClient.Configs"/>
+    IConfigClient Configs { get; }
+
+    /// <summary>Creates a typed producer. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    IBrokerProducer<TKey, TValue> CreateProducer<TKey, TValue>(
+        ProducerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null);
+
+    /// <summary>Creates a typed consumer. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    IBrokerConsumer<TKey, TValue> CreateConsumer<TKey, TValue>(
+        ConsumerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null);
+
+    /// <summary>Creates a member of a share group. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    IQueueConsumer<TKey, TValue> CreateQueueConsumer<TKey, TValue>(
+        QueueConsumerOptions options, ISerde<TKey>? keys = null, ISerde<TValue>? values = null);
+
+    /// <summary>Creates a member of a share group that returns keys and values as bytes.</summary>
+    IQueueConsumer<byte[], byte[]> CreateQueueConsumer(QueueConsumerOptions options);
+}

@@ -1,0 +1,51 @@
+using Broker.Client.Administration;
+using Broker.Client.Groups;
+
+namespace Broker.Client.Queues;
+
+/// <inheritdoc cref="QueueClient"/>
+public interface IQueueClient
+{
+    /// <inheritdoc cref="QueueClient.CreateAsync"/>
+    Task<bool> CreateAsync(string name, QueueSettings? settings = null, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.ExistsAsync"/>
+    Task<bool> ExistsAsync(string name, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.ApplySafeDefaultsAsync"/>
+    Task<bool> ApplySafeDefaultsAsync(string group, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.ListAsync"/>
+    Task<GroupSurvey> ListAsync(CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.DescribeAsync"/>
+    Task<QueueDescription> DescribeAsync(string group, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.ListOffsetsAsync"/>
+    Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.DescribeConfigsAsync"/>
+    Task<IReadOnlyList<ConfigEntry>> DescribeConfigsAsync(string group, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.ConfigureAsync"/>
+    Task ConfigureAsync(string group, IReadOnlyDictionary<string, string?> configs, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.PlanResetAsync"/>
+    Task<IReadOnlyList<OffsetReset>> PlanResetAsync(
+        string group, string topic, StartPosition to, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.ResetAsync"/>
+    Task ResetAsync(string group, IReadOnlyList<OffsetReset> resets, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.DeleteOffsetsAsync"/>
+    Task DeleteOffsetsAsync(string group, string topic, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.DeleteAsync(string, CancellationToken)"/>
+    Task DeleteAsync(string group, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.DeleteAsync(string, bool, CancellationToken)"/>
+    Task<bool> DeleteAsync(string group, bool force, CancellationToken token);
+
+    /// <inheritdoc cref="QueueClient.RedriveAsync"/>
+    Task<RedriveResult> RedriveAsync(string group, RedriveOptions? options = null, CancellationToken token = default);
+}

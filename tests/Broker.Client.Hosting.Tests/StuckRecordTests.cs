@@ -1,0 +1,78 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+using static Broker.Client.Hosting.Tests.Scenario;
+
+namespace Broker.Client.Hosting.Tests;
+
+[Trait("Tier", "Default")]
+public sealed class StuckRecordTests
+{
+    private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(16, 1)]
+    [InlineData(16, int.MaxValue)]
+    public async Task Failing_records_stop_only_their_own_partition(int concurrency, int attempts)
+    {
+        await using Scenario test = await CreateAsync(partitions: 2);
+        await test.SendAsync(0, 100, partition: 0);
+        bool[] failed = new bool[100];
+        await test.StartAsync(new() { MaxConcurrency = concurrency, MaxAttempts = attempts }, (record, _) =>
+        {
+            if (record.Value >= 100 || _gate.Task.IsCompleted)
+                return Task.CompletedTask;
+            failed[record.Value] = true;
+            throw new IOException();
+        });
+        await Until(() => failed.Count(each => each) >= concurrency);
+        await test.SendAsync(100, 50, partition: 1);
+        await test.UntilCommitted(50);
+
+        Assert.InRange(failed.Count(each => each), concurrency, (2 * concurrency) - 1);
+        _gate.SetResult();
+        await test.UntilCommitted(150);
+        Assert.Equal(Enumerable.Range(0, 150), test.Handled.Order());
+    }
+
+    [Fact]
+    public async Task A_hung_handler_degrades_health_and_names_its_record()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 5);
+        IHost host = await test.StartAsync(
+            new() { StuckAfter = TimeSpan.FromMilliseconds(50) },
+            (record, _) => record.Value == 3 ? _gate.Task : Task.CompletedTask);
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+
+        await UntilHealth(host, "in-0 offset 3 has been in progress");
+        await Until(async () => (await health.CheckHealthAsync(Token)).Status == HealthStatus.Degraded);
+        _gate.SetResult();
+        await UntilHealth(host, null);
+        Assert.Contains(3, test.Handled);
+    }
+
+    [Fact]
+    public async Task Records_that_finished_after_a_slow_key_are_not_repeated_by_later_owners()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 3000, keys: 3);
+        foreach (int fastKeys in (int[])[1, 2])
+        {
+            IHost host = await test.StartAsync(
+                new() { DrainTimeout = TimeSpan.Zero },
+                (record, token) => record.Value % 3 < fastKeys ? Task.CompletedTask : _gate.Task.WaitAsync(token));
+            await Until(() => test.Handled.Distinct().Count() == fastKeys * 1000);
+            await host.StopAsync(Token);
+        }
+
+        await test.StartAsync(new());
+        await test.UntilCommitted(3000);
+
+        // A stop can cancel each fast key's last record between its return and its completion.
+        Assert.Equal(Enumerable.Range(0, 3000), test.Handled.Distinct().Order());
+        Assert.InRange(test.Handled.Count, 3000, 3003);
+    }
+}

@@ -1,0 +1,112 @@
+using Broker.Model;
+using Xunit;
+
+namespace Broker.Client.Tests.EndToEnd;
+
+public sealed class InterruptedLoopTests(SharedCluster shared) : ClusterTest(shared)
+{
+    [Fact]
+    public async Task Reading_continues_but_automatic_commits_stay_before_the_interrupted_record()
+    {
+        await using var consumer = await SubscribeAsync(InGroup);
+
+        Assert.Equal(Numbers(0, 10), await TakeAsync(consumer, 10));
+        Assert.Equal(Numbers(10, 5), await TakeAsync(consumer, 5));
+        await consumer.UnsubscribeAsync();
+
+        Assert.Equal(new Offset(9), await consumer.CommittedAsync(First, Token));
+        Assert.Single(Log.Containing($"{First} are held at offset 9"));
+    }
+
+    [Fact]
+    public async Task A_commit_passes_an_interrupted_record_between_loops_but_not_in_a_later_one()
+    {
+        await using var consumer = await SubscribeAsync(InGroup with { AutoCommit = false });
+        await TakeAsync(consumer, 3);
+        await foreach (var _ in consumer.ReadAsync(Token).Take(2))
+            await consumer.CommitAsync(Token);
+        Assert.Equal(new Offset(2), await consumer.CommittedAsync(First, Token));
+
+        await consumer.CommitAsync(Token);
+
+        Assert.Equal(new Offset(5), await consumer.CommittedAsync(First, Token));
+        Assert.Empty(consumer.HeldOffsets);
+    }
+
+    [Fact]
+    public async Task Retrying_or_storing_one_interrupted_record_does_not_release_another()
+    {
+        await using var consumer = await SubscribeAsync(InGroup);
+        await TakeAsync(consumer, 3);
+        await TakeAsync(consumer, 3);
+
+        consumer.Seek(First, StartPosition.At(new(5)));
+        Assert.Equal(new Offset(2), consumer.HeldOffsets[First]);
+        await TakeAsync(consumer, 3);
+        consumer.StoreOffset(First, new(3));
+        Assert.Equal(new Offset(3), consumer.HeldOffsets[First]);
+        consumer.Seek(First, StartPosition.At(new(3)));
+        Assert.Empty(consumer.HeldOffsets);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_interrupted_record_is_redelivered_on_request_unless_it_was_stored(bool autoStore)
+    {
+        await using var consumer =
+            await SubscribeAsync(InGroup with { RedeliverInterrupted = true, AutoStoreOffsets = autoStore });
+
+        Assert.Equal(Numbers(0, 3), await TakeAsync(consumer, 3));
+        Assert.Equal(Numbers(2, 2), await TakeAsync(consumer, 2));
+        await foreach (var record in consumer.ReadAsync(Token).Take(1))
+            consumer.StoreOffset(First, record.Offset + 1);
+        Assert.Equal(Numbers(4, 1), await TakeAsync(consumer, 1));
+    }
+
+    [Fact]
+    public async Task A_callback_is_retried_and_its_last_exception_leaves_the_consumer_before_the_record()
+    {
+        await using var consumer = await SubscribeAsync(InGroup);
+        RetryOptions retry = new() { MaxAttempts = 3, RetryBackoff = TimeSpan.FromMilliseconds(1) };
+        List<int> calls = [];
+
+        await Assert.ThrowsAsync<TimeoutException>(() => consumer.ConsumeAsync(HandleAsync, retry, Token));
+        await Assert.ThrowsAsync<TimeoutException>(
+            () => consumer.ConsumeAsync(HandleAsync, retry with { ShouldRetry = _ => false }, Token));
+        await consumer.CommitAsync(Token);
+
+        Assert.Equal([0, 0, 1, 2, 2, 2, 2], calls);
+        Assert.Equal(new Offset(2), await consumer.CommittedAsync(First, Token));
+
+        Task HandleAsync(ConsumedRecord<string, int> record, CancellationToken token)
+        {
+            calls.Add(record.Value);
+            return calls.Count == 1 || record.Value == 2 ? throw new TimeoutException() : Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_transaction_in_a_later_loop_does_not_commit_an_interrupted_record()
+    {
+        await using var consumer = await SubscribeAsync(InGroup with { AutoCommit = false });
+        await using var producer = Client.CreateProducer<string, int>(new() { TransactionalId = Topic });
+        await TakeAsync(consumer, 1);
+
+        await foreach (var _ in consumer.ReadAsync(Token).Take(1))
+        {
+            await using var transaction = await producer.BeginTransactionAsync(consumer, Token);
+            await Assert.ThrowsAsync<RequestException>(() => transaction.CommitAsync(Token));
+        }
+
+        Assert.Equal(Numbers(0, 2), await TakeAsync(consumer, 2));
+    }
+
+    private async Task<IBrokerConsumer<string, int>> SubscribeAsync(ConsumerOptions options)
+    {
+        await FillAsync(1, 20);
+        var consumer = Client.CreateConsumer<string, int>(options);
+        consumer.Subscribe(Topic);
+        return consumer;
+    }
+}
