@@ -63,7 +63,7 @@ internal sealed class Foundation
     private bool MayVote(FounderNote note)
     {
         string? lost = note.Incarnation != _options.Incarnation ? "with another data directory"
-            : !_environment.Files.DirectoryExists(_options.Directory) ? "its log is missing"
+            : DirectoryContents.IsDeleted(_environment.Files, _options.Directory) ? "its log is missing"
             : null;
         if (lost is not null)
         {
@@ -126,7 +126,7 @@ internal sealed class Foundation
     public void Leave()
     {
         _file.Write(new FounderNote(NoteStage.Left, _options.Incarnation, []));
-        _environment.Files.DeleteDirectory(_options.Directory);
+        DirectoryContents.Delete(_environment.Files, _options.Directory);
         _standing = _standing with { Kind = StandingKind.Follower, Founders = [] };
     }
 
@@ -202,7 +202,7 @@ internal sealed class Foundation
         if (files.DirectoryExists(_options.Directory))
         {
             // From a founding that did not get as far as a vote, or from a vote that is over.
-            files.DeleteDirectory(_options.Directory);
+            DirectoryContents.Delete(files, _options.Directory);
         }
 
         files.CreateDirectory(_options.Directory);

@@ -71,7 +71,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
     public void Delete(string directory)
     {
         IFileSystem files = environment.Storage.FileSystem;
-        files.DeleteDirectory(directory);
+        DirectoryContents.Delete(files, directory);
         files.FlushDirectory(Path.GetDirectoryName(directory)!);
     }
 

@@ -16,12 +16,18 @@ namespace Broker.Storage;
 // ROOT/damaged/votes-<n>/            votes that were lost, as they were found; kept
 // ROOT/damaged/metadata-<n>/         the metadata group's, found damaged; kept
 // ROOT/stray/<n>-<topic id>-<index>/ replicas that the cluster does not know; kept
+// Any of the directories may be a link or a mount point.
 
 /// <summary>One broker's data directory: its identity, its lock, and where everything lies in it.</summary>
 public sealed class DataDirectory : IJournalDirectory, IDisposable
 {
+    internal const string StrayName = "stray";
+
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
+
+    // Deleted or stray replicas whose directory stays, because it is a link or a mount point.
+    private ImmutableHashSet<PartitionId> _emptied = [];
     private DirectoryIdentity _identity;
 
     private DataDirectory(IFileSystem files, string root, IDisposable held, DirectoryIdentity identity)
@@ -30,9 +36,16 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         _lock = held;
         _identity = identity;
         Root = root;
+        Volumes = LogVolumes = [root];
     }
 
     public string Root { get; }
+
+    /// <summary>One directory on each file system that held data at the start, beginning with the root.</summary>
+    public IReadOnlyList<string> Volumes { get; private set; }
+
+    /// <summary>The same for logs only, beginning with the file system that new topics go to.</summary>
+    public IReadOnlyList<string> LogVolumes { get; private set; }
 
     /// <summary>Empty until the broker has joined a cluster.</summary>
     public ClusterId Cluster => _identity.Cluster;
@@ -56,8 +69,6 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
 
     private string TopicsPath => Path.Combine(Root, "topics");
 
-    private string StrayPath => Path.Combine(Root, "stray");
-
     /// <summary>Locks the directory and reads whose it is; makes it this broker's if it is empty.</summary>
     /// <exception cref="DataDirectoryException">Another process has it, or it is not this broker's.</exception>
     public static DataDirectory Open(IFileSystem files, string path, BrokerId broker, Random random)
@@ -76,7 +87,9 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
             DirectoryIdentity identity = files.FileExists(meta)
                 ? Read(files, meta, broker)
                 : Found(files, root, new DirectoryIdentity(ClusterId.Empty, broker, Incarnation.New(random)));
-            return new DataDirectory(files, root, held, identity);
+            var directory = new DataDirectory(files, root, held, identity);
+            directory.AttachVolumes();
+            return directory;
         }
         catch
         {
@@ -190,6 +203,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
             }
         }
 
+        found.RemoveAll(id => _emptied.Contains(id) && DirectoryContents.IsDeleted(_files, PartitionPath(id)));
         found.Sort();
         return found;
     }
@@ -216,8 +230,8 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     {
         string path = PartitionPath(id);
         if (_files.DirectoryExists(path))
-            _files.DeleteDirectory(path);
-        RemoveIfEmpty(Path.GetDirectoryName(path)!);
+            DirectoryContents.Delete(_files, path);
+        CleanUpAfter(id);
     }
 
     /// <summary>Moves a replica that the cluster does not know out of the way; nothing of it is lost. Returns where
@@ -225,9 +239,12 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     public string SetAside(PartitionId id)
     {
         string path = PartitionPath(id);
+
+        // It stays on its volume, since no other may have the space.
+        string volume = Array.Find([path, Path.GetDirectoryName(path)!, TopicsPath], _files.IsLinkOrMount) ?? Root;
         string kept = KeptDirectories.Move(
-            _files, path, StrayPath, number => $"{number}-{id.Topic}-{id.Index}");
-        RemoveIfEmpty(Path.GetDirectoryName(path)!);
+            _files, path, Path.Combine(volume, StrayName), number => $"{number}-{id.Topic}-{id.Index}");
+        CleanUpAfter(id);
         return kept;
     }
 
@@ -259,7 +276,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     private static DirectoryIdentity Found(IFileSystem files, string root, DirectoryIdentity identity)
     {
         string topics = Path.Combine(root, "topics");
-        if (files.DirectoryExists(topics) && files.ListDirectories(topics).Count > 0)
+        if (files.DirectoryExists(topics) && files.ListDirectories(topics).Except(["lost+found", StrayName]).Any())
         {
             throw new DataDirectoryException(
                 $"Data directory {root} has topics but no meta.json to identify its broker. Restore the file, or give "
@@ -313,9 +330,30 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
 
     private static string MetaPath(string root) => Path.Combine(root, "meta.json");
 
-    private void RemoveIfEmpty(string topic)
+    // Flushing each further volume covers what the previous process left there, and includes it in all later flushes.
+    private void AttachVolumes()
     {
-        if (!_files.DirectoryExists(topic) || _files.ListDirectories(topic).Count > 0)
+        if (_files.VolumeOf(Root) is not { } own || !_files.DirectoryExists(TopicsPath))
+            return;
+
+        string[] logs = [.. Partitions().Select(PartitionPath)];
+        IEnumerable<string> topics = logs.Select(log => Path.GetDirectoryName(log)!).Distinct();
+        LogVolumes = OnePerVolume([_files.VolumeOf(TopicsPath) == own ? Root : TopicsPath, .. topics, .. logs]);
+        string[] others = [VotesPath, MetadataPath, JournalHeader.DirectoryIn(Root)];
+        Volumes = OnePerVolume([Root, .. LogVolumes, .. others.Where(_files.DirectoryExists)]);
+        foreach (string volume in Volumes.Skip(1))
+            _files.FlushFileSystem(volume);
+
+        string[] OnePerVolume(string[] paths) => [.. paths.DistinctBy(_files.VolumeOf)];
+    }
+
+    private void CleanUpAfter(PartitionId id)
+    {
+        if (_files.IsLinkOrMount(PartitionPath(id)))
+            ImmutableInterlocked.Update(ref _emptied, emptied => emptied.Add(id));
+
+        string topic = Path.GetDirectoryName(PartitionPath(id))!;
+        if (!_files.DirectoryExists(topic) || _files.ListDirectories(topic).Count > 0 || _files.IsLinkOrMount(topic))
             return;
         _files.DeleteDirectory(topic);
         _files.FlushDirectory(TopicsPath);

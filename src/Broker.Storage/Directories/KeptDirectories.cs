@@ -24,7 +24,21 @@ public static class KeptDirectories
             kept = Path.Combine(into, nameOf(number++).ToString(CultureInfo.InvariantCulture));
         while (files.DirectoryExists(kept));
 
-        files.Rename(path, kept);
+        if (Path.GetDirectoryName(into) == path)
+        {
+            MoveEntries(files, path, kept);
+        }
+        else if (files.IsLinkOrMount(path) || files.IsLinkOrMount(into))
+        {
+            // A rename cannot cross file systems or move a mount point.
+            DirectoryContents.Copy(files, path, kept);
+            DirectoryContents.Delete(files, path);
+        }
+        else
+        {
+            files.Rename(path, kept);
+        }
+
         files.FlushDirectory(into);
         files.FlushDirectory(Path.GetDirectoryName(path)!);
         return kept;
@@ -39,5 +53,14 @@ public static class KeptDirectories
         Make(files, parent);
         files.CreateDirectory(path);
         files.FlushDirectory(parent);
+    }
+
+    private static void MoveEntries(IFileSystem files, string from, string to)
+    {
+        Make(files, to);
+        foreach (string name in DirectoryContents.OwnEntries(files, from))
+            files.Rename(Path.Combine(from, name), Path.Combine(to, name));
+        files.FlushDirectory(to);
+        files.FlushDirectory(from);
     }
 }

@@ -13,7 +13,7 @@ public sealed class DiskReserve : IDisposable
     public const string FileName = "reserve";
 
     /// <summary>Keeps nothing: the disk itself says when it is full.</summary>
-    public static readonly DiskReserve None = new(null, "", 0, 0);
+    public static readonly DiskReserve None = new(null, [""], 0, 0);
 
     private const int Slices = 8;
     private const int WrittenAtOnce = 1 << 20;
@@ -25,21 +25,24 @@ public sealed class DiskReserve : IDisposable
 
     private readonly IFileSystem? _files;
     private readonly string _directory;
+    private readonly string[] _otherVolumes;
     private readonly long _size;
     private readonly long _headroom;
     private readonly Lock _gate = new();
     private IFile? _file;
     private long _free;
+    private long _freeElsewhere = long.MaxValue;
     private long _held;
     private long _measured;
     private long _spare;
     private volatile bool _isShort;
 
-    private DiskReserve(IFileSystem? files, string directory, long size, long headroom)
+    private DiskReserve(IFileSystem? files, IReadOnlyList<string> volumes, long size, long headroom)
     {
         _headroom = headroom;
         _files = files;
-        _directory = directory;
+        _directory = volumes[0];
+        _otherVolumes = [.. volumes.Skip(1)];
         _size = size;
     }
 
@@ -67,7 +70,8 @@ public sealed class DiskReserve : IDisposable
     /// How many bytes of records may still be written, as it was last measured; 0 while they are refused. Waits for
     /// nobody who writes.
     /// </summary>
-    public long RoomForRecords => _file is null ? _files?.AvailableBytes(_directory) ?? long.MaxValue
+    public long RoomForRecords => _file is null
+        ? Math.Min(_files?.AvailableBytes(_directory) ?? long.MaxValue, MeasureOtherVolumes())
         : _isShort ? 0
         : Volatile.Read(ref _measured);
 
@@ -86,16 +90,22 @@ public sealed class DiskReserve : IDisposable
     /// <summary>What records may still take.</summary>
     private long Room => Left - _size - _headroom;
 
-    private long Left => _free + _held;
+    private long Left => Math.Min(_free + _held, _freeElsewhere);
+
+    private long LeastFree => Math.Min(_free, _freeElsewhere);
 
     /// <summary>DISK. Takes the reserve, or as much of it as there is.</summary>
     public static DiskReserve Open(IFileSystem files, string directory, long size) => Open(files, directory, size, 0);
 
     /// <summary>DISK. Also keeps records out of so many more bytes, which are not preallocated.</summary>
-    public static DiskReserve Open(IFileSystem files, string directory, long size, long headroom)
+    public static DiskReserve Open(IFileSystem files, string directory, long size, long headroom) =>
+        Open(files, [directory], size, headroom);
+
+    /// <summary>DISK. Refuses records when any of several volumes is short. The first holds the file.</summary>
+    public static DiskReserve Open(IFileSystem files, IReadOnlyList<string> volumes, long size, long headroom)
     {
-        var reserve = new DiskReserve(files, directory, size, headroom);
-        string path = Path.Combine(directory, FileName);
+        var reserve = new DiskReserve(files, volumes, size, headroom);
+        string path = Path.Combine(volumes[0], FileName);
         if (size == 0)
         {
             if (files.FileExists(path))
@@ -157,7 +167,8 @@ public sealed class DiskReserve : IDisposable
             // What else is written beside the records: indexes, names.
             long wanted = bytes + (Slice / 2);
             _free -= bytes;
-            if (_isShort || _free < (Far * _size) + _headroom + wanted)
+            _freeElsewhere -= bytes;
+            if (_isShort || LeastFree < (Far * _size) + _headroom + wanted)
                 Measure();
             Volatile.Write(ref _measured, Math.Max(0, Room));
             if (Room >= wanted && !_isShort)
@@ -180,7 +191,8 @@ public sealed class DiskReserve : IDisposable
                 return true;
 
             _free -= bytes;
-            if (!_isShort && _free >= (Far * _size) + _headroom)
+            _freeElsewhere -= bytes;
+            if (!_isShort && LeastFree >= (Far * _size) + _headroom)
                 return true;
 
             Measure();
@@ -197,7 +209,21 @@ public sealed class DiskReserve : IDisposable
             _file?.Dispose();
     }
 
-    private void Measure() => (_free, _held) = (_files!.AvailableBytes(_directory), _file!.Length);
+    private void Measure() =>
+        (_free, _held, _freeElsewhere) = (_files!.AvailableBytes(_directory), _file!.Length, MeasureOtherVolumes());
+
+    private long MeasureOtherVolumes()
+    {
+        long least = long.MaxValue;
+        foreach (string volume in _otherVolumes)
+        {
+            // The operator may have removed the link of a deleted topic.
+            if (_files!.DirectoryExists(volume))
+                least = Math.Min(least, _files.AvailableBytes(volume));
+        }
+
+        return least;
+    }
 
     // A slice more than what made it short, so that it does not change at every look.
     private void Judge()

@@ -1,8 +1,8 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// Makes a round of writes durable in the cheapest way: a few files side by side, many with one syncfs. Belongs to one
-/// disk loop. A failure is final, see <see cref="FlushFailedException"/>.
+/// Makes a round of writes durable in the cheapest way: a few files side by side, many with one syncfs per volume.
+/// Belongs to one disk loop. A failure is final, see <see cref="FlushFailedException"/>.
 /// </summary>
 public sealed class FlushPlanner
 {
@@ -17,7 +17,7 @@ public sealed class FlushPlanner
     private JournalWriter? _journal;
 
     /// <param name="fileSystem">Where to flush.</param>
-    /// <param name="root">A directory on the file system that holds everything that is ever added.</param>
+    /// <param name="root">The data directory.</param>
     public FlushPlanner(IFileSystem fileSystem, string root)
     {
         _fileSystem = fileSystem;

@@ -50,8 +50,17 @@ public interface IFileSystem
     /// <summary>Flushes the data of several files, side by side where that is faster.</summary>
     void FlushFiles(IReadOnlyList<IFile> files);
 
-    /// <summary>syncfs: makes everything durable on the file system that holds <paramref name="path"/>.</summary>
+    /// <summary>
+    /// syncfs: makes everything durable on the file system that holds <paramref name="path"/>, and on every other one
+    /// on which this instance has opened a file or made this call.
+    /// </summary>
     void FlushFileSystem(string path);
+
+    /// <summary>Identifies the file system that holds an existing path; null if they cannot be distinguished.</summary>
+    ulong? VolumeOf(string path) => null;
+
+    /// <summary>Whether a directory exists and is a symbolic link or a mount point.</summary>
+    bool IsLinkOrMount(string directory) => false;
 
     /// <summary>
     /// Bytes that this process may still write on the file system that holds <paramref name="path"/>.

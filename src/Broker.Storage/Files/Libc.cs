@@ -21,6 +21,12 @@ internal static class Libc
     private const ulong ReadOnly = 1;
     private const int ReadWrite = 2;
     private const int CloseOnExec = 0x80000;
+    private const int CurrentDirectory = -100; // AT_FDCWD
+    private const int EmptyPath = 0x1000; // AT_EMPTY_PATH
+    private const int StatusWords = 32; // struct statx, which is the same on all architectures
+    private const int StatusAttributes = 1; // stx_attributes
+    private const int StatusDevice = 17; // stx_dev_major and stx_dev_minor
+    private const ulong MountRoot = 0x2000; // STATX_ATTR_MOUNT_ROOT, from Linux 5.8
 
     /// <summary>O_DIRECTORY. The two architectures swap its value with that of O_DIRECT.</summary>
     private static readonly int DirectoryOnly =
@@ -35,6 +41,7 @@ internal static class Libc
     private static readonly DescriptorFunction CloseFunction = Find<DescriptorFunction>("close");
     private static readonly AdviseFunction AdviseDescriptor = Find<AdviseFunction>("posix_fadvise");
     private static readonly FileSystemFunction DescribeFileSystem = Find<FileSystemFunction>("fstatvfs");
+    private static readonly StatusFunction Statx = Find<StatusFunction>("statx");
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
     private delegate int DescriptorFunction(int descriptor);
@@ -47,6 +54,14 @@ internal static class Libc
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
     private delegate int FileSystemFunction(int descriptor, ref ulong description);
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
+    private delegate int StatusFunction(int directory, byte[] path, int flags, uint mask, ref ulong status);
+
+    /// <summary>Follows links.</summary>
+    public static (ulong Device, bool IsMountPoint) Describe(string path) => Describe(CurrentDirectory, path, path);
+
+    public static ulong DeviceOf(int descriptor, string path) => Describe(descriptor, "", path).Device;
 
     public static void Fdatasync(int descriptor, string path) =>
         Flush(FdatasyncFunction, descriptor, "fdatasync", path);
@@ -82,6 +97,19 @@ internal static class Libc
 
     public static void DropCache(int descriptor, long offset, long length) =>
         AdviseDescriptor(descriptor, offset, length, DontNeed);
+
+    private static (ulong Device, bool IsMountPoint) Describe(int descriptor, string name, string path)
+    {
+        Span<ulong> status = stackalloc ulong[StatusWords];
+        while (Statx(descriptor, Encoding.UTF8.GetBytes(name + "\0"), EmptyPath, 0, ref status[0]) != 0)
+        {
+            int errno = Marshal.GetLastPInvokeError();
+            if (errno != Interrupted)
+                throw new StorageException($"could not identify the file system of {path}: {MessageOf(errno)}");
+        }
+
+        return (status[StatusDevice], (status[StatusAttributes] & MountRoot) != 0);
+    }
 
     private static void Call(DescriptorFunction function, int descriptor, string name, string path)
     {

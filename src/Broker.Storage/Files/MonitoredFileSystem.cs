@@ -81,6 +81,18 @@ public sealed class MonitoredFileSystem(IFileSystem inner, DiskActivity activity
             inner.FlushFileSystem(path);
     }
 
+    public ulong? VolumeOf(string path)
+    {
+        using (activity.Begin(DiskOperationKind.Access, path))
+            return inner.VolumeOf(path);
+    }
+
+    public bool IsLinkOrMount(string directory)
+    {
+        using (activity.Begin(DiskOperationKind.Access, directory))
+            return inner.IsLinkOrMount(directory);
+    }
+
     public long AvailableBytes(string path)
     {
         using (activity.Begin(DiskOperationKind.Access, path))

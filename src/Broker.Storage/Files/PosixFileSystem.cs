@@ -5,7 +5,7 @@ namespace Broker.Storage;
 
 /// <summary>
 /// The operating system's files. The one place that opens, lists, renames and flushes. Owns a few flush
-/// threads and one descriptor per flushed file system until it is disposed. See also <see cref="HostPlatform"/>.
+/// threads and one descriptor per used file system until it is disposed. See also <see cref="HostPlatform"/>.
 /// </summary>
 public sealed class PosixFileSystem : IFileSystem, IDisposable
 {
@@ -14,16 +14,11 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
     private const long MostKeptByFileSystem = 4096 * 4096;
 
     private readonly FlushThreads _threads = new(count: 3);
-    private readonly Lock _gate = new();
 
     private readonly PortableFlusher? _portable =
         HostPlatform.UsesPortableIo ? new(file => ((PosixFile)file).FlushPortably()) : null;
 
-    /// <summary>
-    /// A descriptor reports only those write-back errors that happened after it was opened, so the one that syncfs is
-    /// called on stays open from the first use to the end.
-    /// </summary>
-    private readonly Dictionary<string, (int Descriptor, FlushGate Gate)> _roots = new(StringComparer.Ordinal);
+    internal UsedVolumes Volumes { get; } = new();
 
     /// <summary>Names the run of the kernel, whose page cache it is; empty where that can't be told.</summary>
     public static string ReadBootId()
@@ -62,7 +57,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         try
         {
             SafeFileHandle handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, Sharing);
-            return new PosixFile(handle, path, _portable);
+            return new PosixFile(Track(handle, path), path, _portable);
         }
         catch (Exception error) when (PosixErrors.IsIo(error))
         {
@@ -74,7 +69,8 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
     {
         if (_portable is null && Libc.OpenDirect(path) is >= 0 and var descriptor)
         {
-            var file = new PosixFile(new SafeFileHandle(descriptor, ownsHandle: true), path) { IsDirect = true };
+            SafeFileHandle handle = Track(new SafeFileHandle(descriptor, ownsHandle: true), path);
+            var file = new PosixFile(handle, path) { IsDirect = true };
             try
             {
                 // Some file systems accept the flag and then reject the I/O, or need a larger alignment.
@@ -153,15 +149,14 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
             return;
         }
 
-        (int Descriptor, FlushGate Gate) root;
-        lock (_gate)
-        {
-            if (!_roots.TryGetValue(path, out root))
-                _roots[path] = root = (OpenDirectory(path), new FlushGate());
-        }
-
-        root.Gate.Run(descriptor => Libc.Syncfs(descriptor, path), root.Descriptor);
+        Volumes.AddDirectory(path);
+        Volumes.FlushEach(Libc.Syncfs);
     }
+
+    public ulong? VolumeOf(string path) => _portable is null ? Libc.Describe(path).Device : null;
+
+    public bool IsLinkOrMount(string directory) => new DirectoryInfo(directory) is { Exists: true } found
+        && (found.LinkTarget is not null || (_portable is null && IsMountPoint(directory)));
 
     /// <summary>
     /// What a file system keeps for root counts for root alone; but ext4 keeps a little for itself, of which it does
@@ -196,20 +191,37 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
     public void Dispose()
     {
         _threads.Dispose();
-        lock (_gate)
-        {
-            foreach ((int descriptor, _) in _roots.Values)
-                Libc.Close(descriptor);
-            _roots.Clear();
-        }
+        Volumes.Dispose();
     }
 
-    private static int OpenDirectory(string path)
+    /// <summary>The full path of a file, or of its target if it is a link.</summary>
+    internal static string TargetOf(string path) =>
+        File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? Path.GetFullPath(path);
+
+    internal static int OpenDirectory(string path)
     {
         int descriptor = Libc.OpenDirectory(path, out int errno);
         return descriptor >= 0
             ? descriptor
             : throw new StorageException($"could not open the directory {path} to flush it (errno {errno})");
+    }
+
+    private static bool IsMountPoint(string directory) => Libc.Describe(directory) is var own
+        && (own.IsMountPoint || own.Device != Libc.Describe(Path.Combine(directory, "..")).Device);
+
+    private SafeFileHandle Track(SafeFileHandle handle, string path)
+    {
+        try
+        {
+            if (_portable is null)
+                Volumes.AddFile((int)handle.DangerousGetHandle(), path);
+            return handle;
+        }
+        catch
+        {
+            handle.Dispose();
+            throw;
+        }
     }
 
     private static string[] List(string directory, Func<string, string[]> list)

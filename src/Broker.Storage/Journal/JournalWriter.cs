@@ -22,6 +22,7 @@ public sealed class JournalWriter
     private const int FreeSpaceFactor = 16;
 
     private readonly LogResources _resources;
+    private readonly string _root;
     private readonly Action _requestMaintenance;
     private readonly FlushPlanner _planner;
     private readonly JournalBlock _block = new();
@@ -36,6 +37,7 @@ public sealed class JournalWriter
     internal JournalWriter(LogResources resources, string root, Action requestMaintenance)
     {
         _resources = resources;
+        _root = root;
         _requestMaintenance = requestMaintenance;
         _planner = new FlushPlanner(resources.FileSystem, root);
     }
@@ -82,8 +84,15 @@ public sealed class JournalWriter
         CheckpointSealed();
     }
 
-    internal static bool HasSpaceFor(DiskReserve reserve, int sectors) =>
-        reserve.RoomForRecords / FreeSpaceFactor >= (long)sectors * JournalSector.Size;
+    internal static bool HasSpaceFor(LogResources resources, string root, int sectors)
+    {
+        // The reserve measures the volumes of the logs, and the journal may be on another.
+        (IFileSystem files, string journal) = (resources.FileSystem, JournalHeader.DirectoryIn(root));
+        long bytes = (long)sectors * JournalSector.Size;
+        return resources.Reserve.RoomForRecords / FreeSpaceFactor >= bytes
+            && (files.VolumeOf(root) is null
+                || files.AvailableBytes(files.DirectoryExists(journal) ? journal : root) / FreeSpaceFactor >= bytes);
+    }
 
     /// <summary>Any thread, once.</summary>
     internal void Start(JournalFile first, JournalFile second, int maxSectors)
@@ -211,7 +220,7 @@ public sealed class JournalWriter
     {
         int sectors = Math.Min(slot.File.Header.Sectors, _maxSectors);
         int grown = Math.Min(sectors * GrowthFactor, _maxSectors);
-        return slot.IsFull && HasSpaceFor(_resources.Reserve, grown) ? grown : sectors;
+        return slot.IsFull && HasSpaceFor(_resources, _root, grown) ? grown : sectors;
     }
 
     private FlushFailedException Fail(StorageException error) => _failure =

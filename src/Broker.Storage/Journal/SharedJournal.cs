@@ -152,13 +152,13 @@ public sealed class SharedJournal : IDisposable
         _directory.SetJournalFiles(0);
         if (FileSystem.DirectoryExists(JournalPath))
         {
-            FileSystem.DeleteDirectory(JournalPath);
+            DirectoryContents.Delete(FileSystem, JournalPath);
             FileSystem.FlushDirectory(_directory.Root);
         }
 
         if (count == 0)
             return;
-        if (!JournalWriter.HasSpaceFor(_resources.Reserve, count * sectors))
+        if (!JournalWriter.HasSpaceFor(_resources, _directory.Root, count * sectors))
             throw new StorageFullException("the disk is almost full");
 
         KeptDirectories.Make(FileSystem, JournalPath);

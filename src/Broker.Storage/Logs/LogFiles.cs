@@ -174,7 +174,7 @@ internal sealed class LogFiles
     public void DeleteDirectory(IReadOnlyList<Segment> segments)
     {
         Forget(segments);
-        _fileSystem.DeleteDirectory(Directory);
+        DirectoryContents.Delete(_fileSystem, Directory);
         _fileSystem.FlushDirectory(Path.GetDirectoryName(Directory)!);
     }
 

@@ -25,16 +25,7 @@ internal sealed class DamagedFiles(IFileSystem fileSystem, OpenFiles open, strin
     public void Copy(string name)
     {
         string target = Target(name);
-        using (IFile from = fileSystem.Open(Path.Combine(directory, name), FileMode.Open))
-        using (IFile to = fileSystem.Open(target, FileMode.CreateNew))
-        {
-            byte[] piece = new byte[1 << 20];
-            long at = 0;
-            for (int read; (read = from.Read(piece, at)) > 0; at += read)
-                to.Write(piece.AsSpan(0, read), at);
-            to.FlushWithMetadata();
-        }
-
+        DirectoryContents.CopyFile(fileSystem, Path.Combine(directory, name), target);
         fileSystem.FlushDirectory(Path.GetDirectoryName(target)!);
     }
 

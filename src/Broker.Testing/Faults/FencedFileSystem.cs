@@ -43,6 +43,10 @@ internal sealed class FencedFileSystem(IFileSystem inner) : IFileSystem
 
     public IReadOnlyList<string> ListDirectories(string directory) => inner.ListDirectories(directory);
 
+    public ulong? VolumeOf(string path) => inner.VolumeOf(path);
+
+    public bool IsLinkOrMount(string directory) => inner.IsLinkOrMount(directory);
+
     public long AvailableBytes(string path) => inner.AvailableBytes(path);
 
     public long TotalBytes(string path) => inner.TotalBytes(path);
