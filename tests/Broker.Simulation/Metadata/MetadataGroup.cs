@@ -39,6 +39,9 @@ internal sealed class MetadataGroup
     /// <summary>Told of every committed entry, with the image before it.</summary>
     public Action<MetadataEntry, ClusterImage>? Committed { get; set; }
 
+    /// <summary>A leader with a hung disk commits nothing, but stays the leader until it suspends itself.</summary>
+    public Predicate<BrokerId> HasHungDisk { get; init; } = _ => false;
+
     /// <summary>As it is, whoever knows of it.</summary>
     public MetadataLeadership Leadership { get; private set; } = MetadataLeadership.None;
 
@@ -124,8 +127,11 @@ internal sealed class MetadataGroup
     });
 
     private bool CanLead(BrokerId broker) =>
-        _members.ContainsKey(broker)
+        _members.ContainsKey(broker) && !IsSuspended(broker)
         && _voters.Count(voter => IsThere(voter) && Reaches(broker, voter)) > _voters.Count / 2;
+
+    private bool IsSuspended(BrokerId broker) => _members[broker].IsAvoided
+        && _voters.Count(voter => IsThere(voter) && !_members[voter].IsAvoided) > _voters.Count / 2;
 
     private bool IsThere(BrokerId broker) =>
         _members.TryGetValue(broker, out MetadataMember? member) && member.IsThere;
@@ -162,7 +168,7 @@ internal sealed class MetadataGroup
     // In the order in which they were written.
     private void Decide(MetadataProposal proposal)
     {
-        if (!_open.Contains(proposal) || !CanLead(proposal.By) || !IsThere(proposal.By))
+        if (!_open.Contains(proposal) || !CanLead(proposal.By) || !IsThere(proposal.By) || HasHungDisk(proposal.By))
             return;
 
         int written = _open.IndexOf(proposal) + 1;

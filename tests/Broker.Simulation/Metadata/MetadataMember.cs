@@ -47,6 +47,8 @@ internal sealed class MetadataMember : IMetadataLog, IAsyncDisposable
 
     public MetadataLeadership Leadership { get; private set; } = MetadataLeadership.None;
 
+    public bool IsAvoided { get; private set; }
+
     public long Index => _index;
 
     public ClusterImage Image => _group.ImageAt(_index);
@@ -119,6 +121,8 @@ internal sealed class MetadataMember : IMetadataLog, IAsyncDisposable
         _group.Resign(Broker);
         await UntilAsync(() => Leadership.Leader is var now && now != BrokerId.None && now != Broker, cancellation);
     }
+
+    public void AvoidLeaders(IReadOnlySet<BrokerId> brokers) => IsAvoided = brokers.Contains(Broker);
 
     public void Subscribe(IMetadataSubscriber subscriber)
     {

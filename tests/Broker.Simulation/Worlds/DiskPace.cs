@@ -13,6 +13,11 @@ internal sealed class DiskPace(EventQueue queue)
 
     public long SlowFlush { get; set; } = 400 * EventQueue.TicksPerMillisecond;
 
+    /// <summary>Until then no operation of a disk loop returns.</summary>
+    public long HungUntil { get; set; }
+
+    public bool IsHung => queue.Now < HungUntil;
+
     /// <summary>Called before each operation that changes the disk, with the path of what it changes.</summary>
     public Action<string>? Changes { get; set; }
 
@@ -20,12 +25,23 @@ internal sealed class DiskPace(EventQueue queue)
     {
         ThrowIfDead(life);
         Changes?.Invoke(path);
+        WaitWhileHung(life);
         if (operation is DiskOperation.Flush or DiskOperation.FlushFileSystem or DiskOperation.FlushDirectory)
             queue.WaitForDisk(life, FlushTime());
         else if (operation == DiskOperation.Write && queue.Chance(0.1))
             queue.WaitForDisk(life, queue.Draw(10 * Microsecond, 500 * Microsecond));
         ThrowIfDead(life);
     };
+
+    // In steps, because the hang may be ended early. Time stands still where the queue cannot let an operation wait.
+    private void WaitWhileHung(Life life)
+    {
+        for (long before = -1; IsHung && life.IsAlive && queue.Now > before;)
+        {
+            before = queue.Now;
+            queue.WaitForDisk(life, 100 * EventQueue.TicksPerMillisecond);
+        }
+    }
 
     private long FlushTime()
     {

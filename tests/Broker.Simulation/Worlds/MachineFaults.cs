@@ -77,6 +77,12 @@ internal sealed class MachineFaults(EventQueue queue, SimulatedNetwork network, 
         victim.Pace.SlowUntil = queue.Now + Some(3000);
     }
 
+    public void HangDisk(Machine victim)
+    {
+        Note(victim, "has a hung disk");
+        victim.Pace.HungUntil = queue.Now + Some(8000);
+    }
+
     /// <param name="atMost">So many bytes are left, or fewer.</param>
     public void FillDisk(Machine victim, int atMost = 4000)
     {
@@ -107,6 +113,7 @@ internal sealed class MachineFaults(EventQueue queue, SimulatedNetwork network, 
             machine.Disk.Capacity = long.MaxValue;
             machine.Disk.FailingFlushes = 0;
             machine.Pace.SlowUntil = 0;
+            machine.Pace.HungUntil = 0;
             machine.Life.PausedUntil = 0;
             machine.Start();
         }

@@ -41,6 +41,10 @@ public sealed record WorldOptions
     /// <summary>A share group works through a queue with delays, retries and dead letters.</summary>
     public static readonly WorldOptions Queueing = new() { HasQueues = true, Torment = TimeSpan.FromSeconds(12) };
 
+    /// <summary>Disks hang among the other faults, and then one stalls in an otherwise healthy cluster.</summary>
+    public static readonly WorldOptions Stalling =
+        new() { HasStalls = true, MonitorsDisks = true, HasGroups = true, HasTransactions = true, HasLosses = false };
+
     /// <summary>Every other group promises by what is written.</summary>
     public static readonly WorldOptions Relaxed = new() { HasRelaxedGroups = true };
 
@@ -87,6 +91,12 @@ public sealed record WorldOptions
     public bool? HasLosses { get; init; }
 
     public bool LosesABroker { get; init; }
+
+    /// <summary>Disks hang, and every topic has three replicas.</summary>
+    public bool HasStalls { get; init; }
+
+    /// <summary>Brokers run the disk monitor and its probe.</summary>
+    public bool MonitorsDisks { get; init; }
 
     /// <summary>Brokers are set draining.</summary>
     public bool HasDrains { get; init; }

@@ -71,6 +71,15 @@ public sealed class ClusterSeedTests
         TrySeeds(first, WorldOptions.Compacting);
 
     [Fact]
+    public void Leadership_leaves_a_stalled_disk_and_operations_resume() => TrySeeds(1, WorldOptions.Stalling);
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void A_stalled_disk_is_a_violation_if_brokers_do_not_monitor_it() => Assert.Contains(
+        "after its disk stalled",
+        new ClusterWorld(1, WorldOptions.Stalling with { MonitorsDisks = false, HasNemesis = false }).Run());
+
+    [Fact]
     public void Without_faults_five_brokers_do_all_that_clients_ask()
     {
         var world = new ClusterWorld(1, WorldOptions.Default with { HasNemesis = false, Brokers = 5 });

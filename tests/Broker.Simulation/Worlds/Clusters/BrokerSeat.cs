@@ -147,6 +147,10 @@ internal sealed class BrokerSeat : Machine
         {
             // Told to stop before it was up.
         }
+        catch (StorageException stalled) when (stalled.Message.Contains("cut short", StringComparison.Ordinal))
+        {
+            Queue.Trace.Note(Queue.Now, Name, stalled.Message);
+        }
         catch (StorageFullException full) when (!node.Ready.IsCompleted)
         {
             // Without room it does not start, and says so; the operator makes room and starts it again.

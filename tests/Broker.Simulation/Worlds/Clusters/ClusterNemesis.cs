@@ -74,7 +74,9 @@ internal sealed class ClusterNemesis(ClusterWorld world)
             return;
 
         Machine victim = _faults.Any();
-        if (_queue.Chance(0.6))
+        if (world.Options.HasStalls && !world.Seats.Any(seat => seat.Pace.IsHung) && _queue.Chance(0.5))
+            _faults.HangDisk(victim);
+        else if (_queue.Chance(0.6))
             StrikeMachine(victim);
         else
             StrikeAround(victim);

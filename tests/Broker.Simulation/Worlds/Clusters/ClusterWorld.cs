@@ -40,6 +40,7 @@ public sealed class ClusterWorld : World
         Metadata = new MetadataGroup(Queue, [.. brokers.Take(Voters)], Reaches)
         {
             FoundingLevel = SeatOptions.FoundingLevelOf(options, seed),
+            HasHungDisk = broker => Seat(broker).Pace.IsHung,
             Committed = (entry, before) => drained.Committed(entry.Records, before, entry.Image),
         };
         HasLosses = options.HasLosses ?? (options.HasNemesis && seed % 5 == 3);
@@ -144,7 +145,8 @@ public sealed class ClusterWorld : World
     {
         Workload.Stop();
         Faults.Heal();
-        return Findings.First ?? DoWithout() ?? Drain() ?? Converge("after the faults") ?? SurvivePowerCut() ?? Agree();
+        return Findings.First ?? DoWithout() ?? Drain() ?? Converge("after the faults")
+            ?? (Options.HasStalls ? new StallTrial(this).Run() : null) ?? SurvivePowerCut() ?? Agree();
     }
 
     public void StartAll()
@@ -252,7 +254,7 @@ public sealed class ClusterWorld : World
 
     private void Count()
     {
-        for (int down = _seats.Count(seat => !seat.IsThere); down > 0; down--)
+        for (int down = _seats.Count(seat => !seat.IsThere || seat.Pace.IsHung); down > 0; down--)
             _downAt[down] = Queue.Now;
     }
 

@@ -60,7 +60,7 @@ internal static class SeatOptions
             Moves = loaded.Moves with { ConcurrentPartitions = world.MovesAtOnce },
             Rebuilds = RebuildsOf(world),
             DiskReserveBytes = 0,
-            DiskStallTimeout = TimeSpan.Zero,
+            DiskStallTimeout = world.Options.MonitorsDisks ? StallTrial.Deadline : TimeSpan.Zero,
             JournalBytes = world.JournalBytes,
             Compaction = CompactionOf(world),
             Scrub = new ScrubOptions

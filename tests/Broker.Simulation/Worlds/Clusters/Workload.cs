@@ -117,6 +117,16 @@ internal sealed class Workload
 
     public void Stop() => _isOver = true;
 
+    /// <summary>After a stop, starts another producer and consumer, until the next stop.</summary>
+    public void Resume()
+    {
+        _isOver = false;
+        ProducerClient producer = NewProducer(Add("late-producer"));
+        _running.Add(_clients[^1].Begin(producer.RunAsync));
+        ConsumerClient consumer = NewConsumer(Add("late-consumer"));
+        _running.Add(_clients[^1].Begin(consumer.RunAsync));
+    }
+
     /// <summary>Asks for one move until somebody answers; completes when it is granted.</summary>
     public Task Move(PartitionLedger partition, IReadOnlyList<BrokerId> target)
     {
@@ -300,7 +310,7 @@ internal sealed class Workload
         new(client, _topics, namesAreFree, isOver)
         {
             MakesShortLogs = _world.HasShortLogs,
-            FewestReplicas = _world.HasLosses ? 3 : 1,
+            FewestReplicas = _world.HasLosses || _world.Options.HasStalls ? 3 : 1,
         };
 
     private DrainerClient NewDrainer(KafkaClient client)
