@@ -17,6 +17,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     private readonly BrokerMeter _meter = new(environment.NewMeter("Broker.Node"), options.Id);
     private readonly TrafficHistory _history = new(environment.Time);
 
+    public BrokerMeter Meter => _meter;
+
     /// <summary>These are served even while the broker waits for a metadata quorum.</summary>
     public void ObserveNode(BrokerNode node)
     {
