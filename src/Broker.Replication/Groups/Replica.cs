@@ -156,6 +156,16 @@ public sealed class Replica
         }
     }
 
+    /// <summary>
+    /// Runs <paramref name="expire"/> on the group's loop, also while the group hibernates. If it returns true, the
+    /// checkpoint is rewritten, so that a restart does not load the expired state again.
+    /// </summary>
+    public void ExpireState(Func<bool> expire) => Tell(owner =>
+    {
+        if (expire())
+            owner.RenewCheckpoint();
+    });
+
     /// <summary>The checkpoint on the disk was found damaged: it is written anew.</summary>
     internal void RenewCheckpoint() => Tell(owner => owner.RenewCheckpoint());
 

@@ -36,8 +36,8 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     /// <summary>Partitions in all fetch sessions: 1/32 of the heap at about 256 bytes each.</summary>
     internal int FetchSessionPartitions => (int)Math.Min(HeapBytes / 32 / 256, int.MaxValue);
 
-    /// <summary>Runs and timers of all share groups: 1/8 of the heap at about 48 bytes each.</summary>
-    internal long ShareStateEntries => HeapBytes / 8 / 48;
+    /// <summary>Token buckets of client quotas: 1/32 of the heap at up to 1,200 bytes each.</summary>
+    internal long QuotaBuckets => HeapBytes / 32 / 1200;
 
     internal int LogFiles => UsableDescriptors / 4;
 

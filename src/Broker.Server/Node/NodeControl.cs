@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
@@ -36,8 +37,9 @@ internal sealed class NodeControl
         Elections = new MetadataElections(time);
         Watch.Changed += () => Elections.Observe(log.Leadership);
         var decisions = new DecisionQueue(identity.Broker, log);
+        Budgets = new StateBudgets(options.Resources.HeapBytes, options.BudgetBytes);
         _service = new ControllerService(
-            decisions, log, image => LiveOptions.At(image).Topics.Defaults, sight, timings, time, logger);
+            decisions, log, image => LiveOptions.At(image).Topics.Defaults, sight, timings, time, logger, new(Budgets));
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
         Route = new ControllerRoute(
@@ -67,6 +69,8 @@ internal sealed class NodeControl
     }
 
     public LiveOptions LiveOptions { get; }
+
+    public StateBudgets Budgets { get; }
 
     public MetadataWatch Watch { get; }
 

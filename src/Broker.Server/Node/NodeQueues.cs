@@ -1,4 +1,5 @@
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Monitoring;
@@ -20,6 +21,7 @@ internal sealed class NodeQueues
     public NodeQueues(
         NodeParts parts,
         IClusterView cluster,
+        StateBudgets budgets,
         HostedPartitions partitions,
         DiskReads decompression,
         BrokerOptions options,
@@ -33,7 +35,7 @@ internal sealed class NodeQueues
             Cluster = cluster,
             Options = options.Groups.Share,
             Limits = options.Resources,
-            Budget = new(options.Resources.ShareStateEntries),
+            Budgets = budgets,
             Deadlines = deadlines,
             Decompression = decompression,
             DeadLetters = new DeadLetterSender(cluster, mesh, partitions, authorizer, deadlines),

@@ -7,6 +7,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Elections;
 using Broker.Server.Groups;
+using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Reconciliation;
@@ -29,6 +30,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
     private readonly DiskReads _diskReads;
     private readonly DiskReads _decompression;
     private readonly TimeProvider _time;
+    private readonly BudgetMonitor _budgets;
     private volatile bool _abandoned;
 
     public NodeReplicas(
@@ -48,13 +50,15 @@ internal sealed class NodeReplicas : IAsyncDisposable
         {
             Offsets = options.Offsets,
             Groups = options.Groups,
+            Budgets = control.Budgets,
             Image = () => control.View.Image,
             Deadlines = parts.Listeners.Deadlines,
             NewId = new MemberIds(parts.Identity.Process).Next,
             Logger = environment.Loggers.CreateLogger("Broker.Groups"),
         });
         Transactions = NewTransactions(parts, control, options, environment);
-        Queues = new NodeQueues(parts, control.View, Partitions, _decompression, options, environment.Loggers);
+        Queues = new NodeQueues(
+            parts, control.View, control.Budgets, Partitions, _decompression, options, environment.Loggers);
         Reconciler = new ReplicaReconciler(
             parts.Identity.Broker,
             control.Watch,
@@ -82,6 +86,9 @@ internal sealed class NodeReplicas : IAsyncDisposable
         };
         _host.BeginCompacting(NewCompacted(control, options));
         control.Watch.TopicGone += Groups.TopicGone;
+        _budgets = new BudgetMonitor(control.Budgets, control.View, parts.Peers.Mesh, _time, logger);
+        _budgets.Register(parts.Metrics.Meter, parts.Health);
+        control.Watch.Changed += _budgets.MetadataChanged;
         PaceAs(control);
         EnableJournalAtItsLevel(control);
         Leaders = NewLeaders(control, logger);
@@ -159,6 +166,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _budgets.Dispose();
         if (_abandoned)
             await _host.AbandonAsync();
         else
@@ -195,6 +203,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             DiskReads = _diskReads,
             Decompression = _decompression,
             Limits = options.Resources,
+            Budgets = control.Budgets,
             HasLostMajority = control.View.HasLostMajority,
             Verifier = NewVerifier(parts.Peers.Mesh, control.View),
             Time = _time,
@@ -207,6 +216,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
     {
         Groups.Expire();
         Transactions.Expire();
+        Queues.Replicas.Expire();
     }
 
     // Partitions ask coordinators, and coordinators write to partitions.
@@ -226,6 +236,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         return new TransactionCoordinators(control.View, new TransactionResources
         {
             Options = options.Transactions,
+            Budgets = control.Budgets,
             WriteTimeout = options.Offsets.CommitTimeout,
             Deadlines = parts.Listeners.Deadlines,
             NextProducerId = control.Client.NextProducerIdAsync,

@@ -130,7 +130,7 @@ internal sealed class NodeServices
 
     public UserService UserService => field ??= new(Cluster, Controller, Authorizer, Audit);
 
-    public QuotaLimiter QuotaLimiter => field ??= new(Cluster, Time);
+    public QuotaLimiter QuotaLimiter => field ??= new(Cluster, Time, Options.Resources.QuotaBuckets);
 
     private ShareGroupFinder ShareGroupFinder => field ??= new(Cluster, Groups, Authorizer);
 

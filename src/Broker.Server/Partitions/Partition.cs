@@ -31,7 +31,6 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     private long _highWatermark;
     private long _lastStable;
     private long _backlogStart;
-    private long _expireBefore;
     private int _ledTerm = -1;
 
     /// <param name="leadershipChanged">Told when leader, term or replicas in sync are new; called by the owner.</param>
@@ -146,8 +145,6 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _settings = settings;
         _replica?.Configure(settings);
     }
-
-    public void ExpireProducersBefore(long timestamp) => Volatile.Write(ref _expireBefore, timestamp);
 
     /// <summary>On the group's loop. Forgets producers idle since then, and returns whether there were any.</summary>
     public bool ExpireProducers(long before)
@@ -335,8 +332,6 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         Producers.Committed(commit);
         Transactions.Committed(commit);
         Budget.Recount();
-        if (Interlocked.Exchange(ref _expireBefore, 0) is > 0 and var before)
-            ExpireProducers(before);
         if (highWatermark.Value <= _highWatermark)
             return;
         // In this order: whoever reads the other way round never sees more stable than committed.

@@ -1,3 +1,4 @@
+using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Partitions.Reading;
@@ -27,7 +28,7 @@ internal sealed record QueueResources
 
     public required ILogger Logger { get; init; }
 
-    public required ShareBudget Budget { get; init; }
+    public required StateBudgets Budgets { get; init; }
 
     /// <summary>The budget of one partition, in runs and timers of all its groups.</summary>
     public int MaxEntries => (int)Math.Min(Limits.HeapBytes / 512, ShareBudget.MaxPartitionEntries);

@@ -67,6 +67,9 @@ internal sealed class SharePartition : Deadline
 
     public bool IsClosed => _isClosed;
 
+    /// <summary>Whether it has no state, long after the fetch that created it.</summary>
+    public bool IsAbandoned => _machine is null && _resources.Deadlines.Since(_createdAt).TotalMinutes >= 1;
+
     /// <summary>Whether the topic is a queue, and this is its own group.</summary>
     public bool IsQueue => Partition.Settings.IsQueue && Group == Topic;
 
@@ -360,6 +363,7 @@ internal sealed class SharePartition : Deadline
             QueueLog.RecordsRemoved(_resources.Logger, Partition.Id, removed, Group);
         Charge();
         machine.IsOverBudget = _budget.IsFull;
+        machine.IsExhausted = _budget.IsExhausted;
 
         // Nothing else wakes a fetch when another share-partition frees entries.
         if (machine.IsSaturated && _waiters.Count > 0)
@@ -372,7 +376,7 @@ internal sealed class SharePartition : Deadline
     private void Charge()
     {
         int entries = _isClosed ? 0 : _machine?.Entries ?? 0;
-        _budget.Add(entries - _charged);
+        _budget.Add(working: entries - _charged);
         _charged = entries;
     }
 

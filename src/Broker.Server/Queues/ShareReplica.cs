@@ -2,6 +2,7 @@ using System.Buffers;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Coordination;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.State;
@@ -28,11 +29,16 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     private Dictionary<string, SharePartition>? _led;
     private Term? _term;
 
+    // The keys of _committed for other threads, and the groups that the budget and the metrics count.
+    private string[] _stored = [];
+    private string[] _counted = [];
+    private bool _isClosed;
+
     public Partition Partition => partition;
 
     public string Topic => topic;
 
-    public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budget);
+    public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budgets.ShareState);
 
     public bool IsLeading
     {
@@ -48,9 +54,13 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     private SortedDictionary<string, ShareLedger> Ledgers => _committed ??= new(StringComparer.Ordinal);
 
     /// <param name="found">Null on an error, or if the group is unknown here and is not to be created.</param>
-    public ErrorCode Find(string group, bool create, out SharePartition? found)
+    public ErrorCode Find(string group, bool create, out SharePartition? found) =>
+        Find(group, create, out found, out _);
+
+    /// <param name="refusal">The reason for POLICY_VIOLATION.</param>
+    public ErrorCode Find(string group, bool create, out SharePartition? found, out string? refusal)
     {
-        found = null;
+        (found, refusal) = (null, null);
         lock (_gate)
         {
             if (_term is not { } term || !partition.IsAttached)
@@ -58,10 +68,14 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
             bool isQueue = partition.Settings.IsQueue && group == topic;
             if (_led?.TryGetValue(group, out found) == true || !(create || isQueue))
                 return ErrorCode.None;
-            if (_led?.Count >= MaxGroups && !isQueue)
+            refusal = isQueue ? null
+                : _led?.Count >= MaxGroups ? $"The partition already has {MaxGroups} share groups. Delete unused ones."
+                : resources.Budgets.SharePartitions.Admit(SizeOf(group), isExisting: false);
+            if (refusal is not null)
                 return ErrorCode.PolicyViolation;
 
             (_led ??= [])[group] = found = new SharePartition(this, group, term, null, resources);
+            CountGroups();
             return ErrorCode.None;
         }
     }
@@ -88,6 +102,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         {
             if (_led?.GetValueOrDefault(deleted.Group) == deleted && deleted.TryRetire())
                 _led!.Remove(deleted.Group);
+            CountGroups();
         }
     }
 
@@ -105,6 +120,16 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
             (led, _led, _term) = (Led(), null, null);
         foreach (SharePartition each in led)
             each.Close();
+        CountGroups();
+    }
+
+    /// <summary>The replica has stopped.</summary>
+    public void Close()
+    {
+        lock (_gate)
+            _isClosed = true;
+        StepDown();
+        Budget.Close();
     }
 
     void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint)
@@ -112,7 +137,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         if (checkpoint is [CheckpointVersion, .. var rest])
         {
             checkpoint = CoordinatorCheckpoint.Read(
-                ref rest, (_, ledger) => Budget.Add(LedgerCodec.Apply(ledger, Ledgers)));
+                ref rest, (_, ledger) => Apply(ledger));
         }
 
         Inner.Restore(checkpoint);
@@ -134,7 +159,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     void IReplicaStateMachine.Committed(LogIndex commit, Offset highWatermark)
     {
         while (_uncommitted is not null && _uncommitted.TryTake(commit, out IReadOnlyList<byte[]> changes))
-            Budget.Add(LedgerCodec.Apply(changes[0], Ledgers));
+            Apply(changes[0]);
         if (_committed is not null)
             partition.BacklogStart = new(_committed.GetValueOrDefault(topic)?.Start ?? 0);
         Inner.Committed(commit, highWatermark);
@@ -183,6 +208,37 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         foreach ((string group, ShareLedger ledger) in _committed)
             ledgers.Add(([], LedgerCodec.Replace(group, ledger)));
         CoordinatorCheckpoint.Write(into, CheckpointVersion, inner.WrittenSpan, ledgers);
+    }
+
+    /// <summary>Includes what the leader needs, so a follower that takes over needs no more.</summary>
+    private static long SizeOf(string group) => 4096 + (2 * StateBudget.SizeOf(group));
+
+    private void Apply(byte[] change)
+    {
+        Budget.Add(LedgerCodec.Apply(change, Ledgers));
+        if (Ledgers.Count == _stored.Length)
+            return;
+        _stored = [.. Ledgers.Keys];
+        CountGroups();
+    }
+
+    private void CountGroups()
+    {
+        lock (_gate)
+        {
+            string[] groups = _isClosed ? [] : _led is null ? _stored : [.. _stored.Union(_led.Keys)];
+            foreach (string added in groups.Except(_counted))
+                Count(added, 1);
+            foreach (string removed in _counted.Except(groups))
+                Count(removed, -1);
+            _counted = groups;
+        }
+
+        void Count(string group, int change)
+        {
+            resources.Budgets.SharePartitions.Add(change * SizeOf(group));
+            resources.Traffic.CountReplica(group, topic, change);
+        }
     }
 
     private void Refresh()

@@ -23,16 +23,21 @@ internal sealed class ShareReplicas
 
     public ShareReplica Add(ShareReplica replica)
     {
-        Find(replica.Partition.Id)?.Budget.Close();
+        Find(replica.Partition.Id)?.Close();
         return _replicas[replica.Partition.Id] = replica;
     }
 
     public void Remove(PartitionId id)
     {
-        if (!_replicas.TryRemove(id, out ShareReplica? replica))
-            return;
-        replica.StepDown();
-        replica.Budget.Close();
+        if (_replicas.TryRemove(id, out ShareReplica? replica))
+            replica.Close();
+    }
+
+    /// <summary>Frees the share-partitions that a failed fetch has left without state.</summary>
+    public void Expire()
+    {
+        foreach (SharePartition share in Led().Where(share => share.IsAbandoned))
+            Find(share.Partition.Id)?.Forget(share);
     }
 
     public void Clear()

@@ -76,8 +76,9 @@ internal sealed class RetentionKeeper(
         {
             if (partitions.Find(replica.Id) is not { } partition)
                 continue;
-            if (isCheck)
-                partition.ExpireProducersBefore(now - (long)options.ProducerIdExpiration.TotalMilliseconds);
+            long idleSince = now - (long)options.ProducerIdExpiration.TotalMilliseconds;
+            if (isCheck && partition.Budget.HasProducers)
+                replica.ExpireState(() => partition.ExpireProducers(idleSince));
             if (replica.Status.IsLeaderReady && (isCheck || replica.HasFullMember || WasLowered(partition)))
             {
                 Trim(replica, partition.Settings, now);

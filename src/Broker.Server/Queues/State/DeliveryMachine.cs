@@ -53,7 +53,11 @@ internal sealed class DeliveryMachine
     /// <summary>Whether the partition or the broker has used up its <see cref="ShareBudget"/>.</summary>
     public bool IsOverBudget { get; set; }
 
-    public bool IsSaturated => Entries >= _maxEntries || (IsOverBudget && Entries >= ShareBudget.GuaranteedEntries);
+    /// <summary>Whether the reserve of the broker's budget is used too.</summary>
+    public bool IsExhausted { get; set; }
+
+    public bool IsSaturated => Entries >= _maxEntries
+        || (IsOverBudget && Entries >= (IsExhausted ? ShareBudget.MinEntries : ShareBudget.GuaranteedEntries));
 
     /// <summary>The uptime at which a record was last discarded or removed.</summary>
     public long? LastLoss { get; private set; }
@@ -61,6 +65,11 @@ internal sealed class DeliveryMachine
     public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
 
     public long UntilDue => _ready.NextDue == long.MaxValue ? long.MaxValue : _ready.NextDue - _now;
+
+    // Delayed records add runs when they finish out of order, so in the end only the oldest records are delivered.
+    private long SaturatedEnd => IsExhausted && Entries >= ShareBudget.GuaranteedEntries
+        ? Math.Min(_frontier, Ledger.Start + Config.MaxRecordLocks)
+        : _frontier;
 
     private int DeliveryLimit => Math.Min(Config.DeliveryCountLimit, short.MaxValue);
 
@@ -120,7 +129,7 @@ internal sealed class DeliveryMachine
     /// <summary>Finds the next offsets to read, if a lock is free.</summary>
     public bool TryFindReady(long from, long limit, out OffsetRun<bool> run) =>
         _ready.Runs.TryFind(from, out run) && InFlight < Config.MaxRecordLocks
-        && run.First < (IsSaturated ? Math.Min(limit, _frontier) : limit);
+        && run.First < (IsSaturated ? Math.Min(limit, SaturatedEnd) : limit);
 
     /// <summary>Starts a fetch, and limits it to a fair share if other members are fetching too.</summary>
     /// <param name="fetching">The members with a fetch in progress, including this one.</param>

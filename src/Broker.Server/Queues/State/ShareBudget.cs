@@ -1,12 +1,19 @@
+using Broker.Server.Budgets;
+
 namespace Broker.Server.Queues.State;
 
 /// <summary>
-/// Counts the runs and timers of a broker, or of one partition within the broker's budget. It refuses nothing, since
-/// replicas must apply what is committed: leaders check <see cref="IsFull"/> instead. Thread-safe.
+/// Counts the runs and timers of one partition within the broker's budget. It refuses nothing, since replicas must
+/// apply what is committed: leaders check <see cref="IsFull"/> instead. Thread-safe.
 /// </summary>
-internal sealed class ShareBudget(long limit, ShareBudget? parent = null)
+internal sealed class ShareBudget(long limit, StateBudget broker)
 {
-    /// <summary>A share-partition may always use this many entries, so that others cannot block it.</summary>
+    public const int EntryBytes = 48;
+
+    /// <summary>Replaces <see cref="GuaranteedEntries"/> once the reserve is used too.</summary>
+    public const int MinEntries = 16;
+
+    /// <summary>A share-partition may take this many entries from the reserve, whatever the others use.</summary>
     public const int GuaranteedEntries = 256;
 
     /// <summary>
@@ -16,24 +23,32 @@ internal sealed class ShareBudget(long limit, ShareBudget? parent = null)
     public const int MaxPartitionEntries = 4_000_000;
 
     private readonly Lock _gate = new();
+    private long _committed;
+    private long _working;
     private long _used;
     private bool _isClosed;
 
-    public bool IsFull => Volatile.Read(ref _used) >= limit || parent is { IsFull: true };
+    public bool IsFull => Volatile.Read(ref _used) >= limit || broker.HasReached(BudgetLevel.Full);
 
-    public bool IsHalfFull => Volatile.Read(ref _used) >= limit / 2 || parent is { IsHalfFull: true };
+    public bool IsExhausted => broker.LocalLevel == BudgetLevel.Exhausted || broker.PeerLevel == BudgetLevel.Exhausted;
 
-    /// <param name="entries">Negative to free entries.</param>
-    public void Add(long entries)
+    public bool IsHalfFull => Volatile.Read(ref _used) >= limit / 2 || broker.Used >= broker.Limit / 2;
+
+    /// <summary>Counts a change in the committed state, or in the leader's working copy.</summary>
+    public void Add(long committed = 0, long working = 0)
     {
-        if (entries == 0)
+        if (committed == 0 && working == 0)
             return;
         lock (_gate)
         {
             if (_isClosed)
                 return;
-            Volatile.Write(ref _used, _used + entries);
-            parent?.Add(entries);
+
+            // A follower counts the working copy that it will need as the leader.
+            (_committed, _working) = (_committed + committed, _working + working);
+            long used = _committed + Math.Max(_committed, _working);
+            broker.Add((used - _used) * EntryBytes);
+            Volatile.Write(ref _used, used);
         }
     }
 
@@ -42,7 +57,7 @@ internal sealed class ShareBudget(long limit, ShareBudget? parent = null)
     {
         lock (_gate)
         {
-            Add(-_used);
+            Add(-_committed, -_working);
             _isClosed = true;
         }
     }

@@ -8,7 +8,7 @@ namespace Broker.Server.Services.Access;
 /// Tracks usage against client quotas on this broker. Each quota is a token bucket that holds one second's worth and
 /// may go into debt; the throttle time is the time until the debt is paid. Adapters enforce it. Thread-safe.
 /// </summary>
-internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time)
+internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long affordableBuckets = long.MaxValue)
 {
     public const int MaxNameLength = 512;
 
@@ -116,7 +116,7 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time)
         double now = time.GetElapsedTime(_start).TotalSeconds;
         if (now >= _nextSweep)
             Sweep(now);
-        if (_buckets.Count >= MaxBuckets && !_buckets.ContainsKey((owner, quota.Key)))
+        if (_buckets.Count >= Math.Min(MaxBuckets, affordableBuckets) && !_buckets.ContainsKey((owner, quota.Key)))
             owner = quota.Entity;
         if (!_buckets.TryGetValue((owner, quota.Key), out Bucket? bucket))
             _buckets.Add((owner, quota.Key), bucket = new Bucket());

@@ -142,10 +142,9 @@ internal sealed class QueueService(
         if (replicas.Find(new PartitionId(topic.Id, part.Index)) is not { } replica)
             return ErrorCode.NotLeaderOrFollower;
 
-        error = replica.Find(group, create: part.Fetches, out SharePartition? share);
+        error = replica.Find(group, create: part.Fetches, out SharePartition? share, out string? refusal);
         part.Share = share;
-        if (error == ErrorCode.PolicyViolation)
-            part.Message = $"The partition already has {ShareReplica.MaxGroups} share groups. Delete unused ones.";
+        part.Message = refusal ?? part.Message;
         return error;
     }
 
@@ -213,7 +212,8 @@ internal sealed class QueueService(
                 continue;
             (ErrorCode error, string? message) = await registrations[parts[i].Topic!.Name];
             bool isInvalid = error is ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId;
-            parts[i].Error = isInvalid ? ErrorCode.InvalidRequest : ErrorCode.NotLeaderOrFollower;
+            parts[i].Error = isInvalid ? ErrorCode.InvalidRequest
+                : error == ErrorCode.PolicyViolation ? error : ErrorCode.NotLeaderOrFollower;
             parts[i].Message = message;
         }
     }

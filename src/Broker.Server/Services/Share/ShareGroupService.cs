@@ -76,6 +76,8 @@ internal sealed class ShareGroupService(
             ErrorCode error = result.Error;
             if (error == ErrorCode.None)
                 return result;
+            if (error == ErrorCode.PolicyViolation)
+                return new(error, "The groups budget is full. Delete unused groups, or raise budget.groups.bytes.");
             if (error == ErrorCode.GroupIdNotFound)
                 return new(error, $"Group '{group}' is not a share group; use another group id.");
             if (time.GetElapsedTime(start) >= call.Timeout)
