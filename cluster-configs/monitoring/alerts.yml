@@ -185,6 +185,30 @@ groups:
           summary: "Broker {{ $labels.broker }} has nearly used up its {{ $labels.budget }} budget"
           description: Look for slow clients, or give the broker more memory.
 
+      - alert: StateBudgetNearlyUsed
+        expr: broker_health_condition{condition="budget_nearly_used"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} has used over 80% of a state budget"
+          description: See budget_nearly_used in docs/runbooks.md.
+
+      - alert: StateBudgetRefusals
+        expr: rate(broker_state_refusals_total[5m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} refuses new entries of the {{ $labels.budget }} budget"
+          description: See budget_nearly_used in docs/runbooks.md.
+
+      - alert: QueueSaturated
+        expr: broker_queue_saturated > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "New records of {{ $labels.topic }} wait for memory in group {{ $labels.group }}"
+          description: See budget_nearly_used in docs/runbooks.md.
+
       - alert: CertificateExpiresSoon
         expr: broker_tls_certificate_expiry_seconds < 14 * 86400
         for: 5m
