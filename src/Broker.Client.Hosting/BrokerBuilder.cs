@@ -62,6 +62,12 @@ public sealed class BrokerBuilder
         return this;
     }
 
+    /// <summary>Adds a hosted service that passes the jobs of a queue to a handler.</summary>
+    public BrokerBuilder AddQueueHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        string queue, Func<QueueHandlerOptions, QueueHandlerOptions>? configure = null)
+        where THandler : class, IQueueHandler<TKey, TValue> =>
+        AddQueueHandler<TKey, TValue, THandler>([queue], queue, configure);
+
     /// <summary>Adds a hosted service that reads a topic in a share group and passes records to a handler.</summary>
     public BrokerBuilder AddQueueHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
         string topic, string group, Func<QueueHandlerOptions, QueueHandlerOptions>? configure = null)
@@ -82,6 +88,7 @@ public sealed class BrokerBuilder
         {
             QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
             return new QueueHandlerService<TKey, TValue, THandler>(
+                provider.GetRequiredService<BrokerClient>().Queues,
                 provider.GetRequiredService<BrokerClient>()
                     .CreateQueueConsumer(options.Consumer, SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)),
                 provider.GetRequiredService<ClientOptions>(),

@@ -10,6 +10,7 @@ namespace Broker.Client.Hosting.Processing;
 
 /// <summary>Owns a queue handler's consumer, and runs one read loop on it for each concurrent call.</summary>
 internal sealed class QueueHandlerService<TKey, TValue, THandler>(
+    QueueClient queues,
     IQueueConsumer<TKey, TValue> consumer,
     ClientOptions clientOptions,
     QueueHandlerOptions options,
@@ -28,7 +29,6 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private readonly ILogger _log =
         clientOptions.LoggerFactory?.CreateLogger(HandlerTelemetry.LogCategory) ?? NullLogger.Instance;
     private CancellationToken _hostStopping;
-    private QueueClient? _queues;
     private bool _hasDeadLetterTopic;
     private bool _isStopOverdue;
 
@@ -43,7 +43,6 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         await using (scope.ConfigureAwait(false))
         {
             scope.ServiceProvider.GetRequiredService<THandler>();
-            _queues = scope.ServiceProvider.GetRequiredService<BrokerClient>().Queues;
             var lifetime = scope.ServiceProvider.GetService<IHostApplicationLifetime>();
             _hostStopping = lifetime?.ApplicationStopping ?? default;
         }
@@ -100,7 +99,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         {
             try
             {
-                _hasDeadLetterTopic = await _queues!.ApplySafeDefaultsAsync(Group, stopping).ConfigureAwait(false);
+                _hasDeadLetterTopic = await queues.ApplySafeDefaultsAsync(Group, stopping).ConfigureAwait(false);
                 break;
             }
             catch (RequestException e) when (e.Code is not (ErrorCode.RequestTimedOut or ErrorCode.NotController
@@ -151,10 +150,12 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         try
         {
             // A handler that ignores its token would otherwise occupy its loop unnoticed.
-            using var lost = record.Lock.Lost.Register(() => Report(record, "is still running after its lock ended"));
+            using var lost = record.Lock.Lost.Register(
+                () => status.Stuck[record] = $"{NameOf(record)} is still running after its lock ended");
             while (await AttemptAsync(record, cancel.Token).ConfigureAwait(false) is { } kept)
             {
-                Report(record, $"is retried in place, because its group has no dead-letter topic: {kept.Message}");
+                status.Failures[record] =
+                    $"{NameOf(record)} is retried in place, because its group has no dead-letter topic: {kept.Message}";
                 record.Lock.Acknowledge(AckType.Renew);
                 await Task.Delay(InPlaceRetryPause, _clock, stopping).ConfigureAwait(Quietly);
                 if (stopping.IsCancellationRequested || cancel.IsCancellationRequested)
@@ -164,11 +165,11 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         finally
         {
             status.Failures.TryRemove(record, out _);
+            status.Stuck.TryRemove(record, out _);
         }
     }
 
-    private void Report(QueueRecord<TKey, TValue> record, string problem) =>
-        status.Failures[record] = $"{record.Partition} offset {record.Offset} {problem}";
+    private static string NameOf(QueueRecord<TKey, TValue> record) => $"{record.Partition} offset {record.Offset}";
 
     /// <summary>Returns the error if the record stays locked, because the group would discard it.</summary>
     private async Task<Exception?> AttemptAsync(QueueRecord<TKey, TValue> record, CancellationToken token)

@@ -2,6 +2,7 @@ using Broker.Replication;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
+using Broker.Server.Groups;
 using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
@@ -22,7 +23,9 @@ internal sealed class NodeQueues
         NodeParts parts,
         IClusterView cluster,
         StateBudgets budgets,
+        ReplicaHost host,
         HostedPartitions partitions,
+        GroupCoordinators groups,
         DiskReads decompression,
         BrokerOptions options,
         ILoggerFactory loggers)
@@ -45,9 +48,15 @@ internal sealed class NodeQueues
         States = new MeshShareStates(cluster, mesh, Replicas, deadlines.Time);
         States.Serve();
         _resources.DeadLetters.Serve();
+        var readers = new MeshTopicReaders(cluster, mesh, groups);
+        readers.Serve();
+        Cleaner = new QueueCleaner(Replicas, host, readers, _resources, options.Topics.RetentionCheckInterval);
+        QueueHealth.Register(parts.Health, Replicas);
     }
 
     public ShareReplicas Replicas { get; } = new();
+
+    public QueueCleaner Cleaner { get; }
 
     public MeshShareStates States { get; }
 

@@ -14,14 +14,10 @@ public sealed class QueueGuideTests
     public async Task The_guide_rejects_a_job_and_handles_it_after_a_redrive()
     {
         await using Scenario test = await CreateAsync();
-        await test.Cluster.CreateTopicAsync("jobs", 1, Token);
+        await CreateQueueAsync(test.Client, Token);
         await test.Cluster.CreateTopicAsync("done", 1, Token);
-        Dictionary<string, string?> configs = new()
-        {
-            ["share.auto.offset.reset"] = "earliest",
-            ["errors.deadletterqueue.topic.name"] = "dead",
-        };
-        await test.Client.Queues.ConfigureAsync("workers", configs, Token);
+        Dictionary<string, string?> configs = new() { ["errors.deadletterqueue.topic.name"] = "dead" };
+        await test.Client.Queues.ConfigureAsync("jobs", configs, Token);
         await using var producer = test.Client.CreateProducer<string, string>();
         await ScheduleAsync(producer, Token);
         await producer.SendAsync("jobs", null, "resize", Token);
@@ -39,13 +35,20 @@ public sealed class QueueGuideTests
         done.Subscribe("done");
         Assert.Equal("resize", (await done.ReadAsync(Token).FirstAsync(Token)).Value);
         await host.StopAsync(Token);
-        Assert.Equal(1, (await test.Client.Queues.ListOffsetsAsync("workers", Token)).Single().Delayed);
+        Assert.Equal(1, (await test.Client.Queues.ListOffsetsAsync("jobs", Token)).Single().Delayed);
+    }
+
+    private static async Task CreateQueueAsync(BrokerClient client, CancellationToken token)
+    {
+        // <snippet>
+        await client.Queues.CreateAsync("jobs", new() { Partitions = 1, MaxBytes = 4L << 30 }, token);
+        // </snippet>
     }
 
     private static async Task WorkAsync(BrokerClient client, Func<string, Task> process, CancellationToken token)
     {
         // <snippet>
-        await using var queue = client.CreateQueueConsumer<string, string>(new() { GroupId = "workers" });
+        await using var queue = client.CreateQueueConsumer<string, string>(new() { GroupId = "jobs" });
         queue.Subscribe("jobs");
         await foreach (var job in queue.ReadAsync(token))
         {
@@ -75,7 +78,7 @@ public sealed class QueueGuideTests
         // <snippet>
         builder.Services.AddBroker(builder.Configuration.GetSection("Broker"))
             .AddProducer<string, string>()
-            .AddQueueHandler<string, string, JobHandler>(topic: "jobs", group: "workers");
+            .AddQueueHandler<string, string, JobHandler>("jobs");
         // </snippet>
         return builder.Build();
     }
@@ -103,7 +106,7 @@ public sealed class QueueGuideTests
         if (DeadLetter.From(record.Headers) is { } origin)
             Console.WriteLine($"{origin.Partition} at {origin.Offset}: {origin.Reason}");
 
-        RedriveResult result = await client.Queues.RedriveAsync("workers", new() { MaxRecords = 100 }, token);
+        RedriveResult result = await client.Queues.RedriveAsync("jobs", new() { MaxRecords = 100 }, token);
         // </snippet>
         return result.Redriven;
     }
