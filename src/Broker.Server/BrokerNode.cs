@@ -169,6 +169,7 @@ public sealed class BrokerNode
         using var metrics = new NodeMetrics(_options, _environment);
         metrics.ObserveNode(this);
         metrics.ObserveHealth(health);
+        storage.Usage.Register(health);
         var identity = new NodeIdentity(
             _options.Id, directory.Incarnation, ProcessIncarnation.New(_environment.Random))
         {
@@ -186,7 +187,7 @@ public sealed class BrokerNode
         await recovery.RunAsync(peers, stop);
         NodeLog.JoiningMetadata(_logger, _options.Id);
         IMetadataLog log = await _environment.OpenMetadataLog(
-            MetadataSeat.For(_options, directory, storage.Resources.Reserve) with { DiskActivity = Disk.Activity },
+            MetadataSeat.For(_options, directory, storage.RootReserve) with { DiskActivity = Disk.Activity },
             peers.Channel, Fail, stop);
         try
         {
@@ -300,7 +301,7 @@ public sealed class BrokerNode
             Elections = replicas.Elections,
             Voters = parts.Log as IMetadataVoters,
             Partitions = replicas.Partitions,
-            DiskSpace = () => MeasureDisk(parts.Storage.Resources.Reserve),
+            DiskSpace = () => new(parts.Storage.Usage.LogCapacity, parts.Storage.Resources.Reserve.RoomForRecords),
             Health = parts.Health,
             Groups = replicas.Groups,
             ShareReplicas = replicas.Queues.Replicas,
@@ -322,9 +323,6 @@ public sealed class BrokerNode
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Access = new NodeAccess(services, parts.Peers.Mesh, tunnels);
     }
-
-    private DiskSpace MeasureDisk(DiskReserve reserve) => new(
-        _environment.Files.TotalBytes(_options.DataDirectory), reserve.RoomForRecords);
 
     // First the leaderships that clients wait for; when they have found the new leaders, all others; then the metadata
     // group's; then the disk.

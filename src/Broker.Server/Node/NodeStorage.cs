@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Server.Configuration;
+using Broker.Server.Health;
 using Broker.Server.Partitions.Reading;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -18,6 +19,7 @@ internal sealed class NodeStorage : IDisposable
     private readonly DataDirectory _directory;
     private readonly VoteJournal _votes;
     private readonly OpenFiles _openFiles;
+    private readonly DiskReserve? _rootReserve;
 
     public NodeStorage(DataDirectory directory, BrokerEnvironment environment, BrokerOptions options)
     {
@@ -26,7 +28,7 @@ internal sealed class NodeStorage : IDisposable
         Power = directory.BeginWriting(environment.BootId, _votes);
         int files = options.Resources.LogFiles;
         _openFiles = new OpenFiles(environment.Files, Math.Min(files, OpenFiles.DefaultCapacity)) { Limit = files };
-        long capacity = environment.Files.TotalBytes(directory.Root);
+        long capacity = directory.LogVolumes.Min(environment.Files.TotalBytes);
         long headroom = Math.Min(capacity / 100 / HeadroomReserves, options.DiskReserveBytes) * HeadroomReserves;
         Resources = new LogResources
         {
@@ -38,7 +40,7 @@ internal sealed class NodeStorage : IDisposable
             Journal = _votes,
             MaxTimestampOf = new BatchTimestamps(options.Resources).MaxOf,
             Former = directory.Former,
-            Reserve = DiskReserve.Open(environment.Files, directory.Root, options.DiskReserveBytes, headroom),
+            Reserve = DiskReserve.Open(environment.Files, directory.LogVolumes, options.DiskReserveBytes, headroom),
             MaxSegmentBytes = capacity > 0 ? Math.Max(capacity / SegmentsPerDisk, 1 << 20) : long.MaxValue,
             IsMarker = static batch => RecordBatchHeader.Read(batch.Span).Attributes.IsControl,
             StartupFlush = StartupFlush.Run(environment.Files, directory.Root, directory.Partitions()),
@@ -47,12 +49,19 @@ internal sealed class NodeStorage : IDisposable
         };
         try
         {
+            if (directory.LogVolumes[0] != Root)
+                _rootReserve = DiskReserve.Open(environment.Files, Root, options.DiskReserveBytes);
+            Usage = new DiskUsage(
+                environment.Files, directory.Volumes, directory.LogVolumes, _rootReserve ?? DiskReserve.None,
+                environment.Scheduler, environment.Time);
+
             // A replay holds the whole journal in memory.
             long maxBytes = Math.Min(options.JournalBytes, options.Resources.HeapBytes / 4);
             SharedJournal = SharedJournal.Open(Resources, directory, maxBytes);
         }
         catch
         {
+            Usage?.Dispose();
             CloseFiles();
             throw;
         }
@@ -61,6 +70,11 @@ internal sealed class NodeStorage : IDisposable
     public SharedJournal SharedJournal { get; }
 
     public LogResources Resources { get; }
+
+    public DiskUsage Usage { get; }
+
+    /// <summary>The reserve for votes and metadata. It is the logs' too, unless topics/ is on another volume.</summary>
+    public DiskReserve RootReserve => _rootReserve ?? Resources.Reserve;
 
     public PowerMark Power { get; }
 
@@ -109,6 +123,7 @@ internal sealed class NodeStorage : IDisposable
 
     public void Dispose()
     {
+        Usage.Dispose();
         SharedJournal.Dispose();
         CloseFiles();
     }
@@ -116,6 +131,7 @@ internal sealed class NodeStorage : IDisposable
     private void CloseFiles()
     {
         Resources.Reserve.Dispose();
+        _rootReserve?.Dispose();
         _openFiles.Dispose();
         _votes.Dispose();
     }

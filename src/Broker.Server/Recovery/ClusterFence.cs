@@ -21,7 +21,7 @@ internal sealed class ClusterFence(IFileSystem fileSystem, DataDirectory directo
 
     /// <summary>A replacement disk that was started before the recovery holds nothing but the old cluster id.</summary>
     private bool HoldsNoData =>
-        directory.Partitions().Count == 0 && !fileSystem.DirectoryExists(directory.MetadataPath);
+        directory.Partitions().Count == 0 && DirectoryContents.IsDeleted(fileSystem, directory.MetadataPath);
 
     /// <summary>Call before the broker talks to peers.</summary>
     /// <exception cref="RefusedByClusterException">The directory is fenced.</exception>

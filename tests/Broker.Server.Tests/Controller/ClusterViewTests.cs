@@ -64,6 +64,19 @@ public sealed class ClusterViewTests
     }
 
     [Fact]
+    public void A_live_broker_whose_leadership_has_ended_is_not_named_until_it_is_elected_again()
+    {
+        _own = null;
+        _view.FormerLeaders.Replace(Leader, [new EndedLeadership(Topic.Id.Value, 0, Epoch.Value)]);
+        Assert.Equal(new LeaderView(BrokerId.None, Epoch), _view.ReaderOf(Topic, 0));
+        Assert.True(_view.IsOffline(Topic, 0));
+
+        _group.Commit(new LeadershipReported([new LeadershipReport(Topic.Id, 0, new Term(5), Leader, [Leader])]));
+        Assert.Equal(Leader, _view.ReaderOf(Topic, 0).Leader);
+        Assert.False(_view.IsOffline(Topic, 0));
+    }
+
+    [Fact]
     public void The_last_replica_is_shown_to_readers_and_is_nobodys_leader()
     {
         Kill(Leader);

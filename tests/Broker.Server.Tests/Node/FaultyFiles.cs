@@ -22,6 +22,9 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
     /// <summary>How many flushes were begun.</summary>
     public int Flushes => Volatile.Read(ref _flushes);
 
+    /// <summary>Overrides the free space at a path, unless it returns null.</summary>
+    public Func<string, long?> FreeBytes { get; set; } = _ => null;
+
     /// <summary>So many of the next flushes of a path that contains this fail.</summary>
     public void FailFlushes(int count, string of = "")
     {
@@ -72,7 +75,11 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
         inner.FlushFileSystem(path);
     }
 
-    public long AvailableBytes(string path) => inner.AvailableBytes(path);
+    public ulong? VolumeOf(string path) => inner.VolumeOf(path);
+
+    public bool IsLinkOrMount(string directory) => inner.IsLinkOrMount(directory);
+
+    public long AvailableBytes(string path) => FreeBytes(path) ?? inner.AvailableBytes(path);
 
     public long TotalBytes(string path) => inner.TotalBytes(path);
 
