@@ -266,6 +266,7 @@ public sealed class BrokerNode
         work.Add(control.Announcer.RunAsync);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);
+        work.Add(replicas.Queues.Cleaner.RunAsync);
         work.Add(replicas.Moves.RunAsync);
         work.Add(replicas.Leaders.RunAsync);
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
