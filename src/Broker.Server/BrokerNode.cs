@@ -169,6 +169,7 @@ public sealed class BrokerNode
         using var metrics = new NodeMetrics(_options, _environment);
         metrics.ObserveNode(this);
         metrics.ObserveHealth(health);
+        metrics.ObserveDiskUsage(storage.Usage);
         storage.Usage.Register(health);
         var identity = new NodeIdentity(
             _options.Id, directory.Incarnation, ProcessIncarnation.New(_environment.Random))

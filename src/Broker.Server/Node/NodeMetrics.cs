@@ -31,12 +31,16 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
         _meter.Gauge(
             "broker.metadata.leader", null, "1 if this broker is the metadata leader.",
             () => node.MetadataLeader == options.Id ? 1 : 0);
+    }
+
+    public void ObserveDiskUsage(DiskUsage usage)
+    {
         _meter.Gauge(
-            "broker.disk.free", "By", "Free space on the file system of data.dir.",
-            () => environment.Files.AvailableBytes(options.DataDirectory));
+            "broker.disk.free", "By", "Free space on the fullest file system of data.dir.",
+            () => usage.Fullest.FreeBytes);
         _meter.Gauge(
-            "broker.disk.capacity", "By", "Size of the file system of data.dir.",
-            () => environment.Files.TotalBytes(options.DataDirectory));
+            "broker.disk.capacity", "By", "Size of the fullest file system of data.dir.",
+            () => usage.Fullest.TotalBytes);
     }
 
     public void ObserveHealth(HealthConditions health) => _meter.Gauges(
@@ -112,7 +116,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
                 hosted.Count,
                 parts.Listeners.Clients?.Counts.Total ?? 0,
                 hosted.Sum(partition => partition.SizeInBytes),
-                environment.Files.TotalBytes(options.DataDirectory),
+                parts.Storage.Usage.LogCapacity,
                 parts.Storage.Resources.Reserve.RoomForRecords,
                 _history.Read());
         }
