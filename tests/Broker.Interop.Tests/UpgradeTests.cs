@@ -6,33 +6,50 @@ using Xunit;
 namespace Broker.Interop.Tests;
 
 /// <summary>
-/// The executable of the release before this one and this one's run in one cluster, while records are written; what
+/// The executable of each earlier release and this one's run in one cluster, while records are written; what
 /// the older one could not read appears only when the feature level was raised.
 /// </summary>
 public sealed class UpgradeTests
 {
     private const string Topic = "upgraded";
+    private const string Jobs = "jobs";
+    private const int QueueLevel = 8;
     private const int Partitions = 3;
     private const int OldestLevel = 1;
     private const string FoundingLevel = "metadata.founding.level";
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
+    private static readonly string[] GroupReader = ["consume", Jobs, "-g", "readers"];
+    private static readonly string[] QueueReader = ["queue", "consume", Jobs, "-g", "workers", "--from", "earliest"];
 
-    [Fact]
-    public Task Two_adjacent_versions_are_one_cluster_until_the_level_is_raised() => UpgradeAsync(configure: null);
+    [Theory]
+    [InlineData("d5cf74f")]
+    [InlineData("82d827a3")]
+    public Task A_release_and_this_version_are_one_cluster_until_the_level_is_raised(string release) =>
+        UpgradeAsync(release, configure: null);
 
     [Fact]
     [Trait("Tier", "Full")]
     public Task A_cluster_at_the_oldest_feature_level_is_upgraded() =>
-        UpgradeAsync(configuration => configuration[FoundingLevel] = OldestLevel);
+        UpgradeAsync("d5cf74f", configuration => configuration[FoundingLevel] = OldestLevel);
 
-    private static async Task UpgradeAsync(Action<JsonObject>? configure)
+    private static async Task UpgradeAsync(string release, Action<JsonObject>? configure)
     {
         string before = (await ChildProcess.RunAsync(
-            Path.Combine(Tree.Scripts, "previous-release"), [], "", BuildLimit)).Trim();
+            Path.Combine(Tree.Scripts, "previous-release"), [release], "", BuildLimit)).Trim();
         string old = Path.Combine(before, "src", "Broker.Cli", "bin", "Release", "net10.0", "broker");
-        await using ProcessCluster cluster = await ProcessCluster.StartAsync(executable: old, configure: configure);
+        await using ProcessCluster cluster = await ProcessCluster.StartAsync(executable: old, configure: Configure);
         var client = new ConfluentClient(cluster.Bootstrap);
         await cluster.RunAsync("topic", "create", Topic, "-p", $"{Partitions}", "-r", "3");
+        string[][] readers = (await FeaturesAsync(cluster)).Level switch
+        {
+            OldestLevel => [],
+            < QueueLevel => [GroupReader],
+            _ => [GroupReader, QueueReader],
+        };
+        await cluster.RunAsync("topic", "create", Jobs, "-p", "1", "-r", "3");
+        await client.ProduceAsync(Jobs, [Job("finished")], new ProduceSettings());
+        await AllReadAsync(cluster, readers, "finished");
+        await client.ProduceAsync(Jobs, [Job("waiting")], new ProduceSettings());
         var writer = new SteadyWriter(client, Topic, Partitions);
         Task writing = writer.RunAsync();
 
@@ -52,7 +69,23 @@ public sealed class UpgradeTests
         writer.End();
         await writing;
         await writer.FindAllAsync();
+        await AllReadAsync(cluster, readers, "waiting");
         await Verdict.IsCleanAsync(cluster, Partitions);
+
+        void Configure(JsonObject configuration)
+        {
+            configuration["offsets.topic.num.partitions"] = 2;
+            configure?.Invoke(configuration);
+        }
+    }
+
+    private static ClientRecord Job(string value) =>
+        new(0, null, value, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), "");
+
+    private static async Task AllReadAsync(ProcessCluster cluster, string[][] readers, string expected)
+    {
+        string[] printed = await Task.WhenAll(readers.Select(reader => cluster.RunAsync([.. reader, "-n", "1"])));
+        Assert.All(printed, each => Assert.Equal(expected, each.Trim()));
     }
 
     private static async Task RestartAsync(ProcessCluster cluster, int id, string executable)
