@@ -7,14 +7,16 @@ namespace Broker.Interop.Tests.Cluster;
 internal static class SmallDisk
 {
     /// <summary>What to start instead of the broker's executable.</summary>
-    public static string Wrap(string data, int mebibytes)
+    /// <param name="environment">NAME=VALUE pairs for the broker.</param>
+    public static string Wrap(string data, int mebibytes, params string[] environment)
     {
         string script = $"{data}.sh";
         File.WriteAllText(script, $"""
             #!/bin/sh
             mkdir -p '{data}'
             exec unshare --mount --map-root-user sh -c \
-              'mount -t tmpfs -o size={mebibytes}m small "{data}" && exec "{Tree.Executable}" "$@"' sh "$@"
+              'mount -t tmpfs -o size={mebibytes}m small "{data}" && exec env "$@"' sh \
+              {string.Join(' ', environment.Select(pair => $"'{pair}'"))} '{Tree.Executable}' "$@"
             """);
         if (OperatingSystem.IsWindows())
             throw new PlatformNotSupportedException("brokers are tested on Linux");

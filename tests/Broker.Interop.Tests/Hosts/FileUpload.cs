@@ -18,11 +18,13 @@ internal sealed class FileUpload : IDisposable
     private volatile bool _isCompleting;
     private int _records;
 
-    public FileUpload(NetworkNamespace host, string bootstrap, string topic, byte[] content)
+    /// <param name="host">Null is the test's own network.</param>
+    public FileUpload(NetworkNamespace? host, string bootstrap, string topic, byte[] content)
     {
-        _kcat = host.Start(
-            "kcat", "-P", "-E", "-b", bootstrap, "-t", topic, "-p", "0", "-D", Delimiter,
-            "-X", "enable.idempotence=true");
+        string[] arguments =
+            ["-P", "-E", "-b", bootstrap, "-t", topic, "-p", "0", "-D", Delimiter, "-X", "enable.idempotence=true"];
+        _kcat = host?.Start(["kcat", .. arguments]) ?? Process.Start(
+            new ProcessStartInfo("kcat", arguments) { RedirectStandardInput = true, RedirectStandardError = true })!;
         _errors = _kcat.StandardError.ReadToEndAsync();
         _writing = WriteAsync(content);
     }
