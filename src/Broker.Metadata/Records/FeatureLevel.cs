@@ -76,6 +76,9 @@ public static class FeatureLevel
     /// <summary>The peer lane over which the HTTP API reaches other brokers.</summary>
     public const int ClientTunnels = 8;
 
+    /// <summary>A committed offset stores its topic's id.</summary>
+    public const int OffsetTopicIds = 9;
+
     /// <summary>Brokers report full state budgets to each other, and old ids of deleted topics are dropped.</summary>
     public const int StateBudgets = 9;
 }

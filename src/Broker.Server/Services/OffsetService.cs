@@ -37,6 +37,7 @@ internal sealed class OffsetService(
             return [.. offsets.Select(_ => error)];
 
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        bool storesIds = finder.Image.Level >= FeatureLevel.OffsetTopicIds;
         var results = new ErrorCode[offsets.Count];
         List<OffsetRecord> records = [];
         for (int i = 0; i < results.Length; i++)
@@ -45,8 +46,10 @@ internal sealed class OffsetService(
             results[i] = Check(call, wanted, index, out TopicImage? topic);
             if (results[i] == ErrorCode.None && metadata.Length > options.MaxMetadataLength)
                 results[i] = ErrorCode.OffsetMetadataTooLarge;
-            else if (results[i] == ErrorCode.None)
-                records.Add(new(group, new(topic!.Name, index), new CommittedOffset(offset, epoch, metadata, now)));
+            if (results[i] != ErrorCode.None)
+                continue;
+            CommittedOffset committed = new(offset, epoch, metadata, now) { TopicId = storesIds ? topic!.Id : default };
+            records.Add(new(group, new(topic!.Name, index), committed));
         }
 
         if (coordinator is not null && results.Any(DependsOnGroup))
@@ -78,6 +81,7 @@ internal sealed class OffsetService(
 
         (error, IReadOnlyList<FetchedOffset> offsets) = await found.FetchAsync(group, wanted, member);
         return (error, [.. offsets
+            .Where(each => wanted is not null || !IsOfDeletedTopic(each))
             .Where(each => wanted is not null || authorizer.CanSeeTopic(call, each.Partition.Topic))
             .Select(ResultOf)]);
 
@@ -88,7 +92,7 @@ internal sealed class OffsetService(
             if (fetched.IsPending && requireStable)
                 return new(fetched.Partition, ErrorCode.UnstableOffsetCommit);
 
-            return fetched.Offset is { } offset
+            return fetched.Offset is { } offset && !IsOfDeletedTopic(fetched)
                 ? new(fetched.Partition, ErrorCode.None, offset.Offset, offset.LeaderEpoch, offset.Metadata)
                 : new(fetched.Partition, ErrorCode.None);
         }
@@ -116,6 +120,10 @@ internal sealed class OffsetService(
 
         return (error, results);
     }
+
+    // Deleting a topic removes its offsets, but misses commits in flight and groups that have no coordinator then.
+    private bool IsOfDeletedTopic(FetchedOffset fetched) => fetched.Offset is { TopicId: { IsEmpty: false } id }
+        && finder.Image.FindTopic(fetched.Partition.Topic) is { } current && current.Id != id;
 
     private ErrorCode Check(in CallContext call, TopicRef wanted, int index, out TopicImage? topic)
     {

@@ -12,6 +12,8 @@ namespace Broker.Server.Services;
 /// <summary>Finds a partition that a client names, and says who leads it where it is not this broker.</summary>
 internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitions, Authorizer authorizer)
 {
+    public ClusterImage Image => cluster.Image;
+
     /// <summary>Authorizes and finds a topic. A denied name gets the same error whether or not it exists.</summary>
     public ErrorCode FindTopic(in CallContext call, AclOperation operation, TopicRef wanted, out TopicImage? topic)
     {

@@ -14,6 +14,7 @@ internal static class GroupRecordCodec
 {
     private const short OffsetKey = 1;
     private const short OffsetValue = 3;
+    private const short OffsetValueWithTopicId = 4;
     private const short MetadataKey = 2;
     private const short MetadataValue = 3;
 
@@ -73,13 +74,15 @@ internal static class GroupRecordCodec
     {
         // Version 1 alone has room for an end of its own, and none for the leader epoch.
         bool endsByItself = offset.ExpireTimestamp >= 0;
-        return Bytes(endsByItself ? (short)1 : OffsetValue, new OffsetCommitValue
+        short version = offset.TopicId.IsEmpty ? OffsetValue : OffsetValueWithTopicId;
+        return Bytes(endsByItself ? (short)1 : version, new OffsetCommitValue
         {
             Offset = offset.Offset,
             LeaderEpoch = offset.LeaderEpoch,
             Metadata = offset.Metadata,
             CommitTimestamp = offset.CommitTimestamp,
             ExpireTimestamp = offset.ExpireTimestamp,
+            TopicId = offset.TopicId,
         });
     }
 
@@ -89,7 +92,10 @@ internal static class GroupRecordCodec
         var offset = new OffsetCommitValue();
         offset.Read(ref reader, reader.ReadInt16());
         return new CommittedOffset(
-            offset.Offset, offset.LeaderEpoch, offset.Metadata, offset.CommitTimestamp, offset.ExpireTimestamp);
+            offset.Offset, offset.LeaderEpoch, offset.Metadata, offset.CommitTimestamp, offset.ExpireTimestamp)
+        {
+            TopicId = offset.TopicId,
+        };
     }
 
     private static byte[] Bytes(short version, IMessagePart message)

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Tests.Partitions;
@@ -37,6 +38,20 @@ public sealed class GroupHandlersTests : IDisposable
         Assert.Equal((42, "note"), (offset, metadata));
         Assert.Equal(commitVersion >= 6 && fetchVersion >= 5 ? 7 : -1, epoch);
         Assert.Equal((-1, -1, ""), await FetchAsync("g", 1, fetchVersion));
+    }
+
+    [Fact]
+    public async Task An_offset_that_outlives_its_topic_is_not_returned_for_a_new_topic_of_that_name()
+    {
+        _log.Lead(1);
+        await AskAsync(CommitOf("g", 0, 42, ""), 8);
+        _bench.Cluster.Apply(new TopicDeleted(_bench.Cluster.Image.FindTopic("orders")!.Id));
+        _bench.Cluster.AddTopic("orders", 2);
+
+        Assert.Equal((-1, -1, ""), await FetchAsync("g", 0, 8));
+        Assert.Empty((await _bench.AskAsync(new OffsetFetchRequest { GroupId = "g", Topics = null }, 7)).Topics);
+        await AskAsync(CommitOf("g", 0, 7, ""), 8);
+        Assert.Equal((7, -1, ""), await FetchAsync("g", 0, 8));
     }
 
     [Fact]
