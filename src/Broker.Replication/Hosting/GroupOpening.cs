@@ -12,6 +12,8 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment environment)
 {
+    private const int ReplayStepBytes = 64 << 10;
+
     /// <summary>Directories whose names, as this process found them, have been flushed.</summary>
     private readonly HashSet<string> _durable = new(StringComparer.Ordinal);
 
@@ -172,10 +174,19 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         }
 
         long replayed = 0;
+        long unapplied = 0;
         foreach (LogEntry entry in log.Replay(restored + 1))
         {
             groupLog.Replay(entry);
             replayed++;
+
+            // A state machine keeps entries in memory until they are committed.
+            unapplied += entry.Payload.Length;
+            if (unapplied >= ReplayStepBytes && entry.Index <= known.Commit && entry.Index > groupLog.KnownUpTo)
+            {
+                machine.Committed(entry.Index, entry.NextOffset);
+                unapplied = 0;
+            }
         }
 
         commit = LogIndex.Max(restored, LogIndex.Min(known.Commit, log.LastIndex));
