@@ -190,7 +190,9 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             start = found.Offset.Value < 0 ? start : found.Offset.Value;
         }
 
-        Task<bool> stored = share.Replace(Math.Max(start, share.Partition.Replica.LogStart.Value), onlyIfMissing: true);
+        // Records that a new partition has already lost were meant for the group, so they count as removed.
+        start = isNew ? 0 : Math.Max(start, share.Partition.Replica.LogStart.Value);
+        Task<bool> stored = share.Replace(start, onlyIfMissing: true);
         return await stored.WithinAsync(CommitTimeout, resources.Deadlines.Time, default) && await stored;
     }
 

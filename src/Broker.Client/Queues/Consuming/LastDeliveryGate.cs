@@ -50,6 +50,10 @@ internal sealed class LastDeliveryGate(QueueState state)
         if (_phase == Phase.Open)
             return;
 
+        // Before any change of phase, because a fetch that was in flight may have brought another last delivery.
+        if (state.Demand.IsPaused)
+            state.ReleaseUnreadExcept(_last);
+
         var others = sessions.SelectMany(each => each.Partitions.Values).SelectMany(each => each.Held)
             .Where(record => record != _last);
         long recent = now - Deadlines.Ticks(state.Options, MaxDrain);
