@@ -153,7 +153,7 @@ internal sealed class Scenario(TestCluster cluster, string topic, string? postgr
     }
 
     public async Task<List<string>> ValuesAsync(string? other = null) =>
-        (await ReadAsync(other)).ConvertAll(record => record.Value);
+        (await ReadAsync(other)).ConvertAll(record => record.Value!);
 
     public async ValueTask DisposeAsync()
     {

@@ -16,13 +16,15 @@ internal sealed class Analytics : IRecordHandler<string, Order>, IRecordHandler<
 
     public Task HandleAsync(ConsumedRecord<string, Order> record, CancellationToken token)
     {
-        _orders[record.Key] = record.Value;
+        if (!record.IsTombstone)
+            _orders[record.Key] = record.Value;
         return Task.CompletedTask;
     }
 
     public Task HandleAsync(ConsumedRecord<string, Payment> record, CancellationToken token)
     {
-        _payments[record.Key] = record.Value;
+        if (!record.IsTombstone)
+            _payments[record.Key] = record.Value;
         return Task.CompletedTask;
     }
 }

@@ -39,7 +39,9 @@ internal sealed class PaymentWorker(PaymentsDb db, IInbox inbox, IOutbox outbox)
     }
 
     public Task HandleAsync(ConsumedRecord<string, Order> record, CancellationToken token) =>
-        inbox.ApplyOnceAsync(db, Group, record, () => PayAsync(record.Value, token), token);
+        record.Value is { } order
+            ? inbox.ApplyOnceAsync(db, Group, record, () => PayAsync(order, token), token)
+            : Task.CompletedTask;
 
     private async Task PayAsync(Order order, CancellationToken token)
     {

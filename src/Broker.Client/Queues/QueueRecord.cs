@@ -24,7 +24,7 @@ public sealed class QueueRecord<TKey, TValue>(
     public TKey Key => Error is null ? record.Key : throw Error;
 
     /// <exception cref="RecordDeserializationException">See <see cref="Error"/>.</exception>
-    public TValue Value => Error is null ? record.Value : throw Error;
+    public TValue Value => Error is null ? record.Value! : throw Error;
 
     /// <summary>The raw bytes and the cause, if deserialization failed. Reject or release such a record.</summary>
     public RecordDeserializationException? Error { get; init; }
