@@ -74,7 +74,10 @@ internal sealed class DiskAssessment(TimeSpan deadline)
     private void EndWindow(int? peerLatency)
     {
         bool IsSlow(int latency) => peerLatency is { } peers && IsFarSlower(latency, peers);
-        bool staysSlow = IsSlow(_worst.Age) && _latencies.Count(IsSlow) >= WindowsToFail;
+
+        // A single operation that spans all of those windows is about to count as hung instead.
+        bool staysSlow = IsSlow(_worst.Age) && _latencies.Count(IsSlow) >= WindowsToFail
+            && _worst.Age <= (WindowsToFail - 1) * WindowSamples;
         _goodWindows++;
         switch (State)
         {

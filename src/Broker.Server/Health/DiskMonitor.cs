@@ -38,6 +38,9 @@ internal sealed partial class DiskMonitor(
 
     public DiskState State => _status.State;
 
+    /// <summary>How long the slowest operations have been taking lately, whatever the peers' disks do.</summary>
+    public TimeSpan Latency => DiskAssessment.SampleInterval * _status.Latency;
+
     /// <summary>The age of the oldest operation in flight.</summary>
     public TimeSpan PendingTime => DiskAssessment.SampleInterval * _oldestAge;
 

@@ -29,7 +29,7 @@ internal sealed class PreferredLeaderKeeper(
 
     private int Rate => options.At(watch.Image).Leadership.RebalanceRate;
 
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(Func<TimeSpan> diskLatency, CancellationToken cancellation)
     {
         while (true)
         {
@@ -38,6 +38,9 @@ internal sealed class PreferredLeaderKeeper(
             await Task.Delay(Look, time, cancellation);
             foreach (Handover handover in Due())
             {
+                // Votes that take this long to flush would leave the partition without a leader for several elections.
+                if (diskLatency() > options.Own.Raft.ElectionMin)
+                    break;
                 await GiveAsync(handover, cancellation);
                 await Task.Delay(Look / Rate, time, cancellation);
             }
