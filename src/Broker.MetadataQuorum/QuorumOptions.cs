@@ -21,7 +21,7 @@ public sealed record QuorumOptions(
     /// <inheritdoc cref="ShortestElectionTimeout"/>
     public TimeSpan LongestElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>How long a voter waits for another one's answer; beyond it the connection is opened anew.</summary>
+    /// <summary>How long a voter waits for another one that is unreachable, before it reconnects.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>After so many entries a snapshot of the image replaces them.</summary>

@@ -22,7 +22,7 @@ internal static class EngineOptions
         (TimeSpan shortest, TimeSpan longest) = VoterPatience.Of(
             options.Self, voters.Roll.Voters, options.ShortestElectionTimeout, options.LongestElectionTimeout);
         return new RaftCluster.CustomTransportConfiguration(
-            VoterAddress.Of(options.Self), listener, new VoterConnector(environment.Channel, gate))
+            VoterAddress.Of(options.Self), listener, new VoterConnector(environment, options.RequestTimeout, gate))
         {
             ConfigurationStorage = voters,
             ColdStart = false,
@@ -34,7 +34,9 @@ internal static class EngineOptions
 
             // Of this voter's own time; it is the same period for all.
             HeartbeatThreshold = 0.3 * (options.ShortestElectionTimeout / shortest),
-            RequestTimeout = options.RequestTimeout,
+
+            // For a voter that waits for its disk. VoterStream gives up on an unreachable one after a single timeout.
+            RequestTimeout = 30 * options.RequestTimeout,
             LoggerFactory = new EngineLoggers(environment.Loggers),
         };
     }

@@ -112,6 +112,7 @@ internal sealed class Voter : IAsyncDisposable
 
     public void Accept(BrokerId peer, Stream stream)
     {
+        stream = new VoterStream(stream, peer, _options.RequestTimeout, _environment, isInbound: true);
         if (Gate.IsSuspended)
             stream.Dispose();
         else

@@ -5,7 +5,8 @@ using Microsoft.AspNetCore.Connections;
 namespace Broker.MetadataQuorum;
 
 /// <summary>Opens DotNext's connections to other voters over the peer channel.</summary>
-internal sealed class VoterConnector(IMetadataPeerChannel channel, VoterGate gate) : IConnectionFactory
+internal sealed class VoterConnector(QuorumEnvironment environment, TimeSpan timeout, VoterGate gate)
+    : IConnectionFactory
 {
     public async ValueTask<ConnectionContext> ConnectAsync(
         EndPoint endpoint, CancellationToken cancellationToken = default)
@@ -13,6 +14,17 @@ internal sealed class VoterConnector(IMetadataPeerChannel channel, VoterGate gat
         BrokerId voter = VoterAddress.Read(endpoint);
         if (gate.IsSuspended)
             throw new IOException("This voter is suspended.");
-        return gate.Admit(new VoterConnection(await channel.OpenAsync(voter, cancellationToken), $"to {voter}"));
+        using var expiry = new CancellationTokenSource(timeout, environment.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, cancellationToken);
+        try
+        {
+            Stream stream = await environment.Channel.OpenAsync(voter, either.Token);
+            return gate.Admit(new VoterConnection(new VoterStream(stream, voter, timeout, environment), $"to {voter}"));
+        }
+        catch (OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new IOException($"Timed out connecting to metadata voter {voter}.");
+        }
     }
 }

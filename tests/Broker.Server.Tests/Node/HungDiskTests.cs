@@ -1,4 +1,6 @@
 using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
 using Broker.Server.Health;
 using Broker.Storage;
 using Xunit;
@@ -77,7 +79,7 @@ public sealed class HungDiskTests
 
         using (sick.Files.Hang(kind, path))
         {
-            await cluster.CreateTopicAsync(Topic, 3, 3, 2);
+            await CreateTopicAsync(sick, Topic, 3);
             await UntilAsync(sick, DiskState.Hung);
             await NodeCluster.UntilAsync(() => KnowsOtherLeaders(sick.Current!), "the hung broker knows the leaders");
             await client.BecomeIdempotentAsync();
@@ -86,9 +88,22 @@ public sealed class HungDiskTests
 
         await UntilAsync(sick, DiskState.Healthy);
         await cluster.Nodes.Last(node => node != sick).KillAsync();
-        await cluster.CreateTopicAsync("later", 1, 1, 1);
+        await CreateTopicAsync(sick, "later", 2);
         await client.ProduceAsync("after", 3);
         Assert.Equal(6, (await client.ReadAllAsync()).Count);
+    }
+
+    // A request can time out while the metadata leader changes.
+    private static async Task CreateTopicAsync(NodeUnderTest node, string name, short size)
+    {
+        var request = new CreateTopicsRequest { TimeoutMs = 1000 };
+        CreateTopicsRequest.CreatableTopic topic = request.Topics.Add();
+        (topic.Name, topic.NumPartitions, topic.ReplicationFactor) = (name, size, size);
+        using KafkaClient client = await KafkaClient.ConnectAsync(node.Address);
+        ErrorCode error = ErrorCode.RequestTimedOut;
+        for (int left = 60; left > 0 && error == ErrorCode.RequestTimedOut; left--)
+            error = Assert.Single((await client.AskAsync(request, 7)).Topics).ErrorCode;
+        Assert.True(error is ErrorCode.None or ErrorCode.TopicAlreadyExists, $"{name}: {error}");
     }
 
     private static bool KnowsOtherLeaders(BrokerNode node) =>
