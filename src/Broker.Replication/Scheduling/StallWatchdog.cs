@@ -10,6 +10,7 @@ internal static class StallWatchdog
 {
     private const int IntervalMs = 20;
 
+    private static readonly Lock PoolGate = new();
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(5);
 
     private static ImmutableArray<RunQueue> _queues = [];
@@ -25,6 +26,16 @@ internal static class StallWatchdog
     }
 
     public static void Watch(SocketPoller poller) => _poller = poller;
+
+    /// <summary>Changes how many threads the pool starts without delay.</summary>
+    public static void AddPoolThreads(int change)
+    {
+        lock (PoolGate)
+        {
+            ThreadPool.GetMinThreads(out int workers, out int ports);
+            ThreadPool.SetMinThreads(workers + change, ports);
+        }
+    }
 
     private static void Run()
     {

@@ -3,8 +3,6 @@ namespace Broker.Replication;
 /// <summary>Loops on real threads: the only place in this room that knows the thread pool or makes a thread.</summary>
 public sealed class ThreadScheduler : IScheduler
 {
-    private static readonly Lock PoolGate = new();
-
     public ILoop CreateLoop(string name, LoopKind kind, Action round) => kind switch
     {
         LoopKind.Pool => new PoolLoop(round),
@@ -12,12 +10,5 @@ public sealed class ThreadScheduler : IScheduler
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Unknown loop kind."),
     };
 
-    public void CompensateBlockedThreads(int change)
-    {
-        lock (PoolGate)
-        {
-            ThreadPool.GetMinThreads(out int workers, out int ports);
-            ThreadPool.SetMinThreads(workers + change, ports);
-        }
-    }
+    public void CompensateBlockedThreads(int change) => StallWatchdog.AddPoolThreads(change);
 }
