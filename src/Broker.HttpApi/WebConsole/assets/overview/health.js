@@ -40,7 +40,8 @@ export const healthView = ({ status, problems, problemCount, warnings }) => h("s
     h("div.row", {},
         h("h2", {}, "Health"),
         badge(sentence(status), TONES[status]),
-        warnings.length > 0 && badge(`${count(warnings.length)} warning${warnings.length > 1 ? "s" : ""}`, "warn"),
+        status === "healthy" && warnings.length > 0
+            && badge(`${count(warnings.length)} warning${warnings.length > 1 ? "s" : ""}`, "warn"),
         problemCount + warnings.length === 0 && muted("No problems found.")),
     listView(problems, problemCount, "Problems"),
     listView(warnings, warnings.length, "Warnings"));
