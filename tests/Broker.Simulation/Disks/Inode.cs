@@ -28,6 +28,9 @@ internal sealed class Inode
 
     public bool IsDirty => _changes.Count > 0 || _ghost.Length > 0;
 
+    /// <summary>A full disk cut a write short, and its remains have not been durably truncated.</summary>
+    public bool HasShortWrite { get; set; }
+
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, Length);
 
     /// <summary>What survives for certain.</summary>
@@ -80,6 +83,7 @@ internal sealed class Inode
     /// <summary>fsync: all of it survives.</summary>
     public void FlushWithMetadata()
     {
+        HasShortWrite &= !_changes.Exists(change => change.Bytes is null);
         _ghost = [];
         _decay?.IsBehindCut = false;
         Settle();
@@ -111,19 +115,23 @@ internal sealed class Inode
 
     /// <summary>What is left after the power failed.</summary>
     /// <param name="luck">Null: what survives for certain, and nothing else.</param>
-    public void Crash(Random? luck)
+    /// <returns>Whether the file is torn: it has neither its flushed nor its written contents, or is empty.</returns>
+    public bool Crash(Random? luck)
     {
+        ReadOnlySpan<byte> written = Bytes;
         int seenLength = Length;
         Replace(DurableBytes);
         _decay?.IsSeen = _decay.IsDurable;
         if (luck is not null)
             KeepSome(seenLength, luck);
+        bool isTorn = Length == 0 || !(Bytes.SequenceEqual(written) || Bytes.SequenceEqual(DurableBytes));
         _changes.Clear();
         _ghost = [];
         _durable = Bytes.ToArray();
         _durableLength = Length;
         _decay?.IsDurable = _decay.IsSeen;
         _decay?.IsBehindCut = false;
+        return isTorn;
     }
 
     private void KeepSome(int seenLength, Random random)

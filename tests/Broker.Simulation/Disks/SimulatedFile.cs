@@ -93,6 +93,7 @@ internal sealed class SimulatedFile(SimulatedFileSystem disk, Inode inode, strin
         // What fits is written, as a real disk does.
         int fits = (int)Math.Max(0, Math.Min(bytes.Length, inode.Length + room - position));
         inode.Write(bytes[..fits], position);
+        inode.HasShortWrite = true;
         throw new StorageFullException($"could not write {path}: no room left");
     }
 

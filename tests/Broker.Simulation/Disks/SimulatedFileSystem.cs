@@ -36,6 +36,9 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
     /// <summary>Called before a flush that is going to fail.</summary>
     public Action? FlushFails { get; set; }
 
+    /// <summary>Called with each file in which a power cut or a failed flush leaves a partial write.</summary>
+    public Action<string>? Torn { get; set; }
+
     /// <summary>A decayed bit is read for the first time.</summary>
     public Action? DecayMet { get; set; }
 
@@ -62,8 +65,7 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
         IEnumerable<Inode> files = _names.Now.Files.Values.ToList();
         Random? luck = KeepsUnflushed ? random : null;
         _names.Crash(luck);
-        foreach (Inode file in files.Union(_names.Now.Files.Values))
-            file.Crash(luck);
+        ReportTorn([.. files.Union(_names.Now.Files.Values).Where(file => file.Crash(luck))]);
         Begin();
     }
 
@@ -269,6 +271,7 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
             return;
         FailingFlushes--;
         FlushFails?.Invoke();
+        ReportTorn([.. files.Where(file => file.IsDirty)]);
         foreach (Inode file in files)
             file.FailFlush(KeepsUnflushed ? random : null);
         throw new FlushFailedException($"flush of {path} failed: simulated");
@@ -305,6 +308,15 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
         }
 
         return copy;
+    }
+
+    private void ReportTorn(HashSet<Inode> torn)
+    {
+        foreach ((string path, Inode file) in _names.Now.Files)
+        {
+            if (file.HasShortWrite || torn.Contains(file))
+                Torn?.Invoke(path);
+        }
     }
 
     private void Begin()

@@ -64,6 +64,12 @@ public sealed record WorldOptions
     /// <summary>The size of the shared journal; null: it depends on the seed, and is 0 for every seventh.</summary>
     public long? JournalBytes { get; init; }
 
+    /// <summary>disk.reserve.bytes of whole brokers.</summary>
+    public long DiskReserveBytes { get; init; }
+
+    /// <summary>Retention and compaction run at their production intervals.</summary>
+    public bool HasDefaultCleanup { get; init; }
+
     public int Brokers { get; init; } = 3;
 
     /// <summary>

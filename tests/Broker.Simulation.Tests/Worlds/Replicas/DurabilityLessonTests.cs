@@ -191,6 +191,9 @@ public sealed class DurabilityLessonTests
         foreach (ReplicaSeat seat in scenario.Seats)
             seat.Disk.Capacity = long.MaxValue;
         scenario.Until(() => scenario.LeaderStatus is { IsLeaderReady: true, IsStorageFull: false });
+
+        // The leader refuses records until the follower that it needs has reported free space too.
+        scenario.Until(() => scenario.Leader?.Find(scenario.Group) is { HasFullMember: false });
         scenario.Store(5);
         scenario.EndsWell();
     }

@@ -49,6 +49,9 @@ public sealed class ClusterWorld : World
         Leadership = SeatOptions.LeadershipOf(seed);
         foreach (BrokerId id in brokers)
             _seats.Add(new BrokerSeat(this, id));
+        Tears = options.LosesABroker ? new TornTails(() => Queue.Now) : null;
+        foreach (BrokerSeat seat in _seats)
+            seat.Disk.Torn = path => Tears?.Torn(seat.Id, path);
         Losses = new DiskLosses(this);
         Faults = new ClusterNemesis(this);
         _groups = new GroupWatch(this);
@@ -110,6 +113,9 @@ public sealed class ClusterWorld : World
     internal Workload Workload { get; }
 
     internal ClusterNemesis Faults { get; }
+
+    /// <summary>Null unless a broker is lost for good.</summary>
+    internal TornTails? Tears { get; }
 
     internal DiskLosses Losses { get; }
 
@@ -248,9 +254,9 @@ public sealed class ClusterWorld : World
            select $"a partition of {topic.Name} on {string.Join(',', partition.Replicas)}",
     ];
 
-    // A survivor cut a tail that it may have acknowledged, so the lost broker may hold the only copy (decision 0026).
+    // The simulator tore a survivor's tail, so the lost broker may hold the only copy (decision 0026).
     private bool NeedsEveryVoter(PartitionId id) =>
-        ReplicasOf(id).Select(Seat).Any(seat => seat.IsReady && DiskLosses.HasUncertainTail(seat, id));
+        ReplicasOf(id).Select(Seat).Any(seat => !seat.IsLost && Tears!.Excuses(id, seat.Id, seat.Lives));
 
     private void Count()
     {

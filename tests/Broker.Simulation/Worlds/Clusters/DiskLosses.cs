@@ -115,12 +115,6 @@ internal sealed class DiskLosses(ClusterWorld world)
         seat.Disk.CutOff(path, (int)length);
     }
 
-    public static bool HasUncertainTail(BrokerSeat seat, PartitionId id)
-    {
-        using VoteJournal? votes = VotesOn(seat.Disk.Present(), seat.Id);
-        return votes?.Get(id).HasUncertainTail == true;
-    }
-
     public string Describe() => $"broker {_hurt?.Id} has not made up for the loss of {_what}";
 
     // What lies behind the mark is as good as never written: only below it a loss has to be noticed.

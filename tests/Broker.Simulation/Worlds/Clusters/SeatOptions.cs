@@ -36,7 +36,9 @@ internal static class SeatOptions
             HasNearReaders = world.HasRacks,
             Topics = loaded.Topics with
             {
-                RetentionCheckInterval = TimeSpan.FromMilliseconds(300 + (world.Seed % 700)),
+                RetentionCheckInterval = world.Options.HasDefaultCleanup
+                    ? loaded.Topics.RetentionCheckInterval
+                    : TimeSpan.FromMilliseconds(300 + (world.Seed % 700)),
             },
             Offsets = loaded.Offsets with
             {
@@ -59,10 +61,10 @@ internal static class SeatOptions
             Leadership = world.Leadership,
             Moves = loaded.Moves with { ConcurrentPartitions = world.MovesAtOnce },
             Rebuilds = RebuildsOf(world),
-            DiskReserveBytes = 0,
+            DiskReserveBytes = world.Options.DiskReserveBytes,
             DiskStallTimeout = world.Options.MonitorsDisks ? StallTrial.Deadline : TimeSpan.Zero,
             JournalBytes = world.JournalBytes,
-            Compaction = CompactionOf(world),
+            Compaction = world.Options.HasDefaultCleanup ? loaded.Compaction : CompactionOf(world),
             Scrub = new ScrubOptions
             {
                 Interval = world.HostOptions.ScrubInterval,
