@@ -26,7 +26,12 @@ public static class DatabaseRegistration
         if (services.Any(service => service.ServiceType == typeof(OutboxState) && context.Equals(service.ServiceKey)))
             throw new InvalidOperationException($"{context.Name} already has an outbox; call AddOutbox only once");
 
-        services.TryAddSingleton<IOutbox, Outbox>();
+        services.TryAddSingleton<IOutbox>(provider => new Outbox(
+            provider.GetServices<OutboxState>(),
+            provider,
+            broker.ProducerOptions(),
+            ClockOf(provider),
+            LoggerOf(provider)));
         services.AddKeyedSingleton(context, (provider, _) =>
             new OutboxState(context, broker.Options("Outbox", configure).Validated(), ClockOf(provider)));
         services.AddSingleton(StateOf);

@@ -7,12 +7,20 @@ using Broker.Client.EntityFrameworkCore.Relay;
 using Broker.Client.EntityFrameworkCore.Tables;
 using Broker.Client.Hosting;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.EntityFrameworkCore;
 
-internal sealed class Outbox(IEnumerable<OutboxState> outboxes, IServiceProvider serdes, ClientOptions client) : IOutbox
+internal sealed class Outbox(
+    IEnumerable<OutboxState> outboxes,
+    IServiceProvider serdes,
+    ProducerOptions producer,
+    TimeProvider clock,
+    ILogger logger) : IOutbox
 {
     public const int MaxTopicLength = 249;
+
+    private bool _hasWarnedOfEmptyMemory;
 
     public void Add<TKey, TValue>(DbContext context, ProducerRecord<TKey, TValue> record)
     {
@@ -28,7 +36,8 @@ internal sealed class Outbox(IEnumerable<OutboxState> outboxes, IServiceProvider
         ArgumentOutOfRangeException.ThrowIfNegative(record.Partition ?? 0, nameof(record.Partition));
         long? timestamp = record.Timestamp?.ToUnixTimeMilliseconds();
         ArgumentOutOfRangeException.ThrowIfNegative(timestamp ?? 0, nameof(record.Timestamp));
-        byte[]? key = Serialize(record.Key), value = Serialize(record.Value);
+        byte[]? key = Serialize(record.Key, record.Topic);
+        byte[]? value = record.AsTombstone ? null : Serialize(record.Value, record.Topic);
         byte[] headers = HeaderCodec.Encode(HeadersOf(record));
         long size = headers.LongLength + (key?.Length ?? 0) + (value?.Length ?? 0);
         if (size > outbox.Options.MaxRecordBytes)
@@ -48,7 +57,7 @@ internal sealed class Outbox(IEnumerable<OutboxState> outboxes, IServiceProvider
             Timestamp = timestamp,
             OrderingKey = OrderingKey(record.Topic, key, record.Partition),
             Size = (int)size,
-            CreatedAt = client.Clock.GetUtcNow().ToUnixTimeMilliseconds(),
+            CreatedAt = clock.GetUtcNow().ToUnixTimeMilliseconds(),
         });
         context.SavedChanges -= outbox.OnSaved;
         context.SavedChanges += outbox.OnSaved;
@@ -91,15 +100,22 @@ internal sealed class Outbox(IEnumerable<OutboxState> outboxes, IServiceProvider
         return BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData([.. prefix, .. key ?? []]));
     }
 
-    private byte[]? Serialize<T>(T? item)
+    private byte[]? Serialize<T>(T? item, string topic)
     {
         if (item is null)
             return null;
         ISerde<T> serde = BrokerBuilder.SerdeOf<T>(serdes);
         if (serde.IsNull(item))
-            return null;
+            return item is ReadOnlyMemory<byte> { IsEmpty: true } ? ResolveEmptyMemory(topic) : null;
         ArrayBufferWriter<byte> bytes = new();
         serde.Serialize(item, bytes);
         return bytes.WrittenSpan.ToArray();
+    }
+
+    private byte[]? ResolveEmptyMemory(string topic)
+    {
+        if (producer.EmptyMemoryIsNull is null && !Interlocked.Exchange(ref _hasWarnedOfEmptyMemory, true))
+            OutboxLog.AmbiguousEmptyMemory(logger, topic);
+        return producer.EmptyMemoryIsNull == false ? [] : null;
     }
 }

@@ -53,6 +53,28 @@ public sealed class OutboxTests(Servers servers)
         Assert.Equal(request.Id, Encoding.UTF8.GetString(read[0].Headers.Single(h => h.Key == "traceparent").Value!));
     }
 
+    [Theory, InlineData(null, true), InlineData("true", true), InlineData("false", false)]
+    public async Task Tombstones_and_empty_values_mean_the_same_as_for_a_producer(string? option, bool isNull)
+    {
+        await using Scenario app = await CreateAsync(servers, Engine.Sqlite);
+        IConfiguration section = new ConfigurationBuilder().AddInMemoryCollection(
+            [new("BootstrapServers", servers.Cluster.BootstrapServers), new("Producer:EmptyMemoryIsNull", option)])
+            .Build();
+        await using ServiceProvider services =
+            new ServiceCollection().AddBroker(section).AddOutbox<NotesContext>().Services.BuildServiceProvider();
+        IOutbox outbox = services.GetRequiredService<IOutbox>();
+        await using NotesContext db = app.Open();
+
+        outbox.Add(db, new ProducerRecord<string, int>(app.Topic, "k", 0) { AsTombstone = true });
+        outbox.Add(db, app.Topic, "k", ProducerRecord.Empty);
+        outbox.Add(db, app.Topic, "k", ReadOnlyMemory<byte>.Empty);
+        await db.SaveChangesAsync(Token);
+        await app.StartAsync();
+
+        await app.UntilPendingAsync(0);
+        Assert.Equal([true, false, isNull], (await app.ReadAsync()).Select(record => record.IsTombstone));
+    }
+
     [Fact]
     public void The_stored_header_format_is_stable() =>
         Assert.Equal([1, 97, 2, 7, 1, 98, 0], HeaderCodec.Encode([new("a", [7]), new("b", null)]));
