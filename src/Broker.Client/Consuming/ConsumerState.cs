@@ -51,6 +51,11 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
     /// <summary>Whether a partition was removed with uncommitted records, which the next owner reads again.</summary>
     public bool LostUncommitted { get; set; }
 
+    /// <summary>The last position that was reset because it was not in the log, and the clock's timestamp.</summary>
+    public (RecordPosition Position, long At)? LastOutOfRange { get; set; }
+
+    public TimeProvider Clock => clock;
+
     /// <summary>Thrown by the next read.</summary>
     public Exception? Error { get; set; }
 
@@ -106,7 +111,7 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
         ?? throw new InvalidOperationException($"{partition} is not assigned to this consumer");
 
     /// <summary>Warns of interrupted records that reading has passed. The caller holds the lock.</summary>
-    public void ReportHolds(string group)
+    public void ReportHolds(ConsumerOptions settings)
     {
         foreach (PartitionCursor cursor in Cursors.Values)
         {
@@ -114,7 +119,10 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
                 && (hold.ReportedAt is not { } last || clock.GetElapsedTime(last) >= HoldReportInterval))
             {
                 hold.ReportedAt = clock.GetTimestamp();
-                log?.CommitsHeld(group, cursor.Partition, cursor.Stored);
+                if (settings.AutoStoreOffsets)
+                    log?.CommitsHeld(settings.GroupId!, cursor.Partition, cursor.Stored);
+                else
+                    log?.InterruptedNotStored(settings.GroupId!, cursor.Partition, cursor.Stored);
             }
         }
     }

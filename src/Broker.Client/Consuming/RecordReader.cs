@@ -19,6 +19,7 @@ internal sealed class RecordReader<TKey, TValue>(
     private readonly ISerde<TValue> _values = PooledMemorySerde.ForOneConsumer(values);
     private readonly List<PartitionCursor> _inIteration = [];
     private readonly string?[] _headerNames = new string?[16];
+    private int _batchLimit = int.MaxValue;
     private int _turn;
     private int _takenInTurn;
     private bool _isReading;
@@ -55,10 +56,20 @@ internal sealed class RecordReader<TKey, TValue>(
         {
             while (true)
             {
-                if (Poll(records, isBounded: false, token, out Task? changed) is > 0 and int count)
+                int limit = Math.Min(records.Length, _batchLimit);
+                if (Poll(records.AsSpan(0, limit), isBounded: false, token, out Task? changed) is > 0 and int count)
                 {
                     ConsumedBatch<TKey, TValue> batch = new(new(records, 0, count));
-                    yield return batch;
+                    long started = state.Clock.GetTimestamp();
+                    try
+                    {
+                        yield return batch;
+                    }
+                    finally
+                    {
+                        AdaptBatchLimit(count, state.Clock.GetElapsedTime(started));
+                    }
+
                     batch.Expire();
                 }
                 else if (changed is null)
@@ -75,6 +86,16 @@ internal sealed class RecordReader<TKey, TValue>(
         {
             End();
         }
+    }
+
+    // A batch that outlasts MaxProcessingTime costs the membership and is never committed, so it would repeat forever.
+    private void AdaptBatchLimit(int count, TimeSpan elapsed)
+    {
+        double used = elapsed / settings.MaxProcessingTime;
+        if (used > 0.5 && settings.GroupId is not null)
+            _batchLimit = Math.Max(1, (int)(count / (4 * used)));
+        else if (used < 0.125 && count == _batchLimit)
+            _batchLimit *= 2;
     }
 
     private void Begin(IReadOnlyDictionary<TopicPartition, Offset>? ends) => state.Update(() =>
@@ -96,8 +117,7 @@ internal sealed class RecordReader<TKey, TValue>(
                 cursor.Hold?.IsPassed = true;
         }
 
-        if (settings.GroupId is { } group)
-            state.ReportHolds(group);
+        state.ReportHolds(settings);
         _isReading = true;
     });
 
@@ -108,7 +128,7 @@ internal sealed class RecordReader<TKey, TValue>(
         {
             if (settings.RedeliverInterrupted)
                 cursor.RewindIteration();
-            else if (settings is { AutoStoreOffsets: true, GroupId: not null } && cursor.IterationStart is not null)
+            else if (settings.GroupId is not null && cursor.IterationStart is not null)
                 cursor.HoldUnstored();
             cursor.IterationStart = null;
         }

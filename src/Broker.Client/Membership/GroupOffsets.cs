@@ -77,7 +77,7 @@ internal sealed class GroupOffsets(
         try
         {
             lock (state.Lock)
-                state.ReportHolds(GroupId);
+                state.ReportHolds(settings);
             bool byId = _coordinator.VersionOf(ApiKey.OffsetCommit) >= OffsetRequests.CommitById;
             PartitionOffset[] committed = await AsMemberAsync(Select, SendAsync, byId, token).ConfigureAwait(false);
             MarkCommitted(committed);

@@ -38,6 +38,12 @@ internal static partial class ClientLog
         + "RedeliverInterrupted. To accept them, call CommitAsync before the next loop")]
     public static partial void CommitsHeld(this ILogger log, string group, TopicPartition partition, Offset offset);
 
+    [LoggerMessage(25, LogLevel.Warning, "Group '{Group}': a loop ended by an exception or a break before {Partition} "
+        + "offset {Offset} was stored, and reading has continued. Storing a later offset skips such records. To retry "
+        + "them, use Seek, ConsumeAsync or RedeliverInterrupted")]
+    public static partial void InterruptedNotStored(
+        this ILogger log, string group, TopicPartition partition, Offset offset);
+
     [LoggerMessage(21, LogLevel.Warning, "{Partition}: attempt {Attempt} from offset {Offset} failed; retrying")]
     public static partial void ProcessingRetrying(
         this ILogger log, Exception error, TopicPartition partition, int attempt, Offset offset);

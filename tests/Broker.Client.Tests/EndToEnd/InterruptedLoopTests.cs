@@ -19,6 +19,41 @@ public sealed class InterruptedLoopTests(SharedCluster shared) : ClusterTest(sha
     }
 
     [Fact]
+    public async Task With_manual_storing_a_loop_that_passes_an_unstored_record_warns()
+    {
+        await using var consumer = await SubscribeAsync(InGroup with { AutoStoreOffsets = false });
+        await TakeAsync(consumer, 3);
+        consumer.StoreOffset(First, new(3));
+        await TakeAsync(consumer, 3);
+        Assert.Empty(Log.Containing("a loop ended"));
+
+        consumer.StoreOffset(First, new(5));
+        await TakeAsync(consumer, 1);
+
+        Assert.Single(Log.Containing($"before {First} offset 5 was stored"));
+    }
+
+    [Fact]
+    public async Task A_batch_that_outlasts_the_processing_time_is_repeated_in_smaller_batches()
+    {
+        await using var consumer = await SubscribeAsync(InGroup with { MaxProcessingTime = TimeSpan.FromSeconds(1) });
+        List<int> sizes = [];
+        await foreach (var batch in consumer.ReadBatchesAsync(Token))
+        {
+            sizes.Add(batch.Count);
+            if (sizes.Count == 2)
+            {
+                Assert.Equal(0, batch[0].Value);
+                break;
+            }
+
+            await UntilAsync(() => !consumer.IsMember);
+        }
+
+        Assert.InRange(sizes[1], 1, Math.Max(1, sizes[0] / 4));
+    }
+
+    [Fact]
     public async Task A_commit_passes_an_interrupted_record_between_loops_but_not_in_a_later_one()
     {
         await using var consumer = await SubscribeAsync(InGroup with { AutoCommit = false });
@@ -86,10 +121,13 @@ public sealed class InterruptedLoopTests(SharedCluster shared) : ClusterTest(sha
         }
     }
 
-    [Fact]
-    public async Task A_transaction_in_a_later_loop_does_not_commit_an_interrupted_record()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_transaction_in_a_later_loop_does_not_commit_an_interrupted_record(bool autoStore)
     {
-        await using var consumer = await SubscribeAsync(InGroup with { AutoCommit = false });
+        await using var consumer =
+            await SubscribeAsync(InGroup with { AutoCommit = false, AutoStoreOffsets = autoStore });
         await using var producer = Client.CreateProducer<string, int>(new() { TransactionalId = Topic });
         await TakeAsync(consumer, 1);
 
