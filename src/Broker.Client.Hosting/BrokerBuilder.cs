@@ -31,7 +31,7 @@ public sealed class BrokerBuilder
     {
         Services.AddSingleton(provider => provider.GetRequiredService<IBrokerClient>().CreateProducer(
             Apply(configure, _source.Producer()), SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)));
-        Services.AddHostedService(provider => new ProducerLifetime<TKey, TValue>(provider));
+        Services.AddHostedService(provider => new ProducerStart<TKey, TValue>(provider));
         return this;
     }
 
@@ -110,4 +110,16 @@ public sealed class BrokerBuilder
     internal static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
         provider.GetService<ISerde<T>>() ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
             $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.Json<{typeof(T).Name}>())");
+
+    /// <summary>Creates a producer early, so that invalid options fail the start and not the first request.</summary>
+    private sealed class ProducerStart<TKey, TValue>(IServiceProvider provider) : IHostedService
+    {
+        public Task StartAsync(CancellationToken token)
+        {
+            provider.GetService<IBrokerProducer<TKey, TValue>>();
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken token) => Task.CompletedTask;
+    }
 }

@@ -6,8 +6,6 @@ internal sealed class BrokerHealthCheck(
     BrokerClient client, IEnumerable<HandlerStatus> handlers, IEnumerable<IProblemSource> others, TimeSpan timeout)
     : IHealthCheck
 {
-    private const int MaxStuckRecordsShown = 5;
-
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken token = default)
     {
         HealthStatus failed = context.Registration.FailureStatus;
@@ -32,15 +30,14 @@ internal sealed class BrokerHealthCheck(
                select $"handler '{handler.Group}': {problem}",
             .. others.SelectMany(source => source.Problems()),
         ];
-        string[] stuck =
+        string[] warnings =
         [
             .. from handler in handlers
-               from record in handler.Stuck.Where(each => !handler.Failures.ContainsKey(each.Key))
-                   .Select(each => each.Value).Order(StringComparer.Ordinal).Take(MaxStuckRecordsShown)
-               select $"handler '{handler.Group}': {record}",
+               from warning in handler.Warnings()
+               select $"handler '{handler.Group}': {warning}",
         ];
-        return problems.Length + stuck.Length == 0
+        return problems.Length + warnings.Length == 0
             ? HealthCheckResult.Healthy()
-            : new(problems.Length > 0 ? failed : HealthStatus.Degraded, string.Join("; ", problems.Concat(stuck)));
+            : new(problems.Length > 0 ? failed : HealthStatus.Degraded, string.Join("; ", problems.Concat(warnings)));
     }
 }

@@ -61,7 +61,10 @@ public static class BrokerRegistration
             ClientOptions options = source.Client();
             return options with { LoggerFactory = options.LoggerFactory ?? provider.GetService<ILoggerFactory>() };
         });
-        services.AddSingleton(provider => new ClientOwner(provider.GetRequiredService<ClientOptions>()));
+        services.AddSingleton(_ => new ProducerShutdown());
+        services.AddHostedService(provider => provider.GetRequiredService<ProducerShutdown>());
+        services.AddSingleton(provider => new ClientOwner(
+            provider.GetRequiredService<ClientOptions>(), provider.GetRequiredService<ProducerShutdown>()));
         services.AddSingleton(provider => provider.GetRequiredService<ClientOwner>().Client);
         services.TryAddSingleton<IBrokerClient>(provider => provider.GetRequiredService<BrokerClient>());
         AddPart(client => client.Admin);
@@ -102,9 +105,9 @@ public static class BrokerRegistration
     /// Closes the client after all its users. The container disposes a service once for each type that it was resolved
     /// as, and the first of those calls can precede a user's disposal.
     /// </summary>
-    private sealed class ClientOwner(ClientOptions options) : IAsyncDisposable, IDisposable
+    private sealed class ClientOwner(ClientOptions options, ProducerShutdown producers) : IAsyncDisposable, IDisposable
     {
-        public BrokerClient Client { get; } = BrokerClient.CreateShared(options);
+        public BrokerClient Client { get; } = BrokerClient.CreateShared(options, producers.Add);
 
         public ValueTask DisposeAsync() => Client.Connections.DisposeAsync();
 

@@ -1,10 +1,15 @@
 using System.Collections.Concurrent;
+using Broker.Client.Consuming;
 
 namespace Broker.Client.Hosting;
 
 /// <summary>One handler's state, written by its service and read by the health check. Thread-safe.</summary>
 internal sealed class HandlerStatus(string group, string[] topics)
 {
+    private const int MaxStuckRecordsShown = 5;
+
+    private static readonly TimeSpan ResetReportTime = TimeSpan.FromMinutes(10);
+
     public string Group => group;
 
     public string[] Topics => topics;
@@ -35,5 +40,16 @@ internal sealed class HandlerStatus(string group, string[] topics)
             yield return "not a member of its group";
         if (Failures.Values.FirstOrDefault() is { } failure)
             yield return failure;
+    }
+
+    /// <summary>The conditions that only degrade health.</summary>
+    public IEnumerable<string> Warnings()
+    {
+        IEnumerable<string> stuck = Stuck.Where(each => !Failures.ContainsKey(each.Key)).Select(each => each.Value)
+            .Order(StringComparer.Ordinal).Take(MaxStuckRecordsShown);
+        return (Consumer as ConsumerControl)?.OutOfRangeWithin(ResetReportTime) is { } reset
+            ? stuck.Append($"{reset.Partition} offset {reset.Offset} was not in the log, so unread records may have "
+                + "been deleted; raise the topic's retention or add instances")
+            : stuck;
     }
 }

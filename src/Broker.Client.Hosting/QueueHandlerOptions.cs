@@ -15,6 +15,9 @@ public sealed record QueueHandlerOptions
     /// <summary>How long a record's lock is renewed while its handler runs. Default 1 h.</summary>
     public TimeSpan MaxProcessingTime { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>A record in progress for this long is logged, and degrades the health check. Default 30 s.</summary>
+    public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>How long a shutdown waits for handlers before cancelling them. Default 15 s.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
@@ -37,6 +40,7 @@ public sealed record QueueHandlerOptions
         Require(
             MaxProcessingTime is { TotalMilliseconds: >= 1, Days: < 24 },
             "MaxProcessingTime must be a positive hh:mm:ss below 24 days");
+        Require(StuckAfter is { Ticks: > 0, Days: < 24 }, "StuckAfter must be a positive hh:mm:ss below 24 days");
         Require(DrainTimeout is { Ticks: >= 0, Days: 0 }, "DrainTimeout must be an hh:mm:ss below a day");
         return this with
         {

@@ -25,6 +25,7 @@ public sealed class BrokerClient : IBrokerClient
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;
     private readonly MetadataCache _metadata;
+    private Action<Producer>? _onProducer;
     private bool _isShared;
 
     private BrokerClient(ClientOptions options)
@@ -162,8 +163,13 @@ public sealed class BrokerClient : IBrokerClient
     public IQueueConsumer<byte[], byte[]> CreateQueueConsumer(QueueConsumerOptions options) =>
         CreateQueueConsumer<byte[], byte[]>(options);
 
-    public Producer CreateProducer(ProducerOptions? options = null) =>
-        new(_options, (options ?? ProducerOptions.Default).Validated(_options.CreateLogger()), _pool, _metadata);
+    public Producer CreateProducer(ProducerOptions? options = null)
+    {
+        Producer producer =
+            new(_options, (options ?? ProducerOptions.Default).Validated(_options.CreateLogger()), _pool, _metadata);
+        _onProducer?.Invoke(producer);
+        return producer;
+    }
 
     public Consumer CreateConsumer(ConsumerOptions? options = null) =>
         new(_options, (options ?? ConsumerOptions.Default).Validated(_options.CreateLogger()), _pool, _metadata);
@@ -174,5 +180,6 @@ public sealed class BrokerClient : IBrokerClient
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     /// <summary>A client that ignores disposal. Its creator closes <see cref="Connections"/>.</summary>
-    internal static BrokerClient CreateShared(ClientOptions options) => new(options.Validated()) { _isShared = true };
+    internal static BrokerClient CreateShared(ClientOptions options, Action<Producer> onProducer) =>
+        new(options.Validated()) { _isShared = true, _onProducer = onProducer };
 }

@@ -37,6 +37,11 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     /// <summary>A host lowers it once it has stopped.</summary>
     internal TimeSpan? CloseTimeout { get; set; }
 
+    /// <summary>Called when disposal begins.</summary>
+    internal Action<Producer>? OnClosing { get; set; }
+
+    internal bool IsTransactional => _transactions is not null;
+
     internal TimeProvider Clock => _options.Clock;
 
     internal RecordAdmission Admission { get; }
@@ -89,6 +94,7 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
             return;
         }
 
+        OnClosing?.Invoke(this);
         Task finished = FinishAsync().Observed();
         try
         {

@@ -93,18 +93,25 @@ public sealed class BrokerRegistrationTests
         Assert.Contains(warning, Assert.Single(log.Containing("Configuration")), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     [Trait("Tier", "Default")]
-    public async Task A_shutdown_in_an_outage_ends_and_reports_the_unsent_records()
+    public async Task A_shutdown_in_an_outage_ends_and_reports_the_unsent_records(bool usesAddProducer)
     {
         await using Scenario test = await CreateAsync();
         using LogLines log = new();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<ILoggerFactory>(log).AddScoped(_ => new Handler(test, null))
+        BrokerBuilder broker = builder.Services.AddSingleton<ILoggerFactory>(log)
+            .AddScoped(_ => new Handler(test, null))
             .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromMilliseconds(50))
             .AddBroker(test.Cluster.BootstrapServers)
-            .AddHandler<string, int, Handler>("in", "workers")
-            .AddProducer<string, int>(options => options with { DeliveryTimeout = TimeSpan.FromHours(1) });
+            .AddHandler<string, int, Handler>("in", "workers");
+        ProducerOptions settings = new() { DeliveryTimeout = TimeSpan.FromHours(1) };
+        if (usesAddProducer)
+            broker.AddProducer<string, int>(_ => settings);
+        else
+            builder.Services.AddSingleton(it => it.GetService<BrokerClient>()!.CreateProducer<string, int>(settings));
         IHost host = builder.Build();
         await host.StartAsync(Token);
         var producer = host.Services.GetRequiredService<IBrokerProducer<string, int>>();

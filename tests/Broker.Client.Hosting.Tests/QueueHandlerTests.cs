@@ -83,6 +83,33 @@ public sealed class QueueHandlerTests
     }
 
     [Fact]
+    public async Task A_hung_handler_degrades_health_and_names_its_job()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 1);
+        TaskCompletionSource finish = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using IHost host =
+            await StartAsync(test, new() { StuckAfter = TimeSpan.FromMilliseconds(50) }, (_, _) => finish.Task);
+
+        await UntilHealth(host, "in-0 offset 0 has been in progress");
+        finish.SetResult();
+        await UntilHealth(host, null);
+    }
+
+    [Fact]
+    public async Task A_job_is_released_if_its_posted_output_fails()
+    {
+        await using Scenario test = await CreateAsync();
+        await using var output = test.Client.CreateProducer<string, int>();
+        await test.SendAsync(0, 1);
+        using IHost host = await StartAsync(test, new(), (record, token) =>
+            output.PostAsync(Output(record.DeliveryCount, isValid: record.DeliveryCount > 1), token).AsTask());
+
+        await Until(async () => await ProgressAsync(test) is { StartOffset.Value: 1 });
+        Assert.Equal(2, Serdes.Int32.Deserialize((await test.DeadLettersAsync())[0].Value));
+    }
+
+    [Fact]
     public async Task Default_options_lose_no_job_at_the_start_or_in_an_outage()
     {
         await using Scenario test = await CreateAsync();

@@ -54,6 +54,10 @@ internal sealed class Scenario(TestCluster cluster) : IAsyncDisposable
             : problem is not null && report.Entries["broker"].Description!.Contains(problem, StringComparison.Ordinal);
     });
 
+    /// <summary>A record for "dead". The broker rejects an invalid one, after the producer has buffered it.</summary>
+    public static ProducerRecord<string, int> Output(int value, bool isValid) =>
+        new("dead", "k", value) { Headers = isValid ? [] : [new("broker-delay-ms", [.. "soon"u8])] };
+
     public async Task SendAsync(int first, int count, int keys = int.MaxValue, int? partition = null)
     {
         await using var producer = Client.CreateProducer<string, int>();

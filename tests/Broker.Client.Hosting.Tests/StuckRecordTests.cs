@@ -54,6 +54,61 @@ public sealed class StuckRecordTests
         Assert.Contains(3, test.Handled);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_record_is_not_committed_until_its_posted_output_is_acknowledged(bool flushes)
+    {
+        await using Scenario test = await CreateAsync();
+        await using var output = test.Client.CreateProducer<string, int>(new() { Linger = TimeSpan.FromMinutes(1) });
+        await test.SendAsync(0, 8);
+        IHost host = await test.StartAsync(new(), async (record, token) =>
+        {
+            await output.PostAsync(Output(record.Value, isValid: _gate.Task.IsCompleted), token);
+            if (flushes)
+                await output.FlushAsync(token);
+        });
+
+        await UntilHealth(host, "blocks its partition");
+        Assert.Equal(0, await test.CommittedAsync());
+        _gate.SetResult();
+        await test.UntilCommitted(8);
+        Assert.Equal(8, (await test.DeadLettersAsync()).Count);
+    }
+
+    [Fact]
+    public async Task A_handler_may_catch_the_failure_of_its_own_flush()
+    {
+        await using Scenario test = await CreateAsync();
+        await using var output = test.Client.CreateProducer<string, int>();
+        await test.SendAsync(0, 1);
+        await test.StartAsync(new(), async (record, token) =>
+        {
+            await output.PostAsync(Output(record.Value, isValid: false), token);
+            await Assert.ThrowsAsync<RequestException>(() => output.FlushAsync(token));
+        });
+
+        await test.UntilCommitted(1);
+        Assert.Equal([0], test.Handled);
+    }
+
+    [Fact]
+    public async Task Records_that_were_deleted_before_they_were_read_degrade_health()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 2);
+        IHost first = await test.StartAsync(new());
+        await test.UntilCommitted(2);
+        await first.StopAsync(Token);
+        await test.SendAsync(2, 3);
+        await test.Client.Admin.DeleteRecordsAsync(new("in", 0), new(4), Token);
+
+        IHost host = await test.StartAsync(new());
+
+        await UntilHealth(host, "in-0 offset 2 was not in the log");
+        await test.UntilCommitted(5);
+    }
+
     [Fact]
     public async Task Records_that_finished_after_a_slow_key_are_not_repeated_by_later_owners()
     {

@@ -63,7 +63,7 @@ internal static partial class HandlerTelemetry
     public static partial void DeliveryFailed(
         this ILogger log, Exception error, string group, int count, TopicPartition partition, Offset offset);
 
-    [LoggerMessage(20, LogLevel.Information, "Group {Group}: safe defaults were not applied: {Reason}")]
+    [LoggerMessage(22, LogLevel.Information, "Group {Group}: safe defaults were not applied: {Reason}")]
     public static partial void GroupNotConfigured(this ILogger log, string group, string reason);
 
     [LoggerMessage(7, LogLevel.Error, "Group {Group}: rejecting {Partition} offset {Offset}")]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Broker.Client.Producing;
 using Broker.Client.Queues;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
@@ -147,6 +148,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private async Task ProcessAsync(QueueRecord<TKey, TValue> record, CancellationToken stopping)
     {
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(record.Lock.Lost, _abort.Token);
+        ITimer watchdog =
+            _clock.CreateTimer(_ => ReportStuck(record), null, options.StuckAfter, Timeout.InfiniteTimeSpan);
         try
         {
             // A handler that ignores its token would otherwise occupy its loop unnoticed.
@@ -164,9 +167,16 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         }
         finally
         {
+            await watchdog.DisposeAsync().ConfigureAwait(false);
             status.Failures.TryRemove(record, out _);
             status.Stuck.TryRemove(record, out _);
         }
+    }
+
+    private void ReportStuck(QueueRecord<TKey, TValue> record)
+    {
+        status.Stuck.TryAdd(record, $"{NameOf(record)} has been in progress for over {options.StuckAfter}");
+        _log.Stuck(Group, NameOf(record), options.StuckAfter);
     }
 
     private static string NameOf(QueueRecord<TKey, TValue> record) => $"{record.Partition} offset {record.Offset}";
@@ -209,7 +219,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         try
         {
             await using var disposal = scope.ConfigureAwait(false);
-            await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(record, token).ConfigureAwait(false);
+            THandler handler = scope.ServiceProvider.GetRequiredService<THandler>();
+            await PostedRecords.RunAsync(() => handler.HandleAsync(record, token), token).ConfigureAwait(false);
             return null;
         }
         catch (Exception e)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Broker.Client.Producing;
 using Broker.Protocol.Records;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -87,7 +88,8 @@ internal sealed class RecordProcessor(
             await using (scope.ConfigureAwait(false))
             {
                 handle = binding.Bind(record.Raw);
-                await handle(scope.ServiceProvider, record.Window.Closed).ConfigureAwait(false);
+                CancellationToken token = record.Window.Closed;
+                await PostedRecords.RunAsync(() => handle(scope.ServiceProvider, token), token).ConfigureAwait(false);
             }
         }
         catch (Exception e)

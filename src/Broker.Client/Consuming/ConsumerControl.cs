@@ -130,6 +130,17 @@ internal abstract class ConsumerControl : IConsumerControl
         }
     });
 
+    /// <summary>The last position that was not in the log, if it was reset within this time.</summary>
+    public RecordPosition? OutOfRangeWithin(TimeSpan time)
+    {
+        lock (State.Lock)
+        {
+            return State.LastOutOfRange is { } last && _options.Clock.GetElapsedTime(last.At) < time
+                ? last.Position
+                : null;
+        }
+    }
+
     public void LimitBatches(int records)
     {
         lock (State.Lock)

@@ -175,9 +175,13 @@ internal sealed class FetchResults(
             _log.PositionReset(cursor.Partition, cause);
             cursor.Hold = null;
             if (isRecreated)
+            {
                 cursor.StartOver();
-            else
-                cursor.Restart(PositionResolver.StartOf(settings));
+                return;
+            }
+
+            state.LastOutOfRange = (new(cursor.Partition, cursor.FetchOffset), options.Clock.GetTimestamp());
+            cursor.Restart(PositionResolver.StartOf(settings));
         }
     }
 

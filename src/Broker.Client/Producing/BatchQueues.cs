@@ -17,10 +17,14 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     private readonly CancellationTokenSource _aborted = new();
     private int _flushing;
     private Exception? _postError;
+    private Exception? _lastPostError;
     private Exception? _rejection;
 
     /// <summary>While set, batches fail with this instead of being sent, as in a transaction that failed.</summary>
     public Exception? Rejection => Volatile.Read(ref _rejection);
+
+    /// <summary>The latest failure of a posted record, whether or not it was reported.</summary>
+    public Exception? LastPostError => Volatile.Read(ref _lastPostError);
 
     /// <summary>Ends the requests in flight after <see cref="Abort"/>.</summary>
     public CancellationToken Aborted => _aborted.Token;
@@ -117,7 +121,11 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     public void RecordFailure(Exception cause, bool isPosted)
     {
         if (isPosted)
+        {
+            Volatile.Write(ref _lastPostError, cause);
             Interlocked.CompareExchange(ref _postError, cause, null);
+        }
+
         if (settings.TransactionalId is not null)
             Reject(cause);
     }

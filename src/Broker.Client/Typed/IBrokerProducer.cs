@@ -15,7 +15,7 @@ public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncD
 
     /// <summary>
     /// Waits only for buffer space, and allocates nothing per record. A later delivery failure is thrown by the next
-    /// <see cref="FlushAsync"/>, transaction commit or disposal.
+    /// <see cref="FlushAsync"/>, transaction commit or disposal. In a hosted handler, it fails the handler's call.
     /// </summary>
     ValueTask PostAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default);
 
@@ -28,7 +28,10 @@ public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncD
     /// </summary>
     Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default);
 
-    /// <summary>Waits for all earlier records, then throws the first unreported failure of a posted record.</summary>
+    /// <summary>
+    /// Waits for all earlier records, then throws the first unreported failure of a posted record. A failure during the
+    /// wait is thrown to every waiting caller.
+    /// </summary>
     Task FlushAsync(CancellationToken token = default);
 
     /// <summary>A view for other types, sharing this producer's buffer and transactions. Needs no disposal.</summary>

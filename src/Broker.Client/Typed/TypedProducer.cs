@@ -15,8 +15,6 @@ internal sealed class TypedProducer<TKey, TValue>(
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
 
-    public Producer Producer => producer;
-
     public Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         SendAsync(new(topic, key, value), token);
 
@@ -30,8 +28,20 @@ internal sealed class TypedProducer<TKey, TValue>(
     public ValueTask PostAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         PostAsync(new(topic, key, value), token);
 
-    public ValueTask PostAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default) =>
-        Admit(record, null, isPosted: true, token, out Task<ProducerBatch>? later) is null ? new(later!) : default;
+    public ValueTask PostAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default)
+    {
+        // A transaction's commit reports its records, and its abort fails them on purpose.
+        if (PostedRecords.Current is { } posted && !producer.IsTransactional)
+        {
+            TaskCompletionSource<RecordPosition> ack = OutgoingRecord.NewAck();
+            ProducerBatch? batch = Admit(record, ack, isPosted: false, token, out Task<ProducerBatch>? waiting);
+            return TrackAsync(posted, batch is null ? new(waiting!) : new(batch), ack.Task);
+        }
+
+        return Admit(record, null, isPosted: true, token, out Task<ProducerBatch>? later) is null
+            ? new(later!)
+            : default;
+    }
 
     public Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default)
     {
@@ -50,8 +60,13 @@ internal sealed class TypedProducer<TKey, TValue>(
 
     public async Task FlushAsync(CancellationToken token = default)
     {
+        Exception? earlier = producer.Queues.LastPostError;
         await producer.FlushAsync(token).ConfigureAwait(false);
-        ThrowIfAny(producer.Queues.TakePostError());
+        await ThrowPostErrorAsync(token).ConfigureAwait(false);
+
+        // A concurrent flush has taken the error, but the records may have been this caller's.
+        if (producer.Queues.LastPostError is { } during && during != earlier)
+            ExceptionDispatchInfo.Throw(during);
     }
 
     public Task InitTransactionsAsync(CancellationToken token = default) => producer.InitTransactionsAsync(token);
@@ -73,13 +88,23 @@ internal sealed class TypedProducer<TKey, TValue>(
         if (!ownsProducer)
             return;
         await producer.DisposeAsync().ConfigureAwait(false);
-        ThrowIfAny(producer.Queues.TakePostError());
+        await ThrowPostErrorAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     private static void ThrowIfAny(Exception? error)
     {
         if (error is not null)
             ExceptionDispatchInfo.Throw(error);
+    }
+
+    private async ValueTask TrackAsync(PostedRecords posted, ValueTask<ProducerBatch> admitted, Task ack) =>
+        posted.Add(producer.Queues, await admitted.ConfigureAwait(false), ack);
+
+    private async Task ThrowPostErrorAsync(CancellationToken token)
+    {
+        if (PostedRecords.Current is { } posted)
+            await posted.ConfirmAsync(producer.Queues, token).ConfigureAwait(false);
+        ThrowIfAny(producer.Queues.TakePostError());
     }
 
     private ReadOnlyMemory<byte>? Serialize<T>(

@@ -70,6 +70,25 @@ public sealed class SendingTests(SharedCluster shared) : ClusterTest(shared)
     }
 
     [Fact]
+    public async Task Every_concurrent_flush_throws_the_failure_of_a_posted_record()
+    {
+        await FillAsync(1, 0);
+        await using var producer = Client.CreateProducer<string, int>(new() { Linger = TimeSpan.FromMinutes(1) });
+        KeyValuePair<string, byte[]?>[] invalid = [new("broker-delay-ms", [.. "soon"u8])];
+
+        // Each flush first waits for this record's topic, so none can finish before all have begun.
+        using CancellationTokenSource cancel = new();
+        Task gate = producer.SendAsync(Topic + "-missing", null, 0, cancel.Token);
+        await producer.PostAsync(new(Topic, null, 1) { Headers = invalid }, Token);
+        Task[] flushes = [producer.FlushAsync(Token), producer.FlushAsync(Token), producer.FlushAsync(Token)];
+        await cancel.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gate);
+        await Assert.AllAsync(flushes, flush => Assert.ThrowsAsync<RequestException>(() => flush));
+        await producer.FlushAsync(Token);
+    }
+
+    [Fact]
     public async Task Null_and_empty_stay_distinct()
     {
         await FillAsync(1, 0);
