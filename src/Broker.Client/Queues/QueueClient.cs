@@ -187,9 +187,10 @@ public sealed class QueueClient : IQueueClient
     private static QueueProgress ProgressOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition partition)
     {
         bool isKnown = partition.ErrorCode == ErrorCode.None;
+        bool isEmpty = partition is { StartOffset: < 0, Lag: 0 };
         return new(
             new(topic, partition.PartitionIndex),
-            Known(partition.StartOffset) is { } start ? new Offset(start) : null,
+            Known(isEmpty ? 0 : partition.StartOffset) is { } start ? new Offset(start) : null,
             Known(partition.Lag),
             Known(partition.InFlight),
             Known(partition.Delayed),

@@ -28,7 +28,7 @@ internal static partial class AuthorizationSettings
         AllowIfNoAclFound = values.Get(AllowIfNoAclFound),
     };
 
-    public static bool IsPrincipal(string text) => text.Split(':', 2) is ["User" or "Role", not ""];
+    private static bool IsPrincipal(string text) => text.Split(':', 2) is ["User" or "Role", not ""];
 
     private static string[]? ParsePrincipals(string text)
     {

@@ -185,7 +185,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             OffsetRecord[] gone = [.. partitions
                 .Where((one, i) => outcomes[i] == ErrorCode.None && _table.OffsetsOf(group).ContainsKey(one))
                 .Select(one => new OffsetRecord(group, one, null))];
-            append = RemoveAsync(gone);
+            append = RemoveAsync(OffsetExpiry.KeepingGroups(_table, IsLive, gone));
         }
 
         return (await append, outcomes);

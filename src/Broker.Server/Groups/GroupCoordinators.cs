@@ -59,7 +59,10 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     public void TopicGone(string topic)
     {
         foreach (GroupCoordinator coordinator in All())
-            coordinator.Forget((table, _) => OffsetExpiry.Of(table, gone => gone == topic));
+        {
+            coordinator.Forget((table, isLive) =>
+                OffsetExpiry.KeepingGroups(table, isLive, OffsetExpiry.Of(table, gone => gone == topic)));
+        }
     }
 
     public IReplicaStateMachine MachineOf(ReplicaAssignment assignment, Partition partition)

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Consumer.Log;
 using Broker.Server.Groups.Log;
@@ -51,6 +52,21 @@ internal static class OffsetExpiry
 
         return gone;
     }
+
+    /// <summary>
+    /// Adds an empty group's record for each group that consists only of the deleted offsets. As in Kafka, the group
+    /// then exists until the next expiry check.
+    /// </summary>
+    public static IReadOnlyList<GroupRecord> KeepingGroups(
+        GroupTable table, Func<string, bool> isLive, IReadOnlyList<GroupRecord> tombstones) =>
+    [
+        .. from deleted in tombstones.Distinct().CountBy(record => record.Group)
+           let id = deleted.Key
+           where deleted.Value == table.OffsetsOf(id).Count && !isLive(id)
+           where table.MetadataOf(id) is null && table.ConsumerOf(id) is null && table.ShareOf(id) is null
+           select new GroupMetadataRecord(id, new StoredGroup(new GroupMetadata(id, 0, null, null, null, []), -1)),
+        .. tombstones,
+    ];
 
     /// <summary>The offsets of topics that are gone.</summary>
     public static IReadOnlyList<GroupRecord> Of(GroupTable table, Func<string, bool> isGone) =>

@@ -29,6 +29,10 @@ internal sealed class AlterPartitionReassignmentsHandler(ReassignmentService rea
             each => new ReassignmentWish(topic.Name, each.PartitionIndex, each.Replicas?.ToImmutableArray())))];
         ((response.ErrorCode, response.ErrorMessage), ChangeResult[] results) = await reassignments.AlterAsync(
             context.CallWithin(request.TimeoutMs), targets, request.AllowReplicationFactorChange);
+
+        // The Java client reports UnknownServerException for a partition that the response omits.
+        if (response.ErrorCode != ErrorCode.None)
+            results = [.. targets.Select(_ => new ChangeResult(response.ErrorCode, response.ErrorMessage))];
         for (int i = 0; i < results.Length; i++)
         {
             if (i == 0 || targets[i].Topic != targets[i - 1].Topic)

@@ -25,7 +25,20 @@ internal sealed class ListPartitionReassignmentsHandler(ReassignmentService reas
             exchange.Request.Topics?.Select(topic => (topic.Name, topic.PartitionIndexes.AsEnumerable())));
         foreach ((TopicImage topic, int[] partitions) in moving)
             Fill(response, topic, partitions);
+        if (response.ErrorCode != ErrorCode.None)
+            Echo(exchange.Request, response);
         return true;
+    }
+
+    private static void Echo(ListPartitionReassignmentsRequest request, ListPartitionReassignmentsResponse response)
+    {
+        foreach (var topic in request.Topics ?? [])
+        {
+            ListPartitionReassignmentsResponse.OngoingTopicReassignment entry = response.Topics.Add();
+            entry.Name = topic.Name;
+            foreach (int index in topic.PartitionIndexes)
+                entry.Partitions.Add().PartitionIndex = index;
+        }
     }
 
     private static void Fill(ListPartitionReassignmentsResponse response, TopicImage topic, int[] moving)

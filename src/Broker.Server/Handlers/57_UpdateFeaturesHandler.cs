@@ -19,6 +19,12 @@ internal sealed class UpdateFeaturesHandler(ClusterService admin)
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (UpdateFeaturesRequest request, UpdateFeaturesResponse response) = (exchange.Request, exchange.Response);
+        if (admin.AlterDenial(context.Call) is { } denial)
+        {
+            (response.ErrorCode, response.ErrorMessage) = denial;
+            return true;
+        }
+
         bool allOrNothing = context.Version >= FirstWithoutResults;
         HashSet<string> twice = NamedTwice.In(request.FeatureUpdates.Select(update => update.Feature));
         bool raises = !allOrNothing || request.FeatureUpdates.All(update => Objection(update, twice) is null);

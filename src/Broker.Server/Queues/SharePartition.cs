@@ -296,6 +296,7 @@ internal sealed class SharePartition : Deadline
             long backlog = Math.Max(0, Partition.HighWatermark.Value - start - (machine?.Ledger.Finished ?? 0));
             return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
             {
+                IsReset = machine?.Ledger.ConfigIndex == long.MaxValue,
                 InFlight = machine?.InFlight ?? 0,
                 Delayed = machine?.Delayed ?? 0,
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,

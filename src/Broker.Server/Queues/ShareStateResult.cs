@@ -7,6 +7,9 @@ namespace Broker.Server.Queues;
 /// <param name="Backlog">Unfinished offsets below the high watermark (Kafka's lag), or -1 without state.</param>
 internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, int LeaderEpoch = -1, long Backlog = -1)
 {
+    /// <summary>The start offset was set explicitly, and no member has fetched since.</summary>
+    public bool IsReset { get; init; }
+
     public long InFlight { get; init; }
 
     /// <summary>Records that are backing off, or that a fetch has found to be not yet due.</summary>

@@ -29,6 +29,10 @@ internal sealed class ClusterService(
             $"Only partition 0 of {MetadataTopic} can be described, by a broker that runs the metadata quorum."), null);
     }
 
+    /// <summary>Null if the caller may alter the cluster.</summary>
+    public (ErrorCode Code, string? Message)? AlterDenial(in CallContext call) =>
+        authorizer.Denial(call, AclOperation.Alter, Resource.Cluster);
+
     public Task<(ErrorCode Code, string? Message)> RaiseLevelAsync(CallContext call, int level, bool validateOnly) =>
         AlterAsync(call, validateOnly ? null : "UpdateFeatures", $"level={level}", async () =>
         {
@@ -69,8 +73,7 @@ internal sealed class ClusterService(
     private async Task<(ErrorCode Code, string? Message)> AlterAsync(
         CallContext call, string? action, string detail, Func<Task<(ErrorCode, string?)>> change)
     {
-        (ErrorCode Code, string? Message) result =
-            authorizer.Denial(call, AclOperation.Alter, Resource.Cluster) ?? await change();
+        (ErrorCode Code, string? Message) result = AlterDenial(call) ?? await change();
         if (action is not null)
             audit.Changed(call, action, Resource.Cluster, result.Code, detail);
         return result;

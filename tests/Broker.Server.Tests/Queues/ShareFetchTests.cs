@@ -34,6 +34,41 @@ public sealed class ShareFetchTests(ShareFetchTests.OneBroker broker) : IClassFi
     }
 
     [Fact]
+    public async Task A_byte_limit_of_zero_acquires_nothing_and_does_not_wait()
+    {
+        TestQueue queue = await CreateAsync("no-bytes");
+        await queue.ProduceAsync(1);
+        using ShareWorker worker = await queue.JoinAsync();
+        ShareFetchRequest request = worker.NextFetch(maxWaitMs: int.MaxValue);
+        request.MaxBytes = 0;
+
+        var data = (await worker.Connection.AskAsync(request, 1)).Responses[0].Partitions[0];
+
+        Assert.Equal((ErrorCode.None, 0, 0), (data.ErrorCode, data.AcquiredRecords.Count, data.Records.Memory.Length));
+        Assert.Equal(1, (await worker.ReceiveAsync(1))[0].Count);
+    }
+
+    [Fact]
+    public async Task An_empty_partition_has_no_start_offset_until_it_is_reset()
+    {
+        TestQueue queue = await CreateAsync("empty");
+        using ShareWorker worker = await queue.JoinAsync();
+        await worker.FetchAsync();
+        await using BrokerClient client = await queue.Cluster.ConnectAsync(Token);
+        var describe = new DescribeShareGroupOffsetsRequest { Groups = { new() { GroupId = "empty", Topics = null } } };
+        var reset = new AlterShareGroupOffsetsRequest { GroupId = "empty" };
+        reset.Topics.Add(new() { TopicName = "empty", Partitions = { new() { StartOffset = 0 } } });
+
+        Assert.Equal(0, (await client.Queues.ListOffsetsAsync("empty", Token))[0].StartOffset?.Value);
+        Assert.Equal(-1, await StartAsync());
+        await worker.Connection.AskAsync(reset, 0);
+        Assert.Equal(0, await StartAsync());
+
+        async Task<long> StartAsync() =>
+            (await worker.Connection.AskAsync(describe, 1)).Groups[0].Topics[0].Partitions[0].StartOffset;
+    }
+
+    [Fact]
     public async Task Fetches_that_split_batches_return_each_record_once()
     {
         TestQueue queue = await CreateAsync("split");

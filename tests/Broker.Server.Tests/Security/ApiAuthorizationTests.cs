@@ -83,6 +83,17 @@ public sealed class ApiAuthorizationTests : IDisposable
         ApiKey.ListGroups, ApiKey.ListTransactions,
     ];
 
+    /// <summary>Kafka's denial of these has only a top-level error, or results that are positional.</summary>
+    private static readonly ApiKey[] DeniedWithoutNames =
+    [
+        ApiKey.FindCoordinator, ApiKey.JoinGroup, ApiKey.Heartbeat, ApiKey.LeaveGroup, ApiKey.SyncGroup,
+        ApiKey.OffsetFetch, ApiKey.OffsetDelete, ApiKey.InitProducerId, ApiKey.AddOffsetsToTxn, ApiKey.EndTxn,
+        ApiKey.DescribeAcls, ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.DescribeLogDirs, ApiKey.DescribeClientQuotas,
+        ApiKey.DescribeQuorum, ApiKey.UpdateFeatures, ApiKey.UnregisterBroker, ApiKey.AddRaftVoter,
+        ApiKey.RemoveRaftVoter, ApiKey.ListConfigResources, ApiKey.ConsumerGroupHeartbeat, ApiKey.ShareGroupHeartbeat,
+        ApiKey.AlterShareGroupOffsets, ApiKey.DeleteShareGroupOffsets, ApiKey.ShareFetch, ApiKey.ShareAcknowledge,
+    ];
+
     private readonly HandlerBench _bench = new(AuthorizerOn);
     private readonly TopicImage _topic;
 
@@ -145,6 +156,23 @@ public sealed class ApiAuthorizationTests : IDisposable
             IRequest request = RequestOf(api, version, TopicId.Empty);
             Assert.Equal(
                 (await SendAsync(empty, request, version)).Bytes, (await SendAsync(_bench, request, version)).Bytes);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Apis))]
+    public async Task A_denial_lists_the_requested_items(ApiKey api)
+    {
+        Grant(_bench);
+        foreach ((short version, bool isForwarded) in Variants(api))
+        {
+            bool listsItems = !DeniedWithoutNames.Contains(api)
+                || (api, version) is (ApiKey.FindCoordinator, >= 4) or (ApiKey.OffsetFetch, < 2 or >= 8);
+            (_, byte[] bytes) = await SendAsync(_bench, RequestOf(api, version, _topic.Id), version, isForwarded);
+
+            // A name is preceded by its length, which tells it from a mention in an error message.
+            byte[][] names = [[0, 6, .. "orders"u8], [7, .. "orders"u8], _topic.Id.Value.ToByteArray(bigEndian: true)];
+            Assert.True(!listsItems || names.Any(name => bytes.AsSpan().IndexOf(name) >= 0), $"version {version}");
         }
     }
 

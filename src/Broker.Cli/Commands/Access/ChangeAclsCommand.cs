@@ -54,6 +54,11 @@ internal sealed class ChangeAclsCommand : ClientCommand
     private List<AclBinding> Read(ParseResult parsed)
     {
         string principal = parsed.GetRequiredValue(_principal);
+
+        // Brokers store any principal type, as Kafka does, so a mistyped deny would silently have no effect.
+        if (_adds && principal.Split(':', 2) is not ["User" or "Role", not ""])
+            throw new UsageException($"--principal {principal} would match no client: write User:NAME or Role:NAME");
+
         List<AclBinding> acls = [.. (parsed.GetValue(_roles) ?? [])
             .Select(role => AclBinding.RoleMember(role, "") with { Principal = principal })];
         foreach ((AclResourceType type, string name) in _resources.Read(parsed))

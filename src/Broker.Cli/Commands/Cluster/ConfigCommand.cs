@@ -4,6 +4,7 @@ using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Configs;
 using Broker.Model;
+using Broker.Server.Configuration.Live;
 
 namespace Broker.Cli.Commands.Cluster;
 
@@ -48,6 +49,8 @@ internal sealed class ConfigCommand : ClientCommand
         string[] changed = [.. configs.Keys, .. deleted];
         if (changed.Length > 0)
             await client.BrokerConfigs.AlterAsync(broker, configs, deleted, token);
+        foreach (string name in configs.Keys.Where(name => DynamicSettings.Find(name) is { HasEffect: false }))
+            Console.Error.WriteLine($"warning: {name} is stored for Kafka's tools, but a dynamic value has no effect");
 
         try
         {

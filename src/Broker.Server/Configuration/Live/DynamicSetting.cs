@@ -20,6 +20,9 @@ public sealed class DynamicSetting
     /// <summary>The metadata leader goes by it, for everybody: it can't differ between brokers.</summary>
     public bool IsOfCluster { get; private init; }
 
+    /// <summary>False if a dynamic value is only stored, for compatibility with Kafka.</summary>
+    public bool HasEffect => Definition is not IgnoredSetting;
+
     /// <summary>The feature level from which every broker applies it.</summary>
     internal int RequiredLevel { get; private init; } = FeatureLevel.BrokerConfigs;
 

@@ -50,7 +50,8 @@ public static class DynamicSettings
 
     /// <summary>Null if there is none of that name, or it is read at the start only.</summary>
     public static DynamicSetting? Find(string key) =>
-        All.Concat(Throttles).FirstOrDefault(setting => setting.Key == key);
+        All.Concat(Throttles).FirstOrDefault(setting => setting.Key == key)
+        ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
 
     /// <summary>Null if a setting of that name can be changed there, or why not.</summary>
     internal static string? CheckName(string key, bool ofAllBrokers)
@@ -63,14 +64,16 @@ public static class DynamicSettings
                 : null;
         }
 
-        if (Settings.All.Any(one => one.Key == key) || ListenerSettings.Match(key) is not null)
+        if (Settings.All.Any(one => one.Key == key) || ListenerSettings.Match(key) is not null
+            || KafkaSettings.Keys.Contains(key) || UnknownSettings.ConcernsSecurity(key))
         {
             return $"{key} cannot be updated dynamically: set it in the broker's configuration and restart the broker. "
                 + $"The dynamic configs are {string.Join(", ", All.Select(one => one.Key))}.";
         }
 
         string suggestion = NearestName.Suggestion(
-            key, Settings.All.Select(one => one.Key).Concat(Throttles.Select(one => one.Key)));
+            key,
+            Settings.All.Concat(IgnoredSetting.All).Select(one => one.Key).Concat(Throttles.Select(one => one.Key)));
         return $"There is no broker config '{key}'.{suggestion}";
     }
 
@@ -93,11 +96,11 @@ public static class DynamicSettings
         return errors.Count == 0 ? null : string.Join(' ', errors);
     }
 
-    private static DynamicSetting Throttle(string key, string meaning)
-    {
-        Setting<long> rate = SettingKind.Long(key, long.MaxValue, 0, long.MaxValue, meaning);
-        return DynamicSetting.Extended(rate, (options, text) => rate.Read(text) is null ? null : options);
-    }
+    private static DynamicSetting Throttle(string key, string meaning) =>
+        StoredOnly(SettingKind.Long(key, long.MaxValue, 0, long.MaxValue, meaning));
+
+    private static DynamicSetting StoredOnly(SettingDefinition setting) =>
+        DynamicSetting.Extended(setting, (options, text) => setting.Read(text) is null ? null : options);
 
     private static DynamicSetting OfTopics<T>(Setting<T> setting, Func<TopicOptions, T, TopicOptions> with) =>
         DynamicSetting.Of(setting, (options, value) => options with { Topics = with(options.Topics, value) });

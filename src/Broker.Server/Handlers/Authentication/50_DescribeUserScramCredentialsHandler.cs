@@ -15,7 +15,15 @@ internal sealed class DescribeUserScramCredentialsHandler(UserService users)
         Response response = exchange.Response;
         ((response.ErrorCode, response.ErrorMessage), var stored) = await users.ListAsync(context.Call);
         if (stored is null)
+        {
+            foreach (var user in exchange.Request.Users ?? [])
+            {
+                response.Results.Add(
+                    new() { User = user.Name, ErrorCode = response.ErrorCode, ErrorMessage = response.ErrorMessage });
+            }
+
             return true;
+        }
 
         IEnumerable<string> names = exchange.Request.Users is { Count: > 0 } requested
             ? requested.Select(user => user.Name)

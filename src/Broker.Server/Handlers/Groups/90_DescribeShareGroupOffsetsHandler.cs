@@ -42,6 +42,9 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetService offset
         if (state.StartOffset < 0)
             return;
 
+        // Kafka has no start offset for a partition that never had a record. The lag of 0 tells it from missing state.
+        if (state is { StartOffset: 0, Backlog: 0, IsReset: false })
+            entry.StartOffset = -1;
         (entry.InFlight, entry.Delayed, entry.OldestAgeMs) = (state.InFlight, state.Delayed, state.OldestAgeMs);
         (entry.PendingDeadLetters, entry.DeadLetterError) = (state.PendingDeadLetters, state.DeadLetterError);
     }

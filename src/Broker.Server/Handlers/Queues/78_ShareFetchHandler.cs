@@ -97,7 +97,7 @@ internal sealed class ShareFetchHandler(
             return;
         }
 
-        foreach (PartitionId id in request.MaxRecords > 0 ? fetched : [])
+        foreach (PartitionId id in request is { MaxRecords: > 0, MaxBytes: > 0 } ? fetched : [])
             parts.Of(id).Fetches = true;
         response.ErrorCode = await RunAsync(round, LimitsOf(request, context), context);
         if (isFinal)

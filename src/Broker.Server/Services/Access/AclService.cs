@@ -1,7 +1,6 @@
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
-using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Security;
 
@@ -56,11 +55,12 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
             $"The resource name and the principal must have 1 to {MaxTextLength} characters.",
         { ResourceType: AclResourceType.Cluster, ResourceName: not AclBinding.ClusterName } =>
             $"The name of the cluster resource is '{AclBinding.ClusterName}'.",
-        _ when !AuthorizationSettings.IsPrincipal(acl.Principal) =>
-            $"The principal '{acl.Principal}' must have the form User:NAME or Role:NAME.",
+        _ when acl.Principal.Split(':', 2) is not [not "", not ""] =>
+            $"The principal '{acl.Principal}' must have the form TYPE:NAME, such as User:alice.",
         _ when acl.Host != AclBinding.Wildcard && ClientAddress.Normalize(acl.Host) is null =>
             "The host must be an IP address or *. Host names and ranges are not supported.",
-        _ when AclIndex.IsMembership(acl) && acl != AclBinding.RoleMember(acl.ResourceName[5..], acl.Principal[5..]) =>
+        _ when AclIndex.IsMembership(acl)
+            && acl != AclBinding.RoleMember(acl.ResourceName[5..], acl.Principal.Split(':', 2)[1]) =>
             "A role membership allows All to a user from every host, on a literal name. Roles cannot be nested.",
         _ => null,
     };

@@ -15,7 +15,7 @@ internal static class BrokerConfigEntries
     /// <summary>Only the configs that are set for all brokers.</summary>
     public static IEnumerable<ConfigEntry> OfCluster(ClusterImage image)
     {
-        foreach (SettingDefinition setting in Definitions)
+        foreach (SettingDefinition setting in DefinitionsIn(image, BrokerId.None))
         {
             if (image.ConfigsOf(BrokerId.None).TryGetValue(setting.Key, out string? value))
                 yield return Entry(setting, [new ConfigSynonym(setting.Key, value, ConfigSynonym.OnAllBrokers)]);
@@ -24,7 +24,8 @@ internal static class BrokerConfigEntries
 
     /// <param name="internalReplicas">The default replication factor of the internal topics.</param>
     public static IEnumerable<ConfigEntry> OfBroker(BrokerOptions own, ClusterImage image, int internalReplicas) =>
-        Definitions.Select(setting => Entry(setting, SynonymsOf(setting, own, image, internalReplicas)))
+        DefinitionsIn(image, own.Id)
+            .Select(setting => Entry(setting, SynonymsOf(setting, own, image, internalReplicas)))
             .Where(entry => entry.Synonyms.Count > 0)
             .Prepend(Draining(own.Id, image))
             .Concat(Derived(own, image))
@@ -37,6 +38,12 @@ internal static class BrokerConfigEntries
             synonyms.Insert(0, new(DrainingConfig.Name, "true", ConfigSynonym.OnBroker));
         return new(DrainingConfig.Name, TopicConfigType.Boolean, DrainingConfig.Documentation, synonyms, false);
     }
+
+    /// <summary>A config without effect is described only while it is set, and its documentation says so.</summary>
+    private static IEnumerable<SettingDefinition> DefinitionsIn(ClusterImage image, BrokerId broker) =>
+        image.ConfigsOf(BrokerId.None).Keys.Concat(image.ConfigsOf(broker).Keys)
+            .Select(IgnoredSetting.Find).OfType<SettingDefinition>()
+            .Concat(Definitions).DistinctBy(setting => setting.Key);
 
     private static ConfigSynonym[] SynonymsOf(
         SettingDefinition setting, BrokerOptions own, ClusterImage image, int internalReplicas)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Authentication;
 using Broker.Server.Configuration.Live;
 
 namespace Broker.Server.Services.Configs;
@@ -25,8 +26,11 @@ internal static class BrokerConfigRequest
         List<ConfigChange> changes = [];
         foreach (ConfigChange given in resource.Changes.Where(change => !DeletesNothing(change)))
         {
+            if (broker == own.Id && RestatesStore(given, own))
+                continue;
+
             ConfigChange change = Normalize(given, image.ConfigsOf(broker));
-            if (Check(change, broker) is { } objection)
+            if ((Check(change, broker) ?? CheckListener(change, own)) is { } objection)
                 return objection;
 
             if (change.Name != DrainingConfig.Name)
@@ -62,13 +66,33 @@ internal static class BrokerConfigRequest
         && !NearestName.IsMisspelling(
             change.Name, DynamicSettings.All.Select(setting => setting.Key).Append(DrainingConfig.Name));
 
+    // Kafka's way to reload a certificate is to set its location again. Here a changed file is reloaded anyway.
+    private static bool RestatesStore(ConfigChange change, BrokerOptions own) =>
+        change.Operation == ConfigOperation.Set
+        && SecuritySettings.MatchOverride(change.Name) is var (listener, setting)
+        && own.Security.Listeners.GetValueOrDefault(listener)?.Tls is not null
+        && setting.Key switch
+        {
+            "ssl.keystore.type" or "ssl.truststore.type" => true,
+            "ssl.keystore.location" or "ssl.truststore.location" =>
+                change.Value == (own.Given.GetValueOrDefault(change.Name) ?? own.Given.GetValueOrDefault(setting.Key)),
+            _ => false,
+        };
+
+    // Also limits the number of stored keys.
+    private static string? CheckListener(ConfigChange change, BrokerOptions own) =>
+        change.Operation == ConfigOperation.Set && change.Name.Split('.', 4) is ["listener", "name", var name, _]
+        && own.Listeners.All(listener => listener.Name != name)
+            ? $"{change.Name}: there is no listener '{name}'."
+            : null;
+
     /// <summary>Puts the value in its stored form, and turns a list operation into a plain set.</summary>
     private static ConfigChange Normalize(ConfigChange change, IReadOnlyDictionary<string, string> current)
     {
         if (change.Value is not { } value || DynamicSettings.Find(change.Name)?.Definition is not { } setting)
             return change;
         if (setting.Type != TopicConfigType.List || change.Operation is ConfigOperation.Set or ConfigOperation.Delete)
-            return change with { Value = ConfigValues.Normalize(setting.Type, value) };
+            return change with { Value = KafkaRanges.Clamp(change.Name, ConfigValues.Normalize(setting.Type, value)) };
 
         string list = current.GetValueOrDefault(change.Name) ?? setting.Default ?? "";
         return new ConfigChange(change.Name, ConfigOperation.Set, ConfigValues.Edit(list, change.Operation, value));

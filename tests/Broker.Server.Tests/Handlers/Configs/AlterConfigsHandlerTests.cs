@@ -49,6 +49,11 @@ public sealed class AlterConfigsHandlerTests : IDisposable
     [InlineData(BrokerResource, "3", Draining, Append, "true", ErrorCode.InvalidRequest, "not a list")]
     [InlineData(BrokerResource, "three", Draining, Set, "true", ErrorCode.InvalidRequest, "is not a broker id")]
     [InlineData(BrokerResource, "", Draining, Set, "true", ErrorCode.InvalidRequest, "specify a broker id")]
+    [InlineData(BrokerResource, "3", "num.io.threads", Set, "0", ErrorCode.InvalidRequest, "allowed: 1 or more")]
+    [InlineData(BrokerResource, "3", "num.io.thread", Set, "4", ErrorCode.InvalidRequest, "'num.io.threads'?")]
+    [InlineData(BrokerResource, "", "listener.name.x.max.connections", Set, "4", ErrorCode.InvalidRequest, "'x'")]
+    [InlineData(
+        BrokerResource, "1", "listener.name.x.ssl.client.auth", Set, "required", ErrorCode.InvalidRequest, "restart")]
     [InlineData(Topic, "gone", "retention.ms", Set, "5", ErrorCode.UnknownTopicOrPartition, "'gone' does not exist")]
     [InlineData(Topic, "t", "retention.ms", 7, "5", ErrorCode.InvalidRequest, "unknown operation 7")]
     [InlineData(64, "x", "y", Set, "z", ErrorCode.InvalidRequest, "Only topics (2), brokers (4)")]
@@ -81,6 +86,36 @@ public sealed class AlterConfigsHandlerTests : IDisposable
         Assert.Equal((new BrokerId(broker), false, null), (wish.Broker, wish.ReplacesAll, wish.IsDraining));
         Assert.Equal(new ConfigChange(Retention, ConfigOperation.Set, "5"), Assert.Single(wish.Changes));
         Assert.True(_bench.Controller.ValidateOnly);
+    }
+
+    [Theory]
+    [InlineData("num.io.threads", " 16", "16")]
+    [InlineData("log.cleaner.threads", "2", "2")]
+    [InlineData("max.connections", "2147483647", "2147483647")]
+    [InlineData("listener.name.client.max.connections", "5", "5")]
+    [InlineData("max.connections.per.ip.overrides", "a:1, [::1]:2", "a:1, [::1]:2")]
+    [InlineData("unclean.leader.election.enable", "TRUE", "true")]
+    [InlineData("metric.reporters", "a, b", "a,b")]
+    [InlineData("log.cleaner.io.max.bytes.per.second", "1.7976931348623157E308", "9223372036854775807")]
+    [InlineData("log.cleaner.io.max.bytes.per.second", "300000.0", "300000")]
+    [InlineData("log.segment.bytes", "2147483647", "1073741824")]
+    [InlineData(Retention, "9223372036854775807", "922337203685477")]
+    public async Task A_dynamic_config_of_Kafka_is_stored_and_described(string name, string value, string stored)
+    {
+        var response = await _bench.AskAsync(Asking(BrokerResource, "", name, Set, value), 1);
+
+        Assert.Null(response.Responses[0].ErrorMessage);
+        Assert.Equal(stored, Assert.Single(Assert.Single(_bench.Controller.BrokerWishes).Changes).Value);
+        _bench.Cluster.Apply(
+            new BrokerConfigsChanged(BrokerId.None, _bench.Cluster.Image.ConfigsOf(BrokerId.None).Add(name, stored)));
+        foreach (string broker in (string[])["", "1"])
+        {
+            var describe = new DescribeConfigsRequest();
+            describe.Resources.Add(
+                new() { ResourceType = BrokerResource, ResourceName = broker, ConfigurationKeys = [name] });
+            var entry = Assert.Single((await _bench.AskAsync(describe, 4)).Results[0].Configs);
+            Assert.Equal((stored, false), (entry.Value, entry.ReadOnly));
+        }
     }
 
     [Fact]

@@ -229,6 +229,29 @@ public sealed class GroupHandlersTests : IDisposable
     }
 
     [Fact]
+    public async Task A_group_outlives_its_last_deleted_offset_until_the_next_expiry_check()
+    {
+        _log.Lead(1);
+        var delete = new OffsetDeleteRequest { GroupId = "g" };
+        delete.Topics.Add().Name = "orders";
+        delete.Topics[0].Partitions.Add();
+        for (int round = 0; round < 2; round++)
+        {
+            await AskAsync(CommitOf("g", 0, 1, ""), 8);
+            Assert.Equal(1, (await FetchAsync("g", 0, 7)).Offset);
+            await AskAsync(delete, 0);
+            Assert.Equal(-1, (await FetchAsync("g", 0, 7)).Offset);
+            Assert.Equal(ErrorCode.None, (await AskAsync(delete, 0)).ErrorCode);
+            Assert.Equal("Empty", Assert.Single((await AskAsync(new ListGroupsRequest(), 4)).Groups).GroupState);
+        }
+
+        _bench.Services.Groups.Expire();
+        _log.TakeProposals();
+        _log.CommitAll();
+        Assert.Empty((await AskAsync(new ListGroupsRequest(), 4)).Groups);
+    }
+
+    [Fact]
     public async Task A_group_with_members_is_not_deleted_nor_are_offsets_that_they_need()
     {
         _log.Lead(1);

@@ -29,7 +29,8 @@ public sealed class AclServiceTests : IDisposable
         AclBinding[] invalid =
         [
             OnTopic(Any), OnTopic(0), OnTopic(Read, ""), OnTopic(Read, new string('x', 2000)),
-            valid with { Principal = "alice" }, valid with { Principal = "user:alice" },
+            valid with { Principal = "alice" }, valid with { Principal = "User:" },
+            member with { Principal = "a:b" },
             valid with { Host = "localhost" }, valid with { Host = "10.0.0.0/8" }, valid with { Host = "10" },
             valid with { PatternType = AclPatternType.Match }, valid with { ResourceType = AclResourceType.Cluster },
             member with { Permission = AclPermission.Deny }, member with { Principal = "Role:other" },
@@ -39,6 +40,20 @@ public sealed class AclServiceTests : IDisposable
 
         Assert.Equal([ErrorCode.None, .. invalid.Select(_ => ErrorCode.InvalidRequest)], results.Select(r => r.Code));
         Assert.Equal(valid, Assert.Single(_bench.Cluster.Image.Access.Acls));
+    }
+
+    [Theory]
+    [InlineData("Group:alice")]
+    [InlineData("user:alice")]
+    [InlineData("a:*")]
+    public async Task Any_principal_type_is_stored_and_matches_no_user(string principal)
+    {
+        AclBinding acl = OnTopic(Read) with { Principal = principal };
+
+        Assert.Equal(ErrorCode.None, (await Acls.CreateAsync(Admin, [acl]))[0].Code);
+
+        Assert.Equal(acl, Assert.Single(_bench.Cluster.Image.Access.Acls));
+        Assert.Equal(0, new AclIndex([acl]).Evaluate(["User:alice"], "::1", Resource.Topic(Name)));
     }
 
     [Fact]
