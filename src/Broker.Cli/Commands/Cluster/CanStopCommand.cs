@@ -1,0 +1,58 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Cli.Commands.Cluster;
+
+/// <summary><c>broker cluster can-stop</c></summary>
+internal sealed class CanStopCommand : WatchableCommand
+{
+    private const int MaxLines = 20;
+
+    private readonly Argument<int[]> _brokers = new("broker")
+    {
+        Description = "The ids of the brokers that would be stopped together",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    public CanStopCommand()
+        : base(
+            "can-stop",
+            "Exit with 0 if all partitions and the metadata quorum would stay writable without these brokers",
+            "until the brokers can be stopped") => Arguments.Add(_brokers);
+
+    protected override async Task<bool> ShowAsync(
+        BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
+    {
+        int[] ids = [.. parsed.GetRequiredValue(_brokers).Distinct().Order()];
+        IReadOnlyList<StopBlocker> blockers =
+            await StopCheck.RunAsync(client, [.. ids.Select(id => new BrokerId(id))], token);
+        bool canStop = blockers.Count == 0;
+        ExitCode = canStop ? 0 : 1;
+        if (format == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["brokers"] = ids.ToJson(),
+                ["canStop"] = canStop,
+                ["blockers"] = blockers.Select(blocker => new JsonObject
+                {
+                    ["topic"] = blocker.Partition?.Topic,
+                    ["partition"] = blocker.Partition?.Partition,
+                    ["reason"] = blocker.Reason,
+                }).ToJson(),
+            });
+            return canStop;
+        }
+
+        string subject = $"{(ids.Length == 1 ? "broker" : "brokers")} {string.Join(", ", ids)}";
+        Console.WriteLine(canStop ? $"{subject} can be stopped" : $"{subject} cannot be stopped without an outage:");
+        foreach (StopBlocker blocker in blockers.Take(MaxLines))
+            Console.WriteLine($"  {blocker.Reason}");
+        if (blockers.Count > MaxLines)
+            Console.WriteLine($"  and {blockers.Count - MaxLines} more; --format json lists all");
+        return canStop;
+    }
+}

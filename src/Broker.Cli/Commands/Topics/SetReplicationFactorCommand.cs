@@ -1,0 +1,110 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Client.Moving;
+
+namespace Broker.Cli.Commands.Topics;
+
+/// <summary><c>broker topic set-replication-factor</c>. If it is interrupted, running it again continues.</summary>
+internal sealed class SetReplicationFactorCommand : ClientCommand
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly Argument<string> _topic = CommonOptions.Topic();
+    private readonly Argument<int> _factor = new("factor") { Description = "The number of replicas per partition" };
+    private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
+
+    private readonly Option<bool> _noWait = new("--no-wait")
+    {
+        Description = "Exit once the reassignments have started; `cluster reassignments` shows their progress",
+    };
+
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    public SetReplicationFactorCommand()
+        : base("set-replication-factor", "Add or remove replicas of all partitions of a topic")
+    {
+        Arguments.Add(_topic);
+        Arguments.Add(_factor);
+        Array.ForEach<Option>([_plan, _noWait, _format], Options.Add);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        (string name, int factor) = (parsed.GetRequiredValue(_topic), parsed.GetRequiredValue(_factor));
+        if (factor < 1)
+            throw new UsageException($"replication factor {factor}: must be at least 1");
+
+        IReadOnlyList<ReplicaMove> moves = await PlanAsync(client, name, factor, token);
+        if (factor == 2)
+            Console.Error.WriteLine("warning: with two replicas, writes fail while either broker is stopped");
+        bool isPlan = parsed.GetValue(_plan);
+        bool waits = !isPlan && !parsed.GetValue(_noWait);
+        bool isText = parsed.GetValue(_format) == OutputFormat.Text;
+        foreach (ReplicaMove move in moves)
+        {
+            if (!isPlan)
+                await client.Admin.ReassignAsync(name, move.Partition, move.Replicas, token);
+            string verb = isPlan ? "would be" : "is being";
+            if (isText)
+                Console.WriteLine($"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.Replicas)}");
+        }
+
+        if (waits)
+            await WaitAsync(client, name, factor, token);
+        if (!isText)
+            Json.Print(ToJson(name, factor, moves));
+        else if (waits)
+            Console.WriteLine($"topic '{name}' has replication factor {factor}");
+        else if (moves.Count == 0)
+            Console.WriteLine("no partition needs another reassignment");
+    }
+
+    private static async Task<IReadOnlyList<ReplicaMove>> PlanAsync(
+        BrokerClient client, string name, int factor, CancellationToken token)
+    {
+        ClusterLayout layout = await ClusterLayout.ReadAsync(client, token);
+        TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token);
+        Dictionary<int, int> moving = layout.Moves.Where(move => move.Topic == name)
+            .ToDictionary(move => move.Partition, move => move.Replicas.Count - move.Removing.Count);
+        if (moving.Where(move => move.Value != factor).ToArray() is [var other, ..])
+        {
+            throw new UsageException($"{name}/{other.Key} is being reassigned, so nothing was changed: wait for it "
+                + "(`broker cluster reassignments --watch`), or cancel it");
+        }
+
+        topic = topic with { Partitions = [.. topic.Partitions.Where(each => !moving.ContainsKey(each.Index))] };
+        return ReplicationFactorPlan.Make(topic, factor, layout);
+    }
+
+    private static async Task WaitAsync(BrokerClient client, string name, int factor, CancellationToken token)
+    {
+        for (int reported = 0; ; await Task.Delay(Pause, token))
+        {
+            int left = (await client.Admin.ListReassignmentsAsync(token)).Count(move => move.Topic == name);
+            if (left == 0)
+                break;
+            if (left != reported)
+                Console.Error.WriteLine($"partitions left: {reported = left}");
+        }
+
+        TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token);
+        if (topic.Partitions.FirstOrDefault(partition => partition.Replicas.Count != factor) is { } other)
+        {
+            throw new IOException($"{name}/{other.Index} has {other.Replicas.Count} replicas: its reassignment was "
+                + "cancelled or replaced; run this command again");
+        }
+    }
+
+    private static JsonObject ToJson(string name, int factor, IReadOnlyList<ReplicaMove> moves) => new()
+    {
+        ["topic"] = name,
+        ["replicationFactor"] = factor,
+        ["moves"] = moves.Select(move => new JsonObject
+        {
+            ["partition"] = move.Partition,
+            ["replicas"] = move.Replicas.Select(replica => replica.Value).ToJson(),
+        }).ToJson(),
+    };
+}

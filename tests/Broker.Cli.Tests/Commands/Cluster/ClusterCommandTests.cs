@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Broker.Client;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Cluster;
+
+[Trait("Tier", "Default")]
+public sealed class ClusterCommandTests(CliFixture cli)
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_broker_can_stop_once_its_topics_have_enough_replicas()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3, Token);
+        await cluster.CreateTopicAsync("t", new TopicSettings { Partitions = 3, ReplicationFactor = 1 }, Token);
+        (await cli.PipeAsync("a\nb\nc\n", "produce", "t", "-b", cluster.BootstrapServers)).Success();
+        await AssertBlockedAsync("would have 0 of 1 replicas in sync", "1");
+        Assert.Equal(2, (await RunAsync("cluster", "can-stop", "9")).Code);
+        Assert.Equal(2, (await RunAsync("topic", "set-replication-factor", "t", "4")).Code);
+
+        (await RunAsync("topic", "set-replication-factor", "t", "3")).Success();
+        (await RunAsync("cluster", "can-stop", "1", "--watch")).Success();
+        await AssertBlockedAsync("metadata quorum would have 1 of 3", "1", "2");
+        (await RunAsync("topic", "alter", "t", "-c", "min.insync.replicas=3")).Success();
+        await AssertBlockedAsync("lower min.insync.replicas", "1");
+        Assert.Equal(1, (await RunAsync("topic", "set-replication-factor", "t", "1")).Code);
+        (await RunAsync("topic", "alter", "t", "--delete-config", "min.insync.replicas")).Success();
+
+        await cluster[3].KillAsync();
+        await AssertBlockedAsync("t/0 ", "1");
+        (await RunAsync("cluster", "can-stop", "3", "--watch")).Success();
+        Assert.Contains("metadata voter", (await RunAsync("cluster", "unregister", "3")).Error);
+
+        cluster[3].Start();
+        (await RunAsync("cluster", "health", "--watch")).Success();
+        (await RunAsync("topic", "set-replication-factor", "t", "1")).Success();
+        string records = (await RunAsync("consume", "t", "--from", "earliest", "-e")).Success();
+        Assert.Equal(["a", "b", "c"], records.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order());
+
+        Task<CliResult> RunAsync(params string[] words) => cli.RunAsync([.. words, "-b", cluster.BootstrapServers]);
+
+        async Task AssertBlockedAsync(string reason, params string[] brokers)
+        {
+            CliResult result = await RunAsync(["cluster", "can-stop", .. brokers]);
+            Assert.Contains(reason, result.Output + result.Error);
+            Assert.Equal(1, result.Code);
+        }
+    }
+
+    [Fact]
+    public async Task A_health_watch_waits_through_refused_connections()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await cluster[1].StopAsync();
+        Assert.Equal(1, (await cli.RunAsync("cluster", "health", "-b", cluster.BootstrapServers)).Code);
+
+        using Process watch = cli.Start("cluster", "health", "--watch", "-b", cluster.BootstrapServers);
+        string? line = await watch.StandardError.ReadLineAsync(Token);
+        cluster[1].Start();
+
+        Assert.Equal(0, await CliFixture.WaitForExitAsync(watch));
+        Assert.StartsWith("waiting for the cluster", line);
+    }
+
+    [Fact]
+    public async Task Log_levels_are_set_and_reset()
+    {
+        Assert.Equal("DEBUG", await LevelAsync("--set", "Broker=debug"));
+        Assert.NotEqual("DEBUG", await LevelAsync("1", "--reset", "Broker"));
+        CliResult refused = await cli.RunAsync("cluster", "log-level", "--set", "loud");
+        Assert.Equal((1, true), (refused.Code, refused.Error.Contains("not a log level")));
+
+        async Task<string?> LevelAsync(params string[] words) => (string?)JsonNode.Parse(
+            (await cli.RunAsync(["cluster", "log-level", .. words, "--format", "json"])).Success())![0]!["level"];
+    }
+}
