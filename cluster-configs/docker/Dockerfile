@@ -8,11 +8,13 @@ RUN scripts/package --only native --output /dist
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
 # curl is for health checks. 1654 is the base image's unprivileged user.
 RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/* \
-    && install -d -o 1654 -g 1654 -m 700 /var/lib/broker
+    && install -d -o 1654 -g 1654 -m 700 /var/lib/broker \
+        /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka
 COPY --from=build /dist/broker /usr/local/bin/
 COPY --from=build /dist/LICENSE /usr/share/doc/broker/
 USER 1654:1654
-VOLUME /var/lib/broker
+# Compose files for Kafka's images mount their volumes under /var/lib/kafka or /bitnami.
+VOLUME /var/lib/broker /var/lib/kafka/data
 EXPOSE 8080 9092 9192
 ENTRYPOINT ["broker"]
 CMD ["serve"]

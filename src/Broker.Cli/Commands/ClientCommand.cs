@@ -41,11 +41,19 @@ internal abstract class ClientCommand : Command
         string bootstrap = parsed.GetRequiredValue(_bootstrap);
         string? name = parsed.GetValue(_profile) ?? Environment.GetEnvironmentVariable("BROKER_PROFILE");
         if (string.IsNullOrEmpty(name))
-            return ClientOptions.For(bootstrap);
+        {
+            ClientOptions options = ClientOptions.For(ServerUrls.Addresses(bootstrap));
+            return ServerUrls.Protocol(bootstrap) switch
+            {
+                null or "PLAINTEXT" => options,
+                "SSL" => options with { Tls = new() },
+                var sasl => throw new UsageException($"{sasl}:// needs credentials: pass --command-config FILE"),
+            };
+        }
 
         ConnectionProfile profile = ConnectionProfile.Open(name);
         bool isExplicit = parsed.GetResult(_bootstrap) is { Implicit: false };
-        return profile.Apply(ClientOptions.For(isExplicit ? bootstrap : profile.BootstrapServers ?? bootstrap));
+        return profile.Connect(isExplicit ? bootstrap : profile.BootstrapServers ?? bootstrap);
     }
 
     private async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)

@@ -1,3 +1,6 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Broker.Client;
 using Broker.Client.Security;
@@ -8,8 +11,12 @@ namespace Broker.Cli.Input;
 /// <summary>A Kafka client's properties file, with Java's or librdkafka's keys. Errors never quote a value.</summary>
 internal sealed partial class ConnectionProfile(string path)
 {
+    private static readonly string[] InlineCa = ["ssl.truststore.certificates", "ssl.ca.pem"];
+    private static readonly string[] InlineChain = ["ssl.keystore.certificate.chain", "ssl.certificate.pem"];
+    private static readonly string[] InlineKey = ["ssl.keystore.key", "ssl.key.pem"];
+
     private readonly Dictionary<string, string> _values = File.Exists(path)
-        ? JavaProperties.Parse(path, File.ReadAllText(path))
+        ? JavaProperties.Parse(path, ConfigText.Read(path))
         : throw new UsageException($"the connection profile {path} does not exist");
 
     private readonly HashSet<string> _known = ["ssl.keystore.type", "ssl.truststore.type"];
@@ -26,10 +33,15 @@ internal sealed partial class ConnectionProfile(string path)
         return new(isName ? Path.Combine(home, "broker", nameOrPath + ".properties") : nameOrPath);
     }
 
-    public ClientOptions Apply(ClientOptions options)
+    /// <summary>The options for these servers. As in Java, <c>security.protocol</c> overrides their scheme.</summary>
+    public ClientOptions Connect(string servers)
     {
-        (TlsOptions tls, SaslOptions sasl) = (ReadTls(), ReadSasl());
+        ClientOptions options = ClientOptions.For(ServerUrls.Addresses(servers));
         string? protocol = Get("security.protocol")?.ToUpperInvariant();
+
+        // PLAINTEXT:// is also written out of habit, so it must not switch off a file's other security settings.
+        protocol ??= ServerUrls.Protocol(servers) is { } scheme and not "PLAINTEXT" ? scheme : null;
+        (TlsOptions tls, SaslOptions sasl) = (ReadTls(), ReadSasl());
         string[] security = [.. _values.Keys.Where(key => SecurityKey().IsMatch(key))];
         if (BootstrapServers is null && !_values.Keys.Any(key => DottedKey().IsMatch(key)))
             throw Error("no settings found; write lines such as bootstrap.servers=host:9092");
@@ -40,9 +52,9 @@ internal sealed partial class ConnectionProfile(string path)
         return (protocol ?? (security.Length == 0 ? "PLAINTEXT" : "")) switch
         {
             "PLAINTEXT" => options,
-            "SSL" => options with { Tls = tls },
+            "SSL" => options with { Tls = WithInlinePem(tls) },
             "SASL_PLAINTEXT" => options with { Sasl = sasl },
-            "SASL_SSL" => options with { Tls = tls, Sasl = sasl },
+            "SASL_SSL" => options with { Tls = WithInlinePem(tls), Sasl = sasl },
             _ => throw Error("set security.protocol to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"),
         };
     }
@@ -50,7 +62,7 @@ internal sealed partial class ConnectionProfile(string path)
     private TlsOptions ReadTls()
     {
         const string HostNameCheck = "ssl.endpoint.identification.algorithm";
-        _known.Add(HostNameCheck);
+        _known.UnionWith([HostNameCheck, .. InlineCa, .. InlineChain, .. InlineKey]);
         return new TlsOptions
         {
             CaFile = FilePath("ssl.truststore.location", "ssl.ca.location"),
@@ -60,6 +72,60 @@ internal sealed partial class ConnectionProfile(string path)
             KeyPassword = Get("ssl.keystore.password", "ssl.key.password"),
             VerifyHostName = _values.GetValueOrDefault(HostNameCheck) is not ("" or "none"),
         };
+    }
+
+    /// <summary>Inline PEM replaces the corresponding file. Also rejects the stores that need converting.</summary>
+    private TlsOptions WithInlinePem(TlsOptions tls)
+    {
+        string?[] stores = [tls.CaFile, tls.CertificateFile];
+        if (stores.OfType<string>().Select(file => JavaKeystore.ConversionAdvice(file, File.ReadAllBytes))
+            .OfType<string>().ToArray() is { Length: > 0 } advice)
+        {
+            throw Error(string.Join('\n', advice));
+        }
+
+        X509Certificate2Collection? authorities = Get(InlineCa) is { } ca
+            ? Load(InlineCa, () => InlinePem.Certificates(ca))
+            : null;
+        SslStreamCertificateContext? identity = null;
+        if ((Get(InlineChain) ?? Get(InlineKey)) is not null)
+        {
+            string chain = Get(InlineChain) ?? ReadPem(tls.CertificateFile, InlineChain);
+            string key = Get(InlineKey) ?? ReadPem(tls.KeyFile, InlineKey);
+            identity = Load(
+                [.. InlineChain, .. InlineKey], () => InlinePem.Identity(chain, key, Get("ssl.key.password")));
+        }
+
+        return tls with
+        {
+            CaFile = authorities is null ? tls.CaFile : null,
+            CertificateFile = identity is null ? tls.CertificateFile : null,
+            Configure = settings =>
+            {
+                settings.ClientCertificateContext ??= identity;
+                if (authorities is null)
+                    return;
+                settings.CertificateChainPolicy!.TrustMode = X509ChainTrustMode.CustomRootTrust;
+                settings.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
+            },
+        };
+
+        string ReadPem(string? file, string[] keys) => file is not null
+            ? File.ReadAllText(file)
+            : throw Error($"a client certificate needs both its chain and its key; set {string.Join(" or ", keys)}");
+    }
+
+    private T Load<T>(string[] keys, Func<T> load)
+    {
+        try
+        {
+            return load();
+        }
+        catch (CryptographicException e)
+        {
+            throw Error($"cannot load {string.Join(" and ", keys.Where(_values.ContainsKey))}. {e.Message} "
+                + "In a value of several lines, end every line but the last with a backslash.");
+        }
     }
 
     private SaslOptions ReadSasl()

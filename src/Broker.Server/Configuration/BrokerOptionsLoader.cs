@@ -30,26 +30,56 @@ public static class BrokerOptionsLoader
         string content,
         IEnumerable<KeyValuePair<string, string>> environment,
         IReadOnlyList<string> arguments,
+        out IReadOnlyList<string> warnings) => Load(
+            fileName, content, environment, arguments, _ => throw new IOException("No file access."), out warnings);
+
+    /// <summary>Loads a configuration that may refer to other files, as Kafka's config providers do.</summary>
+    /// <param name="readFile">Returns a file's content, or throws <see cref="IOException"/>.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
+    public static BrokerOptions Load(
+        string fileName,
+        string content,
+        IEnumerable<KeyValuePair<string, string>> environment,
+        IReadOnlyList<string> arguments,
+        Func<string, byte[]> readFile,
         out IReadOnlyList<string> warnings)
     {
         var errors = new List<string>();
         var notices = new List<string>();
+        KeyValuePair<string, string>[] variables = [.. environment];
+        IReadOnlyList<SettingText> file = SettingSource.FromFile(fileName, content, errors, notices);
+        bool isReadable = errors.Count == 0 || file.Count > 0;
+        IReadOnlyList<SettingText> own = SettingSource.FromEnvironment(variables);
+        IReadOnlyList<SettingText> overrides = SettingSource.FromArguments(arguments, errors);
+        var kafka = new KafkaVariables(readFile, errors, notices).Read(variables, [.. file, .. own, .. overrides]);
+        IReadOnlyList<SettingText>[] sources = new ConfigProviders(variables, readFile, errors)
+            .Resolve([kafka.Defaults, file, kafka.Settings, own, overrides]);
+
         var values = new SettingValues(errors);
-        IReadOnlyList<SettingText>[] sources =
-        [
-            SettingSource.FromFile(fileName, content, errors, notices),
-            SettingSource.FromEnvironment(environment),
-            SettingSource.FromArguments(arguments, errors),
-        ];
         values.Add(KafkaSettings.Translate(sources, errors, notices));
+        string origin = kafka.Settings.Count > 0 ? "" : $" in {fileName}";
         if (values.Ignored.Count > 0)
-            notices.Add($"These settings in {fileName} have no effect: {string.Join(", ", values.Ignored)}.");
+            notices.Add($"These settings{origin} have no effect: {string.Join(", ", values.Ignored)}.");
         warnings = notices;
-        BrokerOptions? options = errors.Count == 0 ? Bind(values, errors) : null;
-        if (options is not null)
-            notices.AddRange(UnusedSecuritySettings.Warnings(options));
-        return options is not null && errors.Count == 0 ? options : throw new ConfigurationException(errors);
+
+        // Binding goes on after errors, so that one run lists everything that has to change.
+        BrokerOptions? options = isReadable ? Bind(values, errors) : null;
+        errors.AddRange(
+            from setting in values.Given
+            where KafkaValues.WithoutListener(setting.Key) is "ssl.keystore.location" or "ssl.truststore.location"
+            let advice = JavaKeystore.ConversionAdvice(setting.Value, readFile)
+            where advice is not null
+            select $"{setting.Key}: {advice}");
+        if (options is null || errors.Count > 0)
+            throw new ConfigurationException([.. errors.Distinct()]);
+
+        notices.AddRange(UnusedSecuritySettings.Warnings(options));
+        return options;
     }
+
+    /// <summary>Whether the environment has <c>BROKER__*</c> variables, or a broker's <c>KAFKA_*</c> ones.</summary>
+    public static bool HasSettings(IReadOnlyDictionary<string, string> environment) =>
+        SettingSource.FromEnvironment(environment).Count > 0 || KafkaVariables.ConfigureBroker(environment);
 
     private static BrokerOptions? Bind(SettingValues values, List<string> errors)
     {
@@ -94,7 +124,9 @@ public static class BrokerOptionsLoader
             JournalBytes = values.Get(Settings.JournalBytes),
             Given = values.Given,
         };
-        if (errors.Count > 0)
+
+        // The rules would misread the defaults that stand in for invalid values.
+        if (errors.Count > values.UnknownKeys)
             return null;
 
         options = AddressDefaults.Apply(options);

@@ -41,7 +41,7 @@ internal sealed class KafkaListeners(SettingList settings, List<string> errors, 
 
         List<Endpoint> clients = bound.FindAll(each => each.Name != Controller);
         AddClientListeners(clients, advertised, voter);
-        KafkaListenerSecurity.Translate(settings, [.. clients.Select(each => each.Name)], Controller, errors);
+        new KafkaListenerSecurity(settings, errors, warnings).Translate([.. clients.Select(c => c.Name)], Controller);
         ApplyRoles(controller, clients.FirstOrDefault(), voter);
     }
 

@@ -1,3 +1,5 @@
+using Broker.Server.Configuration.Authentication;
+
 namespace Broker.Server.Configuration;
 
 /// <summary>
@@ -26,8 +28,29 @@ internal static class KafkaSettings
             errors.Add(directories.Invalid("one directory; combine several disks with RAID or LVM"));
         }
 
+        ShareListenerSettings(settings, errors);
         new KafkaListeners(settings, errors, warnings).Translate();
         return [.. settings.All.Where(setting => !Keys.Contains(setting.Key))];
+    }
+
+    /// <summary>Kafka configures token validation per listener. Here all listeners share it.</summary>
+    private static void ShareListenerSettings(SettingList settings, List<string> errors)
+    {
+        foreach (string scoped in settings.All.Select(text => text.Key).Distinct().ToArray())
+        {
+            string key = KafkaValues.WithoutListener(scoped);
+            key = key.StartsWith("oauthbearer.", StringComparison.Ordinal) ? key["oauthbearer.".Length..] : key;
+            if (key == scoped || !key.StartsWith("sasl.oauthbearer.", StringComparison.Ordinal)
+                || SecuritySettings.MatchOverride(scoped) is not null
+                || !SecuritySettings.All.Any(setting => setting.Key == key) || settings.Take(scoped) is not { } text)
+            {
+                continue;
+            }
+
+            if (settings.Find(key) is { } other && other.Value != text.Value)
+                errors.Add($"{scoped}: differs from {other.WrittenKey ?? key}; all listeners share one {key}.");
+            settings.AddDefault(text, key, text.Value);
+        }
     }
 
     private static List<SettingText> Rename(IReadOnlyList<SettingText> source, List<string> errors)
@@ -54,6 +77,7 @@ internal static class KafkaSettings
             SelectorPackage + "RackAwareReplicaSelector" => "rack",
             _ => text.Value,
         }),
+        _ when text.MayBeUnknown => text with { Value = KafkaValues.TranslateStatic(text.Key, text.Value) },
         _ => text,
     };
 }

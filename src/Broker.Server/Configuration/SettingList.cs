@@ -21,6 +21,14 @@ internal sealed class SettingList(IEnumerable<SettingText> settings)
     /// <summary>Adds a setting that every other value of the key overrides.</summary>
     public void AddDefault(SettingText from, string key, string value) => _settings.Insert(0, from.As(key, value));
 
+    /// <summary>Finds a setting and removes all its values.</summary>
+    public SettingText? Take(string key)
+    {
+        SettingText? found = Find(key);
+        Remove(key);
+        return found;
+    }
+
     public void Remove(string key) => _settings.RemoveAll(setting => setting.Key == key);
 
     public void ReplacePrefix(string prefix, string replacement)

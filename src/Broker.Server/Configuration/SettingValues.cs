@@ -11,6 +11,7 @@ internal sealed class SettingValues(List<string> errors)
 {
     private readonly Dictionary<string, object> _values = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, string> _texts = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _invalid = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _listeners = new(StringComparer.Ordinal);
 
     /// <summary>What every key was set to, by key; what is left at its default is not listed.</summary>
@@ -22,6 +23,9 @@ internal sealed class SettingValues(List<string> errors)
     /// <summary>The keys that were accepted but have no effect.</summary>
     public SortedSet<string> Ignored { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The number of errors that are about an unknown key.</summary>
+    public int UnknownKeys { get; private set; }
+
     public void Add(IReadOnlyList<SettingText> texts)
     {
         foreach (SettingText text in texts)
@@ -30,9 +34,15 @@ internal sealed class SettingValues(List<string> errors)
             if (setting?.Read(text.Value) is { } value)
                 (_values[text.Key], _texts[text.Key]) = (value, Shown(setting, text.Value));
             else if (setting is not null)
+            {
                 errors.Add(text.Invalid(setting.Allowed));
+                _invalid.Add(text.Key);
+            }
             else if (UnknownSettings.ErrorFor(text) is { } error)
+            {
                 errors.Add(error);
+                UnknownKeys++;
+            }
             else
                 Ignored.Add(text.WrittenKey ?? text.Key);
         }
@@ -54,7 +64,7 @@ internal sealed class SettingValues(List<string> errors)
         if (setting.Default is { } text)
             return setting.Read(text);
 
-        if (!errors.Exists(error => error.StartsWith(key + ":", StringComparison.Ordinal)))
+        if (!_invalid.Contains(key) && !errors.Exists(error => error.StartsWith(key + ":", StringComparison.Ordinal)))
             errors.Add($"{key}: required setting is missing; expected: {setting.Allowed}.");
 
         return null;

@@ -1,7 +1,6 @@
 using System.Collections;
 using System.CommandLine;
-using System.Text;
-using System.Text.Unicode;
+using Broker.Cli.Input;
 using Broker.Server.Configuration;
 
 namespace Broker.Cli.Commands.Serving;
@@ -11,7 +10,7 @@ internal sealed class ConfigOptions
 {
     private readonly Option<FileInfo> _config = new("--config")
     {
-        Description = "A JSON file or a Kafka server.properties; optional if BROKER__KEY variables set everything",
+        Description = "A JSON file or a Kafka server.properties; optional with BROKER__* or KAFKA_* variables",
     };
 
     private readonly Option<string[]> _set = new("--set", "--override")
@@ -31,8 +30,7 @@ internal sealed class ConfigOptions
         string[] overrides = parsed.GetValue(_set) ?? [];
         Dictionary<string, string> environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
             .ToDictionary(variable => (string)variable.Key, variable => variable.Value as string ?? "");
-        if (file is null && overrides.Length == 0
-            && !environment.Keys.Any(name => name.StartsWith("BROKER__", StringComparison.Ordinal)))
+        if (file is null && overrides.Length == 0 && !BrokerOptionsLoader.HasSettings(environment))
         {
             throw new UsageException("No configuration. Pass --config FILE or set BROKER__KEY environment variables "
                 + "(see docs/configuration.md). For a local cluster, run 'broker dev'.");
@@ -43,21 +41,15 @@ internal sealed class ConfigOptions
             file is null ? "{}" : Read(file.FullName),
             environment,
             [.. overrides.Select(setting => "--" + setting)],
+            File.ReadAllBytes,
             out warnings);
         CheckDataDirectory(options.DataDirectory);
         return options;
     }
 
-    // Java writes properties in Latin-1. A byte order mark overrides either encoding.
-    private static string Read(string path)
-    {
-        if (Directory.Exists(path))
-            throw new IOException($"{path} is a directory; --config needs a file.");
-        byte[] bytes = File.ReadAllBytes(path);
-        Encoding encoding = Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1;
-        using var reader = new StreamReader(new MemoryStream(bytes), encoding);
-        return reader.ReadToEnd();
-    }
+    private static string Read(string path) => Directory.Exists(path)
+        ? throw new IOException($"{path} is a directory; --config needs a file.")
+        : ConfigText.Read(path);
 
     private static void CheckDataDirectory(string path)
     {

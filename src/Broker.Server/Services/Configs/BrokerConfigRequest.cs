@@ -92,7 +92,10 @@ internal static class BrokerConfigRequest
         if (change.Value is not { } value || DynamicSettings.Find(change.Name)?.Definition is not { } setting)
             return change;
         if (setting.Type != TopicConfigType.List || change.Operation is ConfigOperation.Set or ConfigOperation.Delete)
-            return change with { Value = KafkaRanges.Clamp(change.Name, ConfigValues.Normalize(setting.Type, value)) };
+        {
+            value = KafkaValues.Translate(change.Name, value.Trim());
+            return change with { Value = ConfigValues.Normalize(setting.Type, value) };
+        }
 
         string list = current.GetValueOrDefault(change.Name) ?? setting.Default ?? "";
         return new ConfigChange(change.Name, ConfigOperation.Set, ConfigValues.Edit(list, change.Operation, value));
