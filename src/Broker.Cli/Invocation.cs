@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Chaos;
 using Broker.Client;
 using Broker.Server;
 using Broker.Server.Configuration;
@@ -32,13 +33,17 @@ internal static class Invocation
             int code = await parsed.InvokeAsync(new InvocationConfiguration
             {
                 EnableDefaultExceptionHandler = false,
-                ProcessTerminationTimeout = StopLimit,
+                ProcessTerminationTimeout = ChaosCommand.Includes(parsed) ? null : StopLimit,
             });
             return parsed.Errors.Count > 0 ? Misused : code;
         }
         catch (OperationCanceledException)
         {
             return Interrupted;
+        }
+        catch (Exception e) when (ChaosCommand.Includes(parsed) && ChaosCommand.CouldNotRun(e))
+        {
+            return Report(e, Misused);
         }
         catch (Exception e) when (e is UsageException or FormatException or ArgumentException or ConfigurationException)
         {

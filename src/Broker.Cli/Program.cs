@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Broker.Cli;
 using Broker.Cli.Commands.Access;
+using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Commands.Dev;
 using Broker.Cli.Commands.Groups;
@@ -60,6 +61,7 @@ RootCommand root = new(
         new FinalizeCommand(),
     },
     PerfCommand.Group(),
+    new ChaosCommand(),
     new Command("tls", "Create certificates") { new CreateCertificatesCommand() },
     new Command("user", "Manage users and their passwords")
     {

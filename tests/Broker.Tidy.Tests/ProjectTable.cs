@@ -74,7 +74,10 @@ internal static class ProjectTable
         ["Broker.HttpApi"] = ["Microsoft.AspNetCore.OpenApi"],
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
-            ["System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting"],
+        [
+            "System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting",
+            "OpenTelemetry.Extensions.Hosting", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
+        ],
         ["Broker.Chaos"] = ["System.CommandLine", "YamlDotNet"],
         ["Broker.Chaos.Harness"] = ["Confluent.Kafka", "librdkafka.redist", "System.CommandLine"],
     };

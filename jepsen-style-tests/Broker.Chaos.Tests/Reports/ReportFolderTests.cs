@@ -122,6 +122,46 @@ public sealed class ReportFolderTests : IDisposable
         Assert.Contains(Facts.Command!, text.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_failover_table_has_percentiles_of_each_injections_longest_pause()
+    {
+        Story story = new();
+        for (int seconds = 1; seconds <= 4; seconds++)
+        {
+            story.Tells(Functions.Start + "kill", new Told($"broker {seconds}"))
+                .Record(0, OperationType.Invoke, Functions.Send, new Steps([Story.To(0, seconds)]))
+                .Wait(seconds)
+                .Record(0, OperationType.Ok, Functions.Send, new Steps([Story.To(0, seconds, seconds)]))
+                .Tells(Functions.Stop + "kill", new Told(""));
+        }
+
+        Write(story.ToHistory());
+
+        JsonElement row = ReadVerdict().GetProperty("failover").EnumerateArray().Single();
+        string[] fields = ["times", "p50Ms", "p99Ms", "maxMs"];
+        Assert.Equal([4, 2001, 4001, 4001], fields.Select(name => row.GetProperty(name).GetDouble()));
+    }
+
+    [Theory]
+    [InlineData(false, null, 1, "failure")]
+    [InlineData(true, null, 2, "error")]
+    [InlineData(false, "on request", 0, "system-out")]
+    public void A_runs_own_check_decides_the_exit_code_and_junit_result_and_survives_a_second_check(
+        bool isError, string? allowed, int code, string element)
+    {
+        History history = new Story().Sends(0, 0, 1, 0).ReadsAll(1, 0, Story.At(0, 1)).ToHistory();
+        RunCheck check = new("mine", "Meaning", 3, ["<\e[31mred"]) { IsError = isError, Allowed = allowed };
+        ReportFolder.Write(_folder, Report.Of(Facts with { Checks = [check] }, history));
+
+        Report again = Report.Of(ReportFolder.ReadFacts(_folder), history);
+
+        Assert.Equal(code, again.ExitCode);
+        XElement result = XDocument.Load(Path.Combine(_folder, ReportFolder.JUnitName))
+            .Descendants("testcase").Elements().Single();
+        Assert.Equal(("mine", element), (result.Parent!.Attribute("name")!.Value, result.Name.LocalName));
+        Assert.EndsWith("<[31mred", result.Value, StringComparison.Ordinal);
+    }
+
     private string Write(History history)
     {
         ReportFolder.Write(_folder, Report.Of(Facts, history));

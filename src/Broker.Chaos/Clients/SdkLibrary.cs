@@ -17,6 +17,9 @@ internal sealed class SdkLibrary(ClientOptions connection, TimeSpan? patience = 
 
     public RebalanceProtocol Protocol { get; init; } = RebalanceProtocol.Auto;
 
+    /// <summary>The format of writers and readers; null for <see cref="RecordValue"/>.</summary>
+    public IRecordFormat? Format { get; init; }
+
     public string? LacksGroups => null;
 
     public string? LacksTransactions => null;
@@ -29,18 +32,15 @@ internal sealed class SdkLibrary(ClientOptions connection, TimeSpan? patience = 
     public async Task<IRecordWriter> CreateWriterAsync()
     {
         BrokerClient client = await ConnectAsync();
-        return new SdkWriter(client, client.CreateProducer(new ProducerOptions
-        {
-            DeliveryTimeout = patience ?? OperationLimit,
-            Linger = TimeSpan.Zero,
-        }));
+        ProducerOptions options = new() { DeliveryTimeout = patience ?? OperationLimit, Linger = TimeSpan.Zero };
+        return new SdkWriter(client, client.CreateProducer(options), Format);
     }
 
     public async Task<IRecordReader> CreateReaderAsync(IReadOnlyDictionary<TopicPartition, long> from)
     {
         BrokerClient client = await ConnectAsync();
         Consumer consumer = client.CreateConsumer(new() { Isolation = Isolation.ReadCommitted });
-        SdkReader reader = new(client, consumer);
+        SdkReader reader = new(client, consumer, Format);
         try
         {
             await consumer.AssignAsync(from.ToDictionary(each => each.Key, each => StartAt(each.Value)));
@@ -72,7 +72,7 @@ internal sealed class SdkLibrary(ClientOptions connection, TimeSpan? patience = 
         {
             return await BrokerClient.ConnectAsync(Options);
         }
-        catch (UnreachableException failure)
+        catch (Exception failure) when (failure is RequestException or UnreachableException)
         {
             throw new InDoubtException(failure.Message, failure);
         }

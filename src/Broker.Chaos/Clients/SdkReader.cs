@@ -4,7 +4,7 @@ using Stopwatch = System.Diagnostics.Stopwatch;
 
 namespace Broker.Chaos.Clients;
 
-internal sealed class SdkReader(BrokerClient client, Consumer consumer) : IRecordReader
+internal sealed class SdkReader(BrokerClient client, Consumer consumer, IRecordFormat? format) : IRecordReader
 {
     private const int MostAtOnce = 500;
 
@@ -32,7 +32,8 @@ internal sealed class SdkReader(BrokerClient client, Consumer consumer) : IRecor
 
                 _next = null;
                 ConsumedRecord record = _records.Current;
-                read.Add(new ReadRecord(record.Partition, record.Offset.Value, RecordValue.Read(record.Value)));
+                long value = format?.Read(record) ?? RecordValue.Read(record.Value);
+                read.Add(new ReadRecord(record.Partition, record.Offset.Value, value));
             }
 
             return read;

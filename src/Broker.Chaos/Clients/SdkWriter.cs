@@ -4,13 +4,13 @@ using Broker.Protocol;
 
 namespace Broker.Chaos.Clients;
 
-internal sealed class SdkWriter(BrokerClient client, Producer producer) : IRecordWriter
+internal sealed class SdkWriter(BrokerClient client, Producer producer, IRecordFormat? format) : IRecordWriter
 {
     public Task<long?> SendAsync(TopicPartition partition, long value) => SendAsync(partition, value, []);
 
     public async Task<long?> SendAsync(TopicPartition partition, long value, KeyValuePair<string, byte[]?>[] headers)
     {
-        ProducerRecord record = new()
+        ProducerRecord record = format?.Write(partition, value) ?? new()
         {
             Topic = partition.Topic,
             Partition = partition.Partition,

@@ -9,11 +9,14 @@ internal static class BrokerSettings
     private const int Voters = 3;
     private const int SmallestSegment = 1 << 20;
 
+    private static readonly string[] SessionKeys =
+        ["group.consumer.session.timeout.ms", "group.consumer.heartbeat.interval.ms"];
+
     private static readonly string[] DeploymentKeys =
     [
         "broker.id", "node.id", "broker.rack", "data.dir", "log.dir", "log.dirs", "listener", "listeners", "advertised",
         "peer", "http", "metadata.voters", "controller", "process.roles", "inter.broker", "ssl", "sasl", "security",
-        "authorizer", "super.users", "allow.everyone", "metrics.otlp",
+        "authorizer", "super.users", "allow.everyone", "metrics.otlp", "connections.max.reauth.ms",
     ];
 
     /// <summary>
@@ -58,6 +61,10 @@ internal static class BrokerSettings
             ["group.consumer.heartbeat.interval.ms"] = 1000,
             ["leader.rebalance.delay.ms"] = 10_000,
         };
+
+        // These two are only valid as a pair.
+        if (overrides is not null && Array.Exists(SessionKeys, overrides.ContainsKey))
+            Array.ForEach(SessionKeys, key => settings.Remove(key));
         foreach ((string key, string value) in overrides ?? ImmutableDictionary<string, string>.Empty)
             settings[key] = value;
         return settings;

@@ -7,6 +7,13 @@ internal static class Deadline
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Returns false, instead of throwing, if the token is cancelled.</summary>
+    public static async Task<bool> SleepAsync(TimeSpan time, CancellationToken token)
+    {
+        await Task.Delay(time, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !token.IsCancellationRequested;
+    }
+
     /// <exception cref="ClusterException">The time is over.</exception>
     public static async Task UntilAsync(string what, TimeSpan limit, Func<Task<bool>> holds, CancellationToken token)
     {

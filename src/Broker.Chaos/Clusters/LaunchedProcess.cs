@@ -59,6 +59,13 @@ internal sealed partial class LaunchedProcess : IDisposable
 
     public bool IsRunning => !Exited.IsCompleted;
 
+    /// <exception cref="ClusterException">This machine cannot launch processes in this way.</exception>
+    public static void CheckSupported(string purpose)
+    {
+        if (!OperatingSystem.IsLinux() || !Tool.Exists("sh") || !Tool.Exists("setsid"))
+            throw new ClusterException($"{purpose} needs Linux, with sh and setsid (util-linux) on the PATH");
+    }
+
     /// <summary>The last lines of a log file, for an error message.</summary>
     public static string Tail(string logFile)
     {

@@ -5,6 +5,22 @@ namespace Broker.Chaos.Clusters;
 /// <summary>A program of the machine's that is run to its end: ip, nft, mount, …</summary>
 internal static class Tool
 {
+    private const UnixFileMode Executable =
+        UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+
+    /// <summary>The search path, including the directories that it usually lacks for users other than root.</summary>
+    public static string SystemPath => $"{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:/sbin";
+
+    /// <summary>Whether the name is the path of an executable file, or a program on the search path.</summary>
+    public static bool Exists(string program, string? path = null)
+    {
+        string[] folders = program.Contains('/', StringComparison.Ordinal)
+            ? [""]
+            : (path ?? Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
+        return folders.Select(folder => Path.Combine(folder, program)).Any(file =>
+            File.Exists(file) && (OperatingSystem.IsWindows() || (File.GetUnixFileMode(file) & Executable) != 0));
+    }
+
     /// <summary>What it printed.</summary>
     /// <exception cref="ClusterException">It is not there, or ended with something else than 0.</exception>
     public static async Task<string> RunAsync(string program, string[] arguments, string input = "")

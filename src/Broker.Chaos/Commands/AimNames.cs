@@ -15,6 +15,8 @@ internal static class AimNames
     public static string NameOf(Aim aim) =>
         aim == Aim.MetadataLeader ? "metadata-leader" : $"{aim}".ToLowerInvariant();
 
+    public static Aim? Find(string name) => Known.TryGetValue(name, out Aim aim) ? aim : null;
+
     public static Aim[] Parse(ArgumentResult result)
     {
         string[] names = [.. result.Tokens.SelectMany(token => token.Value.Split(',', Tidy)).Distinct()];

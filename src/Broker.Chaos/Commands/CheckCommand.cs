@@ -5,7 +5,7 @@ using Broker.Chaos.Reports;
 
 namespace Broker.Chaos.Commands;
 
-/// <summary><c>scripts/chaos check FILE</c></summary>
+/// <summary><c>broker chaos check FILE</c></summary>
 internal sealed class CheckCommand : Command
 {
     private readonly Argument<FileSystemInfo> _history = new Argument<FileSystemInfo>("history")
@@ -16,7 +16,7 @@ internal sealed class CheckCommand : Command
     private readonly Option<TimeSpan?> _unavailability = UnavailabilityOption();
 
     public CheckCommand()
-        : base("check", "Check a recorded history again, and write the verdict and report next to it.")
+        : base("check", "Check a recorded history again, and write the verdict and report next to it")
     {
         Arguments.Add(_history);
         Options.Add(_unavailability);
@@ -32,6 +32,8 @@ internal sealed class CheckCommand : Command
     {
         string path = parsed.GetRequiredValue(_history).FullName;
         string file = Directory.Exists(path) ? Path.Combine(path, HistoryFile.JsonName) : path;
+        if (!File.Exists(file))
+            throw new InvalidDataException($"{path} has no {HistoryFile.JsonName}; pass the folder of a report");
         string folder = Path.GetDirectoryName(file)!;
         RunFacts facts = ReportFolder.ReadFacts(folder);
         if (parsed.GetValue(_unavailability) is { } promised)
@@ -44,6 +46,6 @@ internal sealed class CheckCommand : Command
         ReportFolder.WriteVerdict(folder, report);
         Summary.Write(Console.Out, report);
         Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");
-        return report.Verdict.IsValid ? 0 : 1;
+        return report.ExitCode;
     }
 }

@@ -25,4 +25,7 @@ internal enum Aim
 
     /// <summary>No broker: clients.</summary>
     Clients,
+
+    /// <summary>No broker: the program under test.</summary>
+    Program,
 }

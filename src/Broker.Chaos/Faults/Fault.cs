@@ -19,7 +19,10 @@ internal abstract class Fault
 
     /// <summary>Every way to choose brokers.</summary>
     public static IReadOnlyList<Aim> AtBrokers { get; } =
-        [.. Enum.GetValues<Aim>().Where(aim => aim != Aim.Clients)];
+        [.. Enum.GetValues<Aim>().Where(aim => aim is not (Aim.Clients or Aim.Program))];
+
+    /// <summary>What the machine must provide.</summary>
+    public virtual Needs Needs => Needs.None;
 
     /// <summary>Nothing else may be broken from its begin to its end.</summary>
     public virtual bool IsAlone => false;

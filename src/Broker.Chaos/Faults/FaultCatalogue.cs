@@ -4,6 +4,7 @@ using Broker.Chaos.Disks;
 using Broker.Chaos.Faults.Links;
 using Broker.Chaos.Faults.Processes;
 using Broker.Chaos.Faults.Storage;
+using Broker.Chaos.Programs;
 
 namespace Broker.Chaos.Faults;
 
@@ -25,6 +26,13 @@ internal static class FaultCatalogue
         () => new CorruptTail(), () => new CorruptMetadata(),
     ];
 
+    private static readonly ImmutableArray<Func<Fault>> ForProgram =
+        [() => new ProgramKill(), () => new ProgramRestart(), () => new ProgramPause()];
+
+    /// <summary>The faults that only <c>broker chaos exec</c> has.</summary>
+    public static ImmutableArray<(string Name, string Description)> ProgramDescriptions { get; } =
+        [.. ForProgram.Select(make => make()).Select(fault => (fault.Name, fault.Description))];
+
     /// <summary>Names and what they mean, in the order in which help shows them.</summary>
     public static ImmutableArray<(string Name, string Description)> Descriptions { get; } =
         [.. All.Select(make => make()).Select(fault => (fault.Name, fault.Description))];
@@ -34,7 +42,8 @@ internal static class FaultCatalogue
         [.. All.Select(make => make()).Where(fault => fault.IsBearable).Select(fault => fault.Name)];
 
     /// <exception cref="ClusterException">There is none of this name.</exception>
-    public static Fault Make(string name) => All.Select(make => make()).FirstOrDefault(fault => fault.Name == name)
+    public static Fault Make(string name) =>
+        All.Concat(ForProgram).Select(make => make()).FirstOrDefault(fault => fault.Name == name)
         ?? throw new ClusterException(
             $"unknown fault '{name}'; use one of {string.Join(", ", Descriptions.Select(fault => fault.Name))}");
 }

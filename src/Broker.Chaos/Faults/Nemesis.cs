@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Faults;
@@ -14,33 +15,24 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     private readonly ConcurrentBag<string> _fired = [];
     private readonly Dictionary<Fault, int> _impaired = [];
 
-    /// <summary>Goes on until the token is cancelled; then nothing is broken any more.</summary>
-    public async Task RunAsync(Schedule schedule, CancellationToken until)
+    /// <summary>The names of the faults injected so far.</summary>
+    public IEnumerable<string> Fired => _fired;
+
+    /// <summary>Keeps some faults active while <paramref name="play"/> injects the others.</summary>
+    public async Task RunAsync(IReadOnlyList<Strike> throughout, Func<Task> play)
     {
         try
         {
-            foreach (Strike strike in schedule.Throughout)
+            foreach (Strike strike in throughout)
             {
                 await BeginAsync(strike);
             }
 
-            await PlayAsync(schedule.Rounds(), until);
-
-            // Where nothing comes and goes, what is always on is all there is.
-            await PassAsync(Timeout.InfiniteTimeSpan, until);
+            await play();
         }
         finally
         {
-            await Task.WhenAll(schedule.Throughout.Select(EndAsync));
-        }
-    }
-
-    /// <summary>Records each requested fault that was never injected.</summary>
-    public void ReportUnfired(IEnumerable<string> requested)
-    {
-        foreach (string name in requested.Except(_fired))
-        {
-            Tell(Functions.FaultNotFired, name);
+            await Task.WhenAll(throughout.Select(EndAsync));
         }
     }
 
@@ -49,7 +41,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     {
         foreach (Round round in rounds)
         {
-            if (!await PassAsync(round.Quiet, until))
+            if (!await Deadline.SleepAsync(round.Quiet, until))
             {
                 return;
             }
@@ -58,9 +50,9 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         }
     }
 
-    private async Task StrikeAsync(Strike strike, CancellationToken until)
+    public async Task StrikeAsync(Strike strike, CancellationToken until)
     {
-        if (!await PassAsync(strike.After, until))
+        if (!await Deadline.SleepAsync(strike.After, until))
         {
             return;
         }
@@ -68,7 +60,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         try
         {
             await BeginAsync(strike);
-            await PassAsync(strike.Lasts, until);
+            await Deadline.SleepAsync(strike.Lasts, until);
         }
         finally
         {
@@ -79,7 +71,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     private async Task BeginAsync(Strike strike)
     {
         Random dice = new(strike.Seed);
-        Victims victims = await sights.FindAsync(strike.Aim, dice);
+        Victims victims = await sights.FindAsync(strike, dice);
         Tell(Functions.Start + strike.Fault.Name, $"{victims}");
         SetImpaired(strike.Fault, strike.Fault.Impairs(victims.Nodes.Count, rig.Cluster.Nodes.Count));
         string told = await strike.Fault.BeginAsync(rig, victims.Nodes, dice);
@@ -128,11 +120,4 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
 
     private void Tell(string function, string text) =>
         recorder.Record(Operation.Nemesis, OperationType.Info, function, new Told(text));
-
-    private static async Task<bool> PassAsync(TimeSpan time, CancellationToken until)
-    {
-        await Task.Delay(time, until).ContinueWith(
-            _ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-        return !until.IsCancellationRequested;
-    }
 }

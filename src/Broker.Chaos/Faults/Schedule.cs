@@ -16,6 +16,7 @@ internal sealed class Schedule(int seed, ImmutableArray<Fault> faults, Immutable
     private const double ChanceOfTwo = 0.4;
 
     private static readonly (double Least, double Most) QuietSeconds = (2, 7);
+    private static readonly (double Least, double Most) SequentialQuietSeconds = (1.5, 3);
 
     // Of the time of a round's first fault: one hits what the other has weakened, and may be over before it.
     private static readonly (double Least, double Most) SecondBegins = (0, 0.5);
@@ -53,7 +54,7 @@ internal sealed class Schedule(int seed, ImmutableArray<Fault> faults, Immutable
             dice.Shuffle(shuffled);
             bool areTwo = dice.NextDouble() < ChanceOfTwo
                 && shuffled.Length > 1 && !shuffled.Take(2).Any(fault => fault.IsAlone);
-            TimeSpan quiet = TimeSpan.FromSeconds(Draw(dice, QuietSeconds));
+            TimeSpan quiet = TimeSpan.FromSeconds(Draw(dice, IsSequential ? SequentialQuietSeconds : QuietSeconds));
             TimeSpan broken = TimeSpan.FromSeconds(Draw(dice, (ShortestFault.TotalSeconds, LongestFault.TotalSeconds)));
             if (shuffled[0].IsSustained && broken < SustainedFault)
                 broken = SustainedFault;

@@ -12,6 +12,9 @@ internal sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isP
     private static readonly string[] Coordinating = ["__consumer_offsets", "__transaction_state"];
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
+    public async Task<Victims> FindAsync(Strike strike, Random dice) =>
+        strike.Broker is { } id ? new Victims([cluster[id]], "by id") : await FindAsync(strike.Aim, dice);
+
     public async Task<Victims> FindAsync(Aim aim, Random dice)
     {
         Node[] shuffled = [.. cluster.Nodes];
@@ -24,6 +27,7 @@ internal sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isP
             Aim.Majority => new Victims(shuffled[..(minority + 1)], "a majority"),
             Aim.All => new Victims(cluster.Nodes, "all"),
             Aim.Clients => new Victims([], "clients"),
+            Aim.Program => new Victims([], "the program"),
             _ => await AskAsync(aim, dice) ?? new Victims([shuffled[0]], "random: no broker matched"),
         };
     }

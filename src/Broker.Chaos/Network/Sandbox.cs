@@ -1,13 +1,40 @@
+using Broker.Chaos.Clusters;
+
 namespace Broker.Chaos.Network;
 
 /// <summary>
-/// Whether this program has namespaces of its own for processes, mounts and networks. scripts/chaos makes them, and
-/// says so; what is made in them is gone with this program, whatever ends it.
+/// Private process, mount and network namespaces for a run. The kernel removes everything in them when their first
+/// process exits, however it exits.
 /// </summary>
 internal static class Sandbox
 {
     public const string Missing =
-        "scripts/chaos cannot create namespaces on this machine (run as root, or enable user namespaces)";
+        "namespaces cannot be created on this machine (run as root, or enable user namespaces)";
 
-    public static bool IsThere { get; } = Environment.GetEnvironmentVariable("CHAOS_SANDBOX") == "1";
+    private const string Variable = "CHAOS_SANDBOX";
+
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(5);
+
+    private static readonly string[] Arguments =
+    [
+        .. Environment.IsPrivilegedProcess ? [] : (string[])["--user", "--map-root-user"],
+        "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
+    ];
+
+    /// <summary>The process id is checked too, so that an inherited variable cannot expose the host's mounts.</summary>
+    public static bool IsThere { get; } =
+        Environment.GetEnvironmentVariable(Variable) == "1" && Environment.ProcessId == 1;
+
+    public static async Task<bool> CanCreateAsync() =>
+        Tool.Exists("unshare") && (await Tool.TryAsync("unshare", [.. Arguments, "true"])).Code == 0;
+
+    /// <summary>Runs a command in a new sandbox and returns its exit code. Cancellation sends it SIGTERM.</summary>
+    public static async Task<int> RunAsync(IEnumerable<string> command, CancellationToken token)
+    {
+        using LaunchedProcess child = new(
+            ["unshare", .. Arguments, .. command], logFile: null, [new(Variable, "1"), new("PATH", Tool.SystemPath)]);
+        await Task.WhenAny(child.Exited, Task.Delay(Timeout.Infinite, token));
+        await child.StopAsync(StopTimeout);
+        return await child.Exited;
+    }
 }

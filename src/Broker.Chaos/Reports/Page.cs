@@ -27,14 +27,14 @@ internal static class Page
         </head>
         <body>
         {Heading.Write(report)}
-        {Anomalies.Write(report.Verdict)}
+        {Anomalies.Write(report)}
         <section>
         <h2>Timeline</h2>
         <div class="chart">{Timeline.Draw(report)}</div>
         </section>
         {FaultTable.Write(report)}
         {FunctionTable.Write(report.History)}
-        {CheckerList.Write(report.Verdict)}
+        {CheckerList.Write(report)}
         {Files.Write(report.Facts, logs)}
         </body>
         </html>

@@ -4,21 +4,47 @@ using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Reports;
 
-/// <summary>A run, what came of it, and what is worked out from its history for people to read.</summary>
-internal sealed class Report(RunFacts facts, History history, Verdict verdict)
+/// <summary>A run, its verdict, and the figures derived from its history.</summary>
+internal sealed class Report
 {
-    private readonly Lazy<ImmutableArray<FaultWindow>> _faults = new(() => FaultWindows.Of(history));
+    private readonly Lazy<ImmutableArray<FaultWindow>> _faults;
+    private readonly Lazy<ImmutableArray<FailoverRow>> _failovers;
 
-    public RunFacts Facts => facts;
+    private Report(RunFacts facts, History history, Verdict verdict)
+    {
+        (Facts, History, Verdict) = (facts, history, verdict);
+        _faults = new(() => FaultWindows.Of(history));
+        _failovers = new(() => FailoverRow.Of(history, Faults, facts.Delays));
+    }
 
-    public History History => history;
+    public RunFacts Facts { get; }
 
-    public Verdict Verdict => verdict;
+    public History History { get; }
+
+    public Verdict Verdict { get; }
 
     public ImmutableArray<FaultWindow> Faults => _faults.Value;
 
-    /// <summary>Judges the history, and says what came of it.</summary>
-    /// <exception cref="InvalidDataException">It is none.</exception>
-    public static Report Of(RunFacts facts, History history) =>
-        new(facts, history, Judge.Check(history, facts.Promises));
+    public ImmutableArray<FailoverRow> Failovers => _failovers.Value;
+
+    /// <summary>0 for no anomaly, 1 for an anomaly, and 2 if the test was not carried out.</summary>
+    public int ExitCode => Verdict.IsValid ? 0 : Verdict.Failures.All(finding => IsError(finding.Name)) ? 2 : 1;
+
+    /// <summary>Checks the history, and adds the results of the run's own checks.</summary>
+    /// <exception cref="InvalidDataException">The history is malformed.</exception>
+    public static Report Of(RunFacts facts, History history)
+    {
+        Verdict verdict = Judge.Check(history, facts.Promises);
+        IReadOnlyList<RunCheck> checks = facts.Checks ?? [];
+        IEnumerable<Finding> findings = checks.Where(check => check.Count > 0).Select(check => check.ToFinding())
+            .Concat(verdict.Findings).OrderBy(finding => finding.Allowed is not null);
+        return new Report(
+            facts, history, new Verdict([.. checks.Select(check => check.Name), .. verdict.Checked], [.. findings]));
+    }
+
+    public string MeaningOf(string checker) => CheckNamed(checker)?.Meaning ?? Glossary.MeaningOf(checker);
+
+    public bool IsError(string checker) => CheckNamed(checker) is { IsError: true };
+
+    private RunCheck? CheckNamed(string name) => Facts.Checks?.FirstOrDefault(check => check.Name == name);
 }

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Broker.Chaos.Histories.Formats;
 
 namespace Broker.Chaos.Reports;
@@ -12,28 +11,31 @@ internal static class ReportFolder
     public const string PageName = "report.html";
     public const string VerdictName = "verdict.json";
     public const string FactsName = "run.json";
+    public const string JUnitName = "junit.xml";
+    public const string RecordsName = "chaos-records.csv";
+    public const string CommandsName = "chaos-commands.log";
 
     /// <summary>Where a run keeps what its brokers say, one file each.</summary>
     public const string Brokers = "brokers";
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
-    };
+    private static readonly string[] Attachments = [RecordsName, CommandsName, ProgramLog("*")];
+
+    public static string ProgramLog(string instance) => $"chaos-program-{instance}.log";
 
     /// <summary>Writes all but the brokers' logs, into a folder that is there.</summary>
     public static void Write(string folder, Report report)
     {
         HistoryFile.Write(report.History, folder);
-        File.WriteAllText(Path.Combine(folder, FactsName), JsonSerializer.Serialize(report.Facts, Json));
+        File.WriteAllText(
+            Path.Combine(folder, FactsName), JsonSerializer.Serialize(report.Facts, ReportJson.Default.RunFacts));
         WriteVerdict(folder, report);
     }
 
     /// <summary>Writes what follows from a history that is there already.</summary>
     public static void WriteVerdict(string folder, Report report)
     {
-        File.WriteAllText(Path.Combine(folder, VerdictName), JsonSerializer.Serialize(ToJson(report), Json));
+        File.WriteAllText(Path.Combine(folder, VerdictName), VerdictJson.Write(report, folder));
+        JUnit.Write(report, Path.Combine(folder, JUnitName));
         File.WriteAllText(Path.Combine(folder, PageName), Page.Write(report, LogsIn(folder)));
     }
 
@@ -46,9 +48,12 @@ internal static class ReportFolder
         string path = Path.Combine(folder, FactsName);
         try
         {
-            return File.Exists(path)
-                ? JsonSerializer.Deserialize<RunFacts>(File.ReadAllText(path), Json)!
-                : new RunFacts();
+            if (!File.Exists(path))
+                return new RunFacts();
+            return JsonSerializer.Deserialize(File.ReadAllText(path), ReportJson.Default.RunFacts) is
+            { Workload: not null, Client: not null, Faults.IsDefault: false, Promises: not null } facts
+                ? facts
+                : throw new JsonException("workload, client, faults or promises is missing");
         }
         catch (JsonException wrong)
         {
@@ -56,43 +61,46 @@ internal static class ReportFolder
         }
     }
 
+    /// <summary>
+    /// Creates a report folder, or removes an earlier run's results from it so that CI cannot take them for new ones.
+    /// </summary>
+    /// <param name="folder">Null for a new folder in ./chaos-reports, or in the temporary directory.</param>
+    /// <returns>The full path.</returns>
+    public static string Prepare(string? folder, string workload)
+    {
+        if (folder is null)
+        {
+            string name = $"{DateTime.Now:yyyyMMdd-HHmmss}-{workload}-{Random.Shared.GetHexString(4, lowercase: true)}";
+            try
+            {
+                return Directory.CreateDirectory(Path.Combine("chaos-reports", name)).FullName;
+            }
+            catch (Exception readOnly) when (readOnly is IOException or UnauthorizedAccessException)
+            {
+                return Directory.CreateTempSubdirectory($"chaos-{name}-").FullName;
+            }
+        }
+
+        folder = Directory.CreateDirectory(folder).FullName;
+        string[] results = [PageName, VerdictName, JUnitName, FactsName, HistoryFile.JsonName, HistoryFile.EdnName];
+        if (File.Exists(Path.Combine(folder, HistoryFile.JsonName)))
+        {
+            foreach (string file in results.Select(name => Path.Combine(folder, name)).Concat(AttachmentsIn(folder)))
+                File.Delete(file);
+        }
+
+        // An unwritable folder must fail now, not after the run.
+        File.WriteAllText(Path.Combine(folder, HistoryFile.JsonName), "");
+        return folder;
+    }
+
+    private static string[] AttachmentsIn(string folder) =>
+        [.. Attachments.SelectMany(pattern => Directory.EnumerateFiles(folder, pattern).Order())];
+
     private static string[] LogsIn(string folder)
     {
         string brokers = Path.Combine(folder, Brokers);
-        return Directory.Exists(brokers)
-            ? [.. Directory.EnumerateFiles(brokers, "*.log").Select(log => Path.GetRelativePath(folder, log)).Order()]
-            : [];
+        string[] logs = Directory.Exists(brokers) ? Directory.GetFiles(brokers, "*.log") : [];
+        return [.. AttachmentsIn(folder).Concat(logs.Order()).Select(log => Path.GetRelativePath(folder, log))];
     }
-
-    private static object ToJson(Report report) => new
-    {
-        Valid = report.Verdict.IsValid,
-        report.Facts.Workload,
-        report.Facts.Faults,
-        report.Facts.Nodes,
-        report.Facts.Client,
-        report.Facts.Seed,
-        report.Facts.Command,
-        Operations = report.History.Completions.Count(),
-        Unavailability = report.Faults
-            .GroupBy(window => window.Name)
-            .Select(windows => new
-            {
-                Fault = windows.Key,
-                Times = windows.Count(),
-                LongestMs = windows.Max(window => window.LongestOutage.TotalMilliseconds),
-            }),
-        Findings = report.Verdict.Findings.Select(finding => new
-        {
-            finding.Name,
-            finding.Count,
-            finding.Allowed,
-            Examples = finding.Examples.Select(anomaly => new
-            {
-                anomaly.What,
-                Operations = anomaly.Proof.Select(operation => operation.Index),
-            }),
-        }),
-        report.Verdict.Checked,
-    };
 }

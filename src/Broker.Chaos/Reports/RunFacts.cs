@@ -23,4 +23,13 @@ internal sealed record RunFacts
     public DateTimeOffset? Started { get; init; }
 
     public Promises Promises { get; init; } = Promises.Default;
+
+    /// <summary>The results that do not follow from the history.</summary>
+    public IReadOnlyList<RunCheck>? Checks { get; init; }
+
+    /// <summary>The number of records fed to the program under test.</summary>
+    public int? Fed { get; init; }
+
+    /// <summary>For each injected fault, the longest time that a record took through the program under test.</summary>
+    public IReadOnlyList<TimeSpan>? Delays { get; init; }
 }

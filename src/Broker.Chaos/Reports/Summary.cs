@@ -7,6 +7,7 @@ namespace Broker.Chaos.Reports;
 internal static class Summary
 {
     private const int Examples = 3;
+    private const string Title = "write pause";
 
     public static void Write(TextWriter to, Report report)
     {
@@ -14,18 +15,18 @@ internal static class Summary
         {
             string allowed = finding.Allowed is { } why ? $" (allowed: {why})" : "";
             to.WriteLine($"{finding.Name}: {Text.Count(finding)}{allowed}");
-            int shown = finding.Name == Functions.FaultNotFired ? int.MaxValue : finding.Allowed is null ? Examples : 0;
+            bool showsAll = finding.Name == Functions.FaultNotFired || finding.Examples.All(each => each.Proof.IsEmpty);
+            int shown = showsAll ? int.MaxValue : finding.Allowed is null ? Examples : 0;
             foreach (Anomaly anomaly in finding.Examples.Take(shown))
             {
                 to.WriteLine($"  {anomaly.What}");
             }
         }
 
-        foreach (var windows in report.Faults.GroupBy(window => window.Name))
+        WriteFailovers(to, report.Failovers);
+        if (report.Facts.Fed is { } fed)
         {
-            to.WriteLine(
-                $"{windows.Key}: {Text.Times(windows.Count())}, " +
-                $"longest unavailability {Text.Of(windows.Max(window => window.LongestOutage))}");
+            to.WriteLine($"records fed to the program: {Text.Of(fed)}");
         }
 
         to.WriteLine(
@@ -35,5 +36,21 @@ internal static class Summary
         {
             to.WriteLine($"again: {command}");
         }
+    }
+
+    private static void WriteFailovers(TextWriter to, IReadOnlyList<FailoverRow> rows)
+    {
+        if (rows.Count == 0)
+            return;
+        int width = Math.Max(rows.Max(row => row.Fault.Length), Title.Length) + 2;
+        string delay = rows[0].Delay is null ? "" : "  max record delay";
+        to.WriteLine($"\n{Title.PadRight(width)}times{"p50",9}{"p99",9}{"max",9}{delay}");
+        foreach (FailoverRow row in rows)
+        {
+            to.WriteLine($"{row.Fault.PadRight(width)}{row.Times,5}{Text.Of(row.P50),9}{Text.Of(row.P99),9}"
+                + $"{Text.Of(row.Max),9}{(row.Delay is { } longest ? $"{Text.Of(longest),18}" : "")}");
+        }
+
+        to.WriteLine();
     }
 }

@@ -1,22 +1,46 @@
+using Broker.Chaos.Clusters;
+
 namespace Broker.Chaos.Runs;
 
-/// <summary>What brokers leave behind.</summary>
+/// <summary>The folder for the configuration, logs and data of a run's brokers.</summary>
 internal static class BrokerFolder
 {
-    /// <summary>
-    /// Deletes all but what they said and how they were configured: nobody has to look for anything else.
-    /// </summary>
-    public static void KeepLogs(string folder)
+    private const string Marker = ".chaos";
+
+    /// <summary>Creates the folder, or empties that of an earlier run, and locks it against other runs.</summary>
+    /// <exception cref="ClusterException">The folder has other contents, or is in use.</exception>
+    public static IDisposable Claim(string folder)
     {
-        foreach (string data in Directory.EnumerateDirectories(folder))
+        string marker = Path.Combine(folder, Marker);
+        if (Directory.Exists(folder) && !File.Exists(marker) && Directory.EnumerateFileSystemEntries(folder).Any())
+            throw new ClusterException($"{folder} is not from a chaos run; choose another --report folder");
+
+        Directory.CreateDirectory(folder);
+        FileStream claim;
+        try
         {
-            Directory.Delete(data, recursive: true);
+            claim = new FileStream(marker, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException locked) when (File.Exists(marker))
+        {
+            throw new ClusterException($"another run is using {folder}; choose another --report folder", locked);
         }
 
-        foreach (string file in Directory.EnumerateFiles(folder).Where(
-            file => Path.GetExtension(file) is not (".log" or ".json")))
+        Delete(folder, keeps: _ => false);
+        return claim;
+    }
+
+    /// <summary>Deletes everything except the logs and configuration files.</summary>
+    public static void KeepLogs(string folder) => Delete(folder, file => Path.GetExtension(file) is ".log" or ".json");
+
+    private static void Delete(string folder, Func<string, bool> keeps)
+    {
+        foreach (string data in Directory.GetDirectories(folder))
+            Directory.Delete(data, recursive: true);
+        foreach (string file in Directory.GetFiles(folder).Where(file => Path.GetFileName(file) != Marker))
         {
-            File.Delete(file);
+            if (!keeps(file))
+                File.Delete(file);
         }
     }
 }

@@ -11,9 +11,11 @@ namespace Broker.Chaos.Runs;
 /// Looks at the cluster from aside: writes down who leads what when that has changed, and which broker has ended
 /// though nobody told it to, and starts that one again.
 /// </summary>
-internal sealed class Observer(NodeCluster cluster, KeyTable keys, IRecorder recorder)
+/// <param name="cluster">Null for a deployed cluster, which is only asked about the run's topics.</param>
+internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, KeyTable keys, IRecorder recorder)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DeployedPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private ImmutableSortedDictionary<int, int> _leaders = ImmutableSortedDictionary<int, int>.Empty;
@@ -22,14 +24,13 @@ internal sealed class Observer(NodeCluster cluster, KeyTable keys, IRecorder rec
     {
         while (!until.IsCancellationRequested)
         {
-            foreach (Node node in cluster.Nodes)
+            foreach (Node node in cluster?.Nodes ?? [])
             {
                 await ReviveAsync(node);
             }
 
             await LookAtLeadersAsync();
-            await Task.Delay(Pause, until).ContinueWith(
-                _ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+            await Deadline.SleepAsync(cluster is null ? DeployedPause : Pause, until);
         }
     }
 
@@ -46,7 +47,7 @@ internal sealed class Observer(NodeCluster cluster, KeyTable keys, IRecorder rec
 
     private async Task LookAtLeadersAsync()
     {
-        ClientOptions options = cluster.Connection with
+        ClientOptions options = connection with
         {
             ConnectTimeout = Patience,
             RequestTimeout = Patience,
@@ -55,12 +56,14 @@ internal sealed class Observer(NodeCluster cluster, KeyTable keys, IRecorder rec
         try
         {
             await using BrokerClient client = await BrokerClient.ConnectAsync(options);
-            var leaders = (await client.Admin.ListTopicsAsync())
-                .SelectMany(topic => topic.Partitions.Select(
-                    partition => (Name: new TopicPartition(topic.Name, partition.Index), partition.Leader)))
-                .Where(partition => keys.Contains(partition.Name) && partition.Leader != BrokerId.None)
+            IEnumerable<(TopicPartition Name, PartitionDescription State)> partitions = cluster is null
+                ? await keys.DescribeAsync(client, CancellationToken.None)
+                : (await client.Admin.ListTopicsAsync()).SelectMany(topic => topic.Partitions.Select(
+                    partition => (new TopicPartition(topic.Name, partition.Index), partition)));
+            var leaders = partitions
+                .Where(partition => keys.Contains(partition.Name) && partition.State.Leader != BrokerId.None)
                 .ToImmutableSortedDictionary(
-                    partition => keys.KeyOf(partition.Name), partition => partition.Leader.Value);
+                    partition => keys.KeyOf(partition.Name), partition => partition.State.Leader.Value);
             if (!leaders.SequenceEqual(_leaders))
             {
                 _leaders = leaders;

@@ -1,52 +1,47 @@
 using System.Diagnostics;
 using System.Globalization;
+using Broker.Chaos.Clusters;
 
 namespace Broker.Chaos.Runs;
 
-/// <summary>
-/// Tells how a run goes on: in one line that changes on a terminal, in a line now and then elsewhere.
-/// </summary>
-internal sealed class Progress(Func<string> state)
+/// <summary>Prints a run's events, and a status line: in place on a terminal, and periodically elsewhere.</summary>
+internal sealed class Progress(TextWriter output, bool isTerminal)
 {
-    private static readonly TimeSpan Often = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Seldom = TimeSpan.FromSeconds(10);
-
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly Lock _gate = new();
-    private readonly bool _isTerminal = !Console.IsOutputRedirected;
 
-    /// <summary>A line that stays.</summary>
-    public void Say(string text)
+    /// <summary>The time between status lines that are not written to a terminal.</summary>
+    public TimeSpan LogInterval { get; init; } = TimeSpan.FromSeconds(10);
+
+    private string Elapsed
     {
-        lock (_gate)
+        get
         {
-            Console.WriteLine(_isTerminal ? $"\r{Elapsed}  {text}\e[K" : $"{Elapsed}  {text}");
+            TimeSpan time = Stopwatch.GetElapsedTime(_started);
+            return string.Create(CultureInfo.InvariantCulture, $"{(int)time.TotalHours}:{time:mm\\:ss}");
         }
     }
 
-    public async Task RunAsync(CancellationToken until)
+    /// <summary>Prints a line that stays.</summary>
+    public void Say(string text) => Write(isTerminal ? $"\r{Elapsed}  {text}\e[K\n" : $"{Elapsed}  {text}\n");
+
+    public async Task RunAsync(Func<string> status, CancellationToken until)
     {
-        using PeriodicTimer turns = new(_isTerminal ? Often : Seldom);
+        while (await Deadline.SleepAsync(isTerminal ? TimeSpan.FromSeconds(1) : LogInterval, until))
+            Write(isTerminal ? $"\r{Elapsed}  {status()}\e[K" : $"{Elapsed}  {status()}\n");
+        Say(status());
+    }
+
+    private void Write(string text)
+    {
         try
         {
-            while (await turns.WaitForNextTickAsync(until))
-            {
-                Show();
-            }
+            lock (_gate)
+                output.Write(text);
         }
-        catch (OperationCanceledException)
+        catch (IOException)
         {
-            Show();
-        }
-    }
-
-    private string Elapsed => Stopwatch.GetElapsedTime(_started).ToString(@"h\:mm\:ss", CultureInfo.InvariantCulture);
-
-    private void Show()
-    {
-        lock (_gate)
-        {
-            Console.Write(_isTerminal ? $"\r{Elapsed}  {state()}\e[K" : $"{Elapsed}  {state()}\n");
+            // The terminal has closed. Faults must still be healed.
         }
     }
 }

@@ -1,148 +1,152 @@
-using System.Collections.Immutable;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clients.Killing;
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Deployments;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Network;
+using Broker.Chaos.Programs;
+using Broker.Chaos.Reports;
+using Broker.Chaos.Scenarios;
 using Broker.Chaos.Workloads;
 using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
 
 namespace Broker.Chaos.Runs;
 
-/// <summary>
-/// One run from the first start of the brokers to the comparison of what they leave on their disks. What came of it
-/// stands in the history.
-/// </summary>
-internal sealed class Run
+/// <summary>One run on local brokers, from their first start to the report.</summary>
+/// <param name="program">The user's program, if one is tested.</param>
+internal sealed class Run(
+    RunOptions options, Func<ClientOptions, IClientLibrary> library, Progress progress, ProgramTest? program = null)
 {
-    private readonly RunOptions _options;
-    private readonly Recorder _recorder = new(TimeProvider.System);
-    private readonly FirstLook _look;
-    private readonly Progress _progress;
-    private readonly Func<ClientOptions, IClientLibrary> _library;
-    private Nemesis? _nemesis;
+    private readonly RunMonitor _monitor = new(progress);
+    private readonly FaultPlan _plan = new(options);
+    private readonly List<RunCheck> _checks = [];
 
-    public Run(RunOptions options, Func<ClientOptions, IClientLibrary> library)
+    /// <returns>The report, and the folder that it was written to.</returns>
+    /// <exception cref="ClusterException">The run could not be completed.</exception>
+    public async Task<(Report Report, string Folder)> PlayAsync(CancellationToken token)
     {
-        _library = library;
-        _options = options;
-        _look = new FirstLook(_recorder);
-        _progress = new Progress(
-            () => $"{_recorder.Count} events, {_look.Anomalies} anomalies so far");
+        DateTimeOffset started = DateTimeOffset.Now;
+        string folder = options.Report is null
+            ? ReportFolder.Prepare(null, options.Workload)
+            : Path.GetFullPath(options.Report);
+        string brokers = Path.Combine(folder, ReportFolder.Brokers);
+        using IDisposable claim = BrokerFolder.Claim(brokers);
+        ReportFolder.Prepare(folder, options.Workload);
+        try
+        {
+            await RunClusterAsync(folder, brokers, token);
+        }
+        catch (OperationCanceledException) when (!Requirements.Of(options.AllFaults).HasFlag(Needs.Root))
+        {
+            // With loop disks, the data directories are still mounted.
+            BrokerFolder.KeepLogs(brokers);
+            throw;
+        }
+
+        progress.Say("checking the history");
+        History history = _monitor.ToHistory();
+        RunFacts facts = options.ToFacts(started) with { Checks = _checks };
+        Report report = Report.Of(program?.AddResults(facts, history, folder) ?? facts, history);
+        ReportFolder.Write(folder, report);
+        if (report.Verdict.IsValid)
+            BrokerFolder.KeepLogs(brokers);
+        return (report, folder);
     }
 
-    /// <exception cref="ClusterException">It could not be brought to its end.</exception>
-    public async Task<History> PlayAsync(CancellationToken token)
+    private async Task RunClusterAsync(string folder, string brokers, CancellationToken token)
     {
         await using INetwork network = await Choices.NetworkAsync(
-            _options.Network, _options.Nodes, _options.Faults.Contains("lost-response"));
-        Directory.CreateDirectory(_options.BrokerFolder);
+            options.Network, options.Nodes, Requirements.Of(options.Faults).HasFlag(Needs.Proxy));
         await using NodeCluster cluster = new(
-            _options.BrokerFolder, _options.Nodes, network, _options.Broker, _options.Replicas, null, _options.IsSecure)
+            brokers, options.Nodes, network, options.Broker, options.Replicas, options.Settings, options.IsSecure)
         {
-            HealTimeout = _options.HealTimeout,
+            HealTimeout = options.HealTimeout,
         };
-        MortalLibrary clients = new(_library(cluster.Connection));
-        Rig rig = new(cluster, network, clients);
-        ImmutableArray<Fault> faults = [.. _options.Faults.Select(FaultCatalogue.Make)];
-        ImmutableArray<Fault> throughout = [.. _options.Throughout.Select(FaultCatalogue.Make)];
-        foreach (Fault fault in faults.Concat(throughout))
-        {
-            await fault.PrepareAsync(rig);
-        }
+        await using ProgramTest? running = program;
+        MortalLibrary clients = new(library(cluster.Connection));
+        Rig rig = new(cluster, network, clients) { Program = program?.Program };
+        await _plan.PrepareAsync(rig);
 
-        IWorkload workload = Choices.Workload(_options.Workload);
-        Stage stage = new(
-            clients,
-            _recorder,
-            _options.Seed,
-            TimeSpan.FromSeconds(_options.Clients / _options.Rate));
-
+        IWorkload workload = program?.Feed ?? Choices.Workload(options.Workload);
+        Stage stage = new(clients, _monitor, options.Seed, options.Pause);
         if (workload.ReasonAgainst(stage.Library) is { } reason)
-        {
             throw new ClusterException($"cannot run workload '{workload.Name}': {reason}");
-        }
 
-        _progress.Say($"starting {_options.Nodes} brokers");
+        progress.Say($"starting {options.Nodes} brokers; seed {options.Seed}");
         await cluster.BootstrapAsync(token);
+        if (program is not null)
+            stage = await program.StartAsync(stage, _monitor, folder, token);
         await workload.PrepareAsync(stage, token);
-        Schedule schedule = new Schedule(_options.Seed, faults, _options.Aims)
+        Probes? probes = options.Objectives.MaxRecovery is null ? null : new(stage, options.Nodes);
+        await (probes?.PrepareAsync(token) ?? Task.CompletedTask);
+        await _monitor.WatchAsync(new Observer(cluster.Connection, cluster, stage.Keys, _monitor), async () =>
         {
-            LongestFault = _options.LongestFault,
-            SustainedFault = _options.Recovery.GetValueOrDefault() + Probes.AttemptTimeout,
-        }.With(throughout);
-        await BreakAsync(rig, schedule, workload, stage, token);
+            await InjectAsync(rig, workload, stage, probes, folder, token);
+            await ReadBackAsync(cluster, workload, stage, token);
+        });
         await CompareAsync(cluster);
         await rig.Disks.ReleaseAsync();
-        return _recorder.ToHistory();
     }
 
-    private async Task BreakAsync(
-        Rig rig, Schedule schedule, IWorkload workload, Stage stage, CancellationToken token)
+    private async Task InjectAsync(
+        Rig rig, IWorkload workload, Stage stage, Probes? probes, string folder, CancellationToken token)
     {
-        NodeCluster cluster = rig.Cluster;
-        Probes? probes = _options.Recovery is null ? null : new(stage, _options.Nodes);
-        await (probes?.PrepareAsync(token) ?? Task.CompletedTask);
-        _nemesis = new Nemesis(rig, new Sights(cluster, stage.Keys.Contains), _recorder);
-        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(token);
-        using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        Task observing = new Observer(cluster, stage.Keys, _recorder).RunAsync(over.Token);
-        Task showing = Task.WhenAll(_progress.RunAsync(over.Token), _look.RunAsync(over.Token));
+        Sights sights = new(rig.Cluster, program is null ? stage.Keys.Contains : program.Uses);
+        Nemesis nemesis = new(rig, sights, _monitor);
+        DeployedCluster view = new(stage, options.HealTimeout);
+        if (options.Scenario is { HasCommands: true })
+            await view.DiscoverAsync(token);
+        CommandFaults commands = new(view, _monitor, progress, folder, options.Seed);
+        IEnumerable<string> names = options.Scenario?.FaultNames ?? options.Faults;
+        string faults = string.Join(", ", options.Throughout.Select(fault => $"always {fault}").Concat(names));
+        progress.Say($"{options.Clients} clients run {workload.Name}; faults: {(faults == "" ? "none" : faults)}");
 
-        IEnumerable<string> always = _options.Throughout.Select(fault => $"always {fault}");
-        string faults = string.Join(", ", always.Concat(_options.Faults));
-        _progress.Say($"{_options.Clients} clients run {workload.Name}; faults: {faults}");
-        end.CancelAfter(_options.Time);
-        Task playing = Task.WhenAll(
-            Enumerable.Range(0, _options.Clients).Select(client => workload.PlayAsync(stage, client, end.Token)));
-        Task breaking = _nemesis.RunAsync(schedule, end.Token);
-        await Task.WhenAll(playing, breaking, probes?.RunAsync(end.Token) ?? Task.CompletedTask);
+        Task PlayAsync(CancellationToken until) => _plan.PlayAsync(nemesis, commands, until);
+        await Load.RunAsync(
+            workload,
+            stage,
+            options.Clients,
+            until => program?.DirectAsync(PlayAsync, until) ?? PlayAsync(until),
+            probes is null ? null : probes.RunAsync,
+            token);
         token.ThrowIfCancellationRequested();
-        _nemesis.ReportUnfired(_options.Faults.Concat(_options.Throughout));
+        _monitor.ReportUnfired(names.Concat(options.Throughout).Except(nemesis.Fired).Except(commands.Fired));
+        if (options.Scenario is { HasCommands: true })
+            _checks.Add(commands.Check);
+    }
 
-        _progress.Say("all faults healed; waiting until all replicas are in sync");
-        bool isHealed = await HealAsync(cluster, token);
-        _progress.Say("running the final reads");
+    private async Task ReadBackAsync(NodeCluster cluster, IWorkload workload, Stage stage, CancellationToken token)
+    {
+        progress.Say("all faults healed; waiting until all replicas are in sync");
+        bool isHealed = await WaitUntilHealedAsync(cluster, token);
+        await (program?.FinishAsync(token) ?? Task.CompletedTask);
+        progress.Say("running the final reads");
         await workload.ReadBackAsync(stage, token);
 
-        // What nobody had read before may have been found damaged now.
+        // The final reads may have uncovered corruption.
         if (isHealed)
-        {
-            await HealAsync(cluster, token);
-        }
-
-        await over.CancelAsync();
-        await Task.WhenAll(observing, showing);
+            await WaitUntilHealedAsync(cluster, token);
     }
 
-    /// <summary>That the cluster mends itself is a promise, too.</summary>
-    /// <returns>Whether it has.</returns>
-    private async Task<bool> HealAsync(NodeCluster cluster, CancellationToken token)
+    private async Task<bool> WaitUntilHealedAsync(NodeCluster cluster, CancellationToken token)
     {
-        if (await cluster.FindMissingAsync(token) is not { } missing)
-        {
-            return true;
-        }
-
-        _recorder.Record(
-            Operation.Nemesis,
-            OperationType.Info,
-            Functions.Unhealed,
-            new Told(missing),
-            $"still missing: {missing}");
-        return false;
+        string? missing = await cluster.FindMissingAsync(token);
+        if (missing is not null)
+            _monitor.ReportUnhealed(missing);
+        return missing is null;
     }
 
     private async Task CompareAsync(NodeCluster cluster)
     {
-        _progress.Say("comparing the replicas");
+        progress.Say("comparing the replicas");
         await cluster.StopAsync();
-        (int code, string told) = await Tool.TryAsync(
-            _options.Broker[0], ["log", "verify", .. cluster.Nodes.Select(node => node.Data)]);
-        string last = told.Trim().Split('\n')[^1];
-        _recorder.Record(
-            Operation.Nemesis, OperationType.Info, Functions.Verify, new Told(last), code == 0 ? null : told.Trim());
+        (int code, string output) = await Tool.TryAsync(
+            options.Broker[0],
+            [.. options.Broker.Skip(1), "log", "verify", .. cluster.Nodes.Select(node => node.Data)]);
+        string last = output.Trim().Split('\n')[^1];
+        _monitor.Record(
+            Operation.Nemesis, OperationType.Info, Functions.Verify, new Told(last), code == 0 ? null : output.Trim());
     }
 }

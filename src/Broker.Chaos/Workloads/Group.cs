@@ -23,7 +23,7 @@ internal sealed class Group : IWorkload
     public string? ReasonAgainst(IClientLibrary library) => library.LacksGroups;
 
     public Task PrepareAsync(Stage stage, CancellationToken token) =>
-        stage.CreateTopicAsync(Topic, Partitions, token);
+        stage.CreateTopicAsync(stage.Names.Topic(Topic), Partitions, token);
 
     public Task PlayAsync(Stage stage, int client, CancellationToken until) =>
         client < Members ? ReadAsync(stage, client, until) : SendAsync(stage, client, until);
@@ -31,7 +31,7 @@ internal sealed class Group : IWorkload
     public async Task ReadBackAsync(Stage stage, CancellationToken token)
     {
         IReadOnlyDictionary<int, long> highest = _known.ToDictionary();
-        await using (GroupClient last = new(stage, [Topic], new KnownOffsets()))
+        await using (GroupClient last = new(stage, [stage.Names.Topic(Topic)], new KnownOffsets()))
         {
             await last.FinishAsync(highest, token);
         }
@@ -49,7 +49,7 @@ internal sealed class Group : IWorkload
     private async Task ReadAsync(Stage stage, int client, CancellationToken until)
     {
         Random dice = stage.DiceOf(client);
-        await using GroupClient member = new(stage, [Topic], _known);
+        await using GroupClient member = new(stage, [stage.Names.Topic(Topic)], _known);
         await stage.TakeTurnsAsync(
             () => !member.IsSubscribed ? member.SubscribeAsync()
                 : dice.NextDouble() < ChanceToLeave ? member.LeaveAsync()

@@ -25,7 +25,7 @@ internal sealed class GroupClient(Stage stage, IReadOnlyList<string> topics, Kno
 
     public Task SubscribeAsync() => DoAsync(Functions.Subscribe, AllKeys, async () =>
     {
-        _member = await stage.Library.CreateMemberAsync(Name, topics);
+        _member = await stage.Library.CreateMemberAsync(stage.Names.Group(Name), topics);
         return AllKeys;
     });
 

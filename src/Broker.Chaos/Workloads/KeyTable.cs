@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Broker.Client;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Chaos.Workloads;
 
@@ -17,6 +19,27 @@ internal sealed class KeyTable
     public TopicPartition this[int key] => _partitions[key];
 
     public bool Contains(TopicPartition partition) => _partitions.Contains(partition);
+
+    /// <summary>Describes the partitions that have keys, and no others. Leaves out deleted topics.</summary>
+    public async Task<List<(TopicPartition Name, PartitionDescription State)>> DescribeAsync(
+        BrokerClient client, CancellationToken token)
+    {
+        List<(TopicPartition, PartitionDescription)> found = [];
+        foreach (string topic in _partitions.Select(partition => partition.Topic).Distinct())
+        {
+            try
+            {
+                TopicDescription description = await client.Admin.DescribeTopicAsync(topic, token);
+                found.AddRange(description.Partitions.Select(each => (new TopicPartition(topic, each.Index), each)));
+            }
+            catch (RequestException unknown) when (unknown.Code == ErrorCode.UnknownTopicOrPartition)
+            {
+                // The topics workload deletes its topics.
+            }
+        }
+
+        return found;
+    }
 
     /// <summary>At least one of all.</summary>
     public ImmutableArray<int> Some(Random dice)

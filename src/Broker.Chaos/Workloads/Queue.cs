@@ -18,7 +18,7 @@ internal sealed class Queue : IWorkload
     {
         for (int topic = 0; topic < Topics; topic++)
         {
-            await stage.CreateTopicAsync($"queue-{topic}", PartitionsOfEach, token);
+            await stage.CreateTopicAsync(stage.Names.Topic($"queue-{topic}"), PartitionsOfEach, token);
         }
     }
 

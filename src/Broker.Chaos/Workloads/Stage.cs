@@ -21,12 +21,13 @@ internal sealed record Stage(IClientLibrary Library, IRecorder Recorder, int See
 
     public KeyTable Keys { get; } = new();
 
-    /// <summary>Records are tiny, so only tiny segments roll during a run.</summary>
-    public static TopicSettings TopicWith(int partitions) => new()
-    {
-        Partitions = partitions,
-        Configs = new Dictionary<string, string?> { ["segment.bytes"] = "8192" },
-    };
+    public OwnedNames Names { get; init; } = new("");
+
+    /// <summary>The settings of new topics. Records are tiny, so only tiny segments roll during a run.</summary>
+    public TopicSettings Topics { get; init; } =
+        new() { Configs = new Dictionary<string, string?> { ["segment.bytes"] = "8192" } };
+
+    public TopicSettings TopicWith(int partitions) => Topics with { Partitions = partitions };
 
     /// <summary>A client as the history sees it.</summary>
     public ClientProcess NewProcess() => new(Recorder, Processes);

@@ -13,6 +13,8 @@ internal abstract class Disturb : Traffic
 
     public override bool IsBearable => true;
 
+    public override Needs Needs => Needs.Namespaces | Needs.TapDevice;
+
     public override async Task PrepareAsync(Rig rig)
     {
         await base.PrepareAsync(rig);

@@ -16,6 +16,8 @@ internal sealed class LostResponse : Fault
     // The broker keeps its leaderships, so the healthy majority cannot help its clients.
     public override int Impairs(int victims, int brokers) => brokers;
 
+    public override Needs Needs => Needs.Proxy;
+
     public override Task PrepareAsync(Rig rig) => rig.Network is ProxyNetwork
         ? Task.CompletedTask
         : throw new ClusterException($"'{Name}' needs --network proxy");

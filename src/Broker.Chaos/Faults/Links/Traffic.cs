@@ -8,6 +8,8 @@ namespace Broker.Chaos.Faults.Links;
 /// </summary>
 internal abstract class Traffic : Fault
 {
+    public override Needs Needs => Needs.Namespaces;
+
     public override Task PrepareAsync(Rig rig) => rig.Network is NamespaceNetwork
         ? Task.CompletedTask
         : throw new ClusterException($"'{Name}' needs --network namespaces");

@@ -14,13 +14,17 @@ internal sealed class Clock : Fault
 
     private IReadOnlyList<Node> _wrong = [];
 
+    public static string? Library => Array.Find(Libraries, File.Exists);
+
     public override string Name => "clock";
 
     public override string Description => "the wall clock jumps forward or backward by up to days, or runs too fast";
 
+    public override Needs Needs => Needs.FakeTime;
+
     public override Task PrepareAsync(Rig rig)
     {
-        string library = Array.Find(Libraries, File.Exists)
+        string library = Library
             ?? throw new ClusterException("'clock' needs libfaketime: install the package of that name");
         foreach (Node node in rig.Cluster.Nodes)
         {

@@ -10,6 +10,8 @@ internal sealed class DiskFull : Fault
 
     public override string Description => "the broker runs out of disk space";
 
+    public override Needs Needs => Needs.Root;
+
     public override Task PrepareAsync(Rig rig) => rig.Disks.PrepareAsync();
 
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)

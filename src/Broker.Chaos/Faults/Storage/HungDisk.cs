@@ -26,6 +26,8 @@ internal sealed class HungDisk(string name, DiskCalls calls, string description)
 
     private int Blocked => _shims.Values.Sum(shim => shim.Blocked);
 
+    public override Needs Needs => Needs.Compiler;
+
     public override async Task PrepareAsync(Rig rig) => _shims = await rig.Disks.PrepareShimsAsync();
 
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)

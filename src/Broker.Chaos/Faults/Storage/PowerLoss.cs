@@ -10,6 +10,8 @@ internal sealed class PowerLoss : Fault
 
     public override string Description => "power loss: unflushed writes are lost";
 
+    public override Needs Needs => Needs.Root;
+
     public override Task PrepareAsync(Rig rig) => rig.Disks.PrepareAsync();
 
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)

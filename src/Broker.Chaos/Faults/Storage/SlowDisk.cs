@@ -24,6 +24,8 @@ internal sealed class SlowDisk : Fault
         CultureInfo.InvariantCulture,
         $"{_delays.Values.Sum(delay => delay.Delayed) - _delayedBefore} flushes were delayed");
 
+    public override Needs Needs => Needs.Compiler;
+
     public override async Task PrepareAsync(Rig rig) => _delays = await rig.Disks.PrepareShimsAsync();
 
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)

@@ -7,33 +7,33 @@ namespace Broker.Chaos.Reports.Sections;
 /// <summary>What was found, each with the operations that prove it.</summary>
 internal static class Anomalies
 {
-    public static string Write(Verdict verdict) => verdict.Findings.IsEmpty ? "" : $"""
+    public static string Write(Report report) => report.Verdict.Findings.IsEmpty ? "" : $"""
         <section>
-        <h2>{(verdict.IsValid ? "Allowed anomalies" : "Anomalies")}</h2>
-        {string.Join('\n', verdict.Findings.Select(Write))}
+        <h2>{(report.Verdict.IsValid ? "Allowed anomalies" : "Anomalies")}</h2>
+        {string.Join('\n', report.Verdict.Findings.Select(finding => Write(finding, report.MeaningOf(finding.Name))))}
         </section>
         """;
 
-    private static string Write(Finding finding) => $"""
+    private static string Write(Finding finding, string meaning) => $"""
         <details id="{finding.Name}" {(finding.Allowed is null ? "class=\"failure\" open" : "class=\"allowed\"")}>
         <summary><b>{finding.Name}</b> <span class="count">{Text.Count(finding)}</span>
-        <span class="meaning">{Text.Html(Glossary.MeaningOf(finding.Name))}</span></summary>
+        <span class="meaning">{Text.Html(meaning)}</span></summary>
         {(finding.Allowed is { } why ? $"<p class=\"note\">Allowed: {Text.Html(why)}.</p>" : "")}
         {string.Join('\n', finding.Examples.Select(Write))}
-        {(finding.Count > finding.Examples.Length
+        {(finding.Count > finding.Examples.Length && finding.Examples.Any(example => !example.Proof.IsEmpty)
             ? $"<p class=\"note\">The first {finding.Examples.Length} of {Text.Count(finding)} are shown.</p>"
             : "")}
         </details>
         """;
 
-    private static string Write(Anomaly anomaly) => $"""
-        <article>
-        <p>{Text.Html(anomaly.What)}</p>
+    private static string Write(Anomaly anomaly) =>
+        $"<article>\n<p>{Text.Html(anomaly.What)}</p>\n{Proof(anomaly)}\n</article>";
+
+    private static string Proof(Anomaly anomaly) => anomaly.Proof.IsEmpty ? "" : $"""
         <div class="scroll"><table class="operations">
         <tr><th class="number">operation<th class="number">time<th>process<th>outcome<th>function<th>value</tr>
         {string.Join('\n', anomaly.Proof.Select(Write))}
         </table></div>
-        </article>
         """;
 
     private static string Write(Operation operation) => $"""

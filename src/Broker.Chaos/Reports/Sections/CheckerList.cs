@@ -5,22 +5,23 @@ namespace Broker.Chaos.Reports.Sections;
 /// <summary>Everything that was looked for, so that silence can be read as well.</summary>
 internal static class CheckerList
 {
-    public static string Write(Verdict verdict)
+    public static string Write(Report report)
     {
+        Verdict verdict = report.Verdict;
         var found = verdict.Findings.ToDictionary(finding => finding.Name);
         return $"""
             <section>
             <h2>Checkers</h2>
             <p class="note">A tick means that the checker found no anomaly.</p>
             <ul class="checkers">
-            {string.Join('\n', verdict.Checked.Select(name => Write(name, found.GetValueOrDefault(name))))}
+            {string.Join('\n', verdict.Checked.Select(name => Write(report, name, found.GetValueOrDefault(name))))}
             </ul>
             </section>
             """;
     }
 
-    private static string Write(string name, Finding? finding) => $"""
+    private static string Write(Report report, string name, Finding? finding) => $"""
         <li class="{(finding is null ? "valid" : finding.Allowed is null ? "invalid" : "")}">
-        <b>{name}</b>{Text.Html(Glossary.MeaningOf(name))}</li>
+        <b>{name}</b>{Text.Html(report.MeaningOf(name))}</li>
         """;
 }

@@ -7,13 +7,16 @@ namespace Broker.Chaos.Reports.Sections;
 internal static class Files
 {
     private static readonly string[] Beside =
-        [HistoryFile.JsonName, HistoryFile.EdnName, ReportFolder.VerdictName, ReportFolder.FactsName];
+    [
+        HistoryFile.JsonName, HistoryFile.EdnName, ReportFolder.VerdictName, ReportFolder.JUnitName,
+        ReportFolder.FactsName,
+    ];
 
     public static string Write(RunFacts facts, IReadOnlyList<string> logs) => $"""
         <section>
         <h2>Reproduce</h2>
-        {(facts.Command is { } command ? Command("The same faults at the same times", command) : "")}
-        {Command("Check the recorded history again", $"scripts/chaos check {HistoryFile.JsonName}")}
+        {(facts.Command is { } command ? Command("Run the same faults again", command) : "")}
+        {Command("Check the recorded history again", $"broker chaos check {HistoryFile.JsonName}")}
         <p class="files">
         {string.Join('\n', Beside.Concat(logs).Select(Link))}
         </p>

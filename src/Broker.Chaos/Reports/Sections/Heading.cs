@@ -13,7 +13,7 @@ internal static class Heading
         int operations = history.Completions.Count();
         int written = history.Logs.Values
             .Sum(log => log.Entries.Count(entry => entry.Writer?.Type == OperationType.Ok));
-        TimeSpan longest = faults.Select(fault => fault.LongestOutage).DefaultIfEmpty().Max();
+        TimeSpan longest = report.Failovers.Select(row => row.Max).DefaultIfEmpty().Max();
         string duration = Text.Clock(history.Operations.IsEmpty ? 0 : history.Operations[^1].Time);
         return $"""
             <header class="{(verdict.IsValid ? "valid" : "invalid")}">
@@ -24,8 +24,9 @@ internal static class Heading
             {Figure(duration, "from first start to last read")}
             {Figure(Text.Of(operations), "operations")}
             {Figure(Text.Of(written), "values acknowledged")}
+            {(report.Facts.Fed is { } fed ? Figure(Text.Of(fed), "records fed to the program") : "")}
             {Figure(Text.Of(faults.Length), faults.Length == 1 ? "fault" : "faults")}
-            {Figure(Text.Of(longest), "longest unavailability in a fault")}
+            {Figure(Text.Of(longest), "longest write pause")}
             </dl>
             </header>
             """;
@@ -34,7 +35,7 @@ internal static class Heading
     private static IEnumerable<string> RunOf(RunFacts facts)
     {
         yield return facts.Workload;
-        yield return facts.Faults.IsEmpty ? "no faults" : string.Join(", ", facts.Faults);
+        yield return facts.Faults.IsEmpty ? "no injected faults" : string.Join(", ", facts.Faults);
         if (facts.Nodes > 0)
         {
             yield return $"{facts.Nodes} brokers";

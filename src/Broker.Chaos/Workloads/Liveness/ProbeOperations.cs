@@ -33,9 +33,9 @@ internal sealed class ProbeOperations(int partitions, TimeSpan timeout)
         ("admin", AlterConfigAsync),
     ];
 
-    public async Task PrepareAsync(BrokerClient client, CancellationToken token)
+    public async Task PrepareAsync(Stage stage, BrokerClient client, CancellationToken token)
     {
-        await client.Admin.CreateTopicAsync(Topic, Stage.TopicWith(partitions), token);
+        await client.Admin.CreateTopicAsync(Topic, stage.TopicWith(partitions), token);
         Dictionary<string, string?> configs = new()
         {
             ["share.auto.offset.reset"] = "earliest",

@@ -19,7 +19,7 @@ internal sealed class Probes(Stage stage, int brokers)
     public async Task PrepareAsync(CancellationToken token)
     {
         await using BrokerClient client = BrokerClient.Create(stage.Library.Connection);
-        await _operations.PrepareAsync(client, token);
+        await _operations.PrepareAsync(stage, client, token);
         foreach (var (kind, runAsync) in _operations.All)
         {
             await Deadline.UntilAsync($"the first {kind} probe", TimeSpan.FromMinutes(2), async () =>

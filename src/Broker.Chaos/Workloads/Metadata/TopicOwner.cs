@@ -28,7 +28,7 @@ internal sealed class TopicOwner(Stage stage, string name, ValueCounter values, 
             Keys keys = new([.. Enumerable.Range(0, FirstPartitions).Select(partition => NewKey(topic, partition))]);
             OperationType outcome = await _admin.DoAsync(Functions.Create, keys, async admin =>
             {
-                await admin.CreateTopicAsync(topic, Stage.TopicWith(FirstPartitions));
+                await admin.CreateTopicAsync(topic, stage.TopicWith(FirstPartitions));
                 return keys;
             });
             if (outcome == OperationType.Ok)

@@ -31,10 +31,10 @@ internal sealed class Share : IWorkload
 
     public async Task PrepareAsync(Stage stage, CancellationToken token)
     {
-        Keys keys = new(await stage.CreateTopicAsync(Topic, Partitions, token));
+        Keys keys = new(await stage.CreateTopicAsync(stage.Names.Topic(Topic), Partitions, token));
         stage.Recorder.Record(Operation.Nemesis, OperationType.Info, Jobs.Queue, keys);
         await using BrokerClient client = BrokerClient.Create(stage.Library.Connection);
-        await client.Admin.CreateTopicAsync(DeadLetters, Stage.TopicWith(1), token);
+        await client.Admin.CreateTopicAsync(stage.Names.Topic(DeadLetters), stage.TopicWith(1), token);
         Dictionary<string, string?> configs = new()
         {
             ["share.auto.offset.reset"] = "earliest",
@@ -43,9 +43,9 @@ internal sealed class Share : IWorkload
             ["share.delivery.count.limit"] = "3",
             ["share.retry.backoff.ms"] = "100",
             ["share.session.timeout.ms"] = "10000",
-            ["errors.deadletterqueue.topic.name"] = DeadLetters,
+            ["errors.deadletterqueue.topic.name"] = stage.Names.Topic(DeadLetters),
         };
-        await client.Queues.ConfigureAsync(Group, configs, token);
+        await client.Queues.ConfigureAsync(stage.Names.ShareGroup(Group), configs, token);
     }
 
     public async Task PlayAsync(Stage stage, int client, CancellationToken until)
@@ -67,7 +67,7 @@ internal sealed class Share : IWorkload
         using var drained = CancellationTokenSource.CreateLinkedTokenSource(token);
         Task working = Task.WhenAll(
             Enumerable.Range(0, Workers).Select(_ => new ShareWorker(stage, dice: null).RunAsync(drained.Token)));
-        await WaitUntilDrainedAsync(client, token);
+        await WaitUntilDrainedAsync(client, stage.Names.ShareGroup(Group), token);
         await drained.CancelAsync();
         await working;
         await ReadDeadLettersAsync(stage, client, token);
@@ -83,7 +83,7 @@ internal sealed class Share : IWorkload
     }
 
     /// <summary>Gives up when the backlog stops shrinking. The checkers then report the remaining jobs.</summary>
-    private static async Task WaitUntilDrainedAsync(BrokerClient client, CancellationToken token)
+    private static async Task WaitUntilDrainedAsync(BrokerClient client, string group, CancellationToken token)
     {
         (long least, long since) = (long.MaxValue, Stopwatch.GetTimestamp());
         while (least > 0 && Stopwatch.GetElapsedTime(since) < StallLimit)
@@ -91,7 +91,7 @@ internal sealed class Share : IWorkload
             await Task.Delay(TimeSpan.FromMilliseconds(250), token);
             try
             {
-                var progress = await client.Queues.ListOffsetsAsync(Group, token);
+                var progress = await client.Queues.ListOffsetsAsync(group, token);
                 long left = progress.Sum(each => (each.Backlog ?? 1) + each.PendingDeadLetters);
                 if (progress.Count == Partitions && left < least)
                     (least, since) = (left, Stopwatch.GetTimestamp());
@@ -106,7 +106,8 @@ internal sealed class Share : IWorkload
     private static async Task ReadDeadLettersAsync(Stage stage, BrokerClient client, CancellationToken token)
     {
         ClientProcess process = stage.NewProcess();
-        TopicPartition[] partitions = [new(DeadLetters, 0)];
+        TopicPartition[] partitions = [new(stage.Names.Topic(DeadLetters), 0)];
+        string group = stage.Names.ShareGroup(Group);
         await using var consumer = client.CreateConsumer<byte[], byte[]>();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
         limit.CancelAfter(StallLimit);
@@ -116,7 +117,7 @@ internal sealed class Share : IWorkload
             var ends = await client.Partitions.ListOffsetsAsync(partitions, StartPosition.Latest, token: limit.Token);
             await foreach (var record in consumer.ReadUntilAsync(ends, limit.Token))
             {
-                if (DeadLetter.From(record.Headers) is not { Group: Group } origin)
+                if (DeadLetter.From(record.Headers) is not { } origin || origin.Group != group)
                     continue;
                 await process.DoAsync(
                     origin.Reason == "expired" ? Jobs.Expired : Jobs.DeadLetter,

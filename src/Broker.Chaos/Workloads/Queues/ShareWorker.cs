@@ -23,10 +23,11 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
     {
         await using BrokerClient client = BrokerClient.Create(
             stage.Library.Connection with { RequestTimeout = Jobs.RequestTimeout });
+        string group = stage.Names.ShareGroup(Share.Group);
         while (!until.IsCancellationRequested)
         {
-            await using var consumer = client.CreateQueueConsumer(new() { GroupId = Share.Group });
-            consumer.Subscribe(Share.Topic);
+            await using var consumer = client.CreateQueueConsumer(new() { GroupId = group });
+            consumer.Subscribe(stage.Names.Topic(Share.Topic));
             for (bool stays = true; stays && !until.IsCancellationRequested;)
                 stays = await WorkAsync(consumer);
         }

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Histories;
-using Broker.Model;
 
 namespace Broker.Chaos.Workloads.Transactions;
 
@@ -22,8 +21,7 @@ internal sealed class Bank : IWorkload
 
     private readonly ValueCounter _requests = new();
     private readonly KnownOffsets _known = new();
-    private readonly Ledger _ledger = new(
-        [.. Enumerable.Range(0, AccountCount).Select(account => new TopicPartition(Accounts, account))]);
+    private Ledger _ledger = new([]);
 
     public string Name => "bank";
 
@@ -31,8 +29,9 @@ internal sealed class Bank : IWorkload
 
     public async Task PrepareAsync(Stage stage, CancellationToken token)
     {
-        await stage.CreateTopicAsync(Requests, RequestPartitions, token);
-        await stage.CreateTopicAsync(Accounts, AccountCount, token);
+        await stage.CreateTopicAsync(stage.Names.Topic(Requests), RequestPartitions, token);
+        ImmutableArray<int> accounts = await stage.CreateTopicAsync(stage.Names.Topic(Accounts), AccountCount, token);
+        _ledger = new Ledger([.. accounts.Select(key => stage.Keys[key])]);
         stage.Recorder.Record(
             Operation.Nemesis, OperationType.Info, Functions.Accounts, new Keys(_ledger.Keys(stage.Keys)));
     }
@@ -73,5 +72,5 @@ internal sealed class Bank : IWorkload
             until);
     }
 
-    private Clerk NewClerk(Stage stage, string name) => new(stage, name, Requests, _ledger, _known);
+    private Clerk NewClerk(Stage stage, string name) => new(stage, name, stage.Names.Topic(Requests), _ledger, _known);
 }

@@ -17,7 +17,7 @@ internal sealed class Clerk(Stage stage, string name, string requests, Ledger le
     private static readonly TimeSpan FinishLimit = TimeSpan.FromMinutes(2);
 
     private readonly ClientProcess _process = stage.NewProcess();
-    private readonly ITransactor _transactor = stage.Library.CreateTransactor($"clerk-{name}");
+    private readonly ITransactor _transactor = stage.Library.CreateTransactor($"{stage.Names.Prefix}clerk-{name}");
     private IGroupMember? _member;
 
     public bool IsSubscribed => _member is not null;
@@ -27,7 +27,7 @@ internal sealed class Clerk(Stage stage, string name, string requests, Ledger le
         Keys keys = new([.. stage.Keys.All.Where(key => stage.Keys[key].Topic == requests)]);
         return _process.DoAsync(Functions.Subscribe, keys, async () =>
         {
-            _member = await stage.Library.CreateMemberAsync(Group, [requests]);
+            _member = await stage.Library.CreateMemberAsync(stage.Names.Group(Group), [requests]);
             return keys;
         });
     }

@@ -23,12 +23,13 @@ internal sealed class Txn : IWorkload
 
     public string? ReasonAgainst(IClientLibrary library) => library.LacksTransactions;
 
-    public Task PrepareAsync(Stage stage, CancellationToken token) => stage.CreateTopicAsync(Topic, Partitions, token);
+    public Task PrepareAsync(Stage stage, CancellationToken token) =>
+        stage.CreateTopicAsync(stage.Names.Topic(Topic), Partitions, token);
 
     public async Task PlayAsync(Stage stage, int client, CancellationToken until)
     {
         Random dice = stage.DiceOf(client);
-        await using TxnClient playing = new(stage, $"client-{client}", _values, _known);
+        await using TxnClient playing = new(stage, $"{stage.Names.Prefix}client-{client}", _values, _known);
         await stage.TakeTurnsAsync(
             () => !playing.IsAssigned || dice.NextDouble() < ChanceToAssign
                 ? playing.AssignAsync(stage.Keys.Some(dice))

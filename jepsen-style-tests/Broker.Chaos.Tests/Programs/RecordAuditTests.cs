@@ -1,0 +1,97 @@
+using Broker.Chaos.Programs;
+using Broker.Chaos.Reports;
+using Broker.Chaos.Scenarios;
+using Xunit;
+
+namespace Broker.Chaos.Tests.Programs;
+
+public sealed class RecordAuditTests
+{
+    private const long Second = 1_000_000_000;
+
+    private static readonly FaultWindow[] Faults =
+    [
+        new("kill", "", "", 10 * Second, 15 * Second, default),
+        new("pause", "", "", 20 * Second, 25 * Second, default),
+    ];
+
+    private readonly RecordLedger _ledger = new(partitions: 2);
+
+    [Fact]
+    public void A_loss_belongs_to_the_fault_between_its_neighbours_not_to_the_time_it_was_sent()
+    {
+        Send(0, 0, 0, 0);
+        Receive(19, 1);
+        Receive(26, 4);
+
+        Assert.Equal(["record-lost: 2 during pause at 0:20: ids 2-3"], Failures());
+    }
+
+    [Fact]
+    public void A_replay_duplicates_but_does_not_reorder()
+    {
+        Send(0, 0, 0);
+        Receive(9, 1, 2);
+        Receive(16, 1, 2, 3);
+
+        Assert.Equal(["record-duplicated: 2 during kill at 0:10: ids 1-2"], Failures());
+        Assert.Empty(Failures(new() { MaxDuplicated = 2 }));
+        Assert.NotEmpty(Failures(new() { MaxDuplicated = 1 }));
+    }
+
+    [Fact]
+    public void Order_holds_only_between_one_input_and_one_output_partition()
+    {
+        Send(0, 1, 0, 0, 0);
+        Receive(1, 2, 1);
+        _ledger.Receive(5, partition: 1, Second, () => "");
+        Receive(2, 4, 3);
+
+        Assert.Equal(["record-reordered: 1 before any fault: id 3"], Failures());
+    }
+
+    [Fact]
+    public void Warm_up_records_and_unacknowledged_ones_may_be_missing_or_late()
+    {
+        _ledger.Acknowledge(_ledger.Send(0, 0, isWarmUp: true));
+        _ledger.Send(0, 0, isWarmUp: false);
+        _ledger.Send(0, 0, isWarmUp: false);
+        Send(0);
+        Receive(1, 4, 3);
+
+        Assert.Empty(Failures());
+        Assert.Equal(0, _ledger.Missing);
+    }
+
+    [Fact]
+    public void A_program_that_stops_fails_even_if_loss_is_allowed()
+    {
+        Send(0, 0);
+        Receive(17, 1);
+
+        Assert.Equal(["record-unprocessed: 1 after kill at 0:10: id 2"], Failures(new() { MaxLost = Objectives.Any }));
+    }
+
+    [Fact]
+    public void Unknown_ids_and_slow_records_fail()
+    {
+        Send(0);
+        Receive(12, 1, 7);
+
+        Assert.Equal(
+            ["record-delayed: 1 during kill at 0:10: id 1", "record-unexpected: record 7"],
+            Failures(new() { MaxDelay = TimeSpan.FromSeconds(11) }));
+        Assert.Equal([12, 0], new RecordAudit(_ledger, Faults, new()).Delays.Select(delay => delay.TotalSeconds));
+    }
+
+    private void Send(params int[] partitions) =>
+        Array.ForEach(partitions, partition => _ledger.Acknowledge(_ledger.Send(partition, 0, isWarmUp: false)));
+
+    private void Receive(int second, params long[] ids) =>
+        Array.ForEach(ids, id => _ledger.Receive(id, partition: 0, second * Second, () => $"record {id}"));
+
+    private IEnumerable<string> Failures(Objectives? limits = null) =>
+        from check in new RecordAudit(_ledger, Faults, limits ?? new()).Checks
+        where check is { Count: > 0, Allowed: null }
+        select $"{check.Name}: {check.Details[0]}";
+}

@@ -1,0 +1,127 @@
+using System.Collections.Immutable;
+using System.CommandLine;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Faults;
+using Broker.Chaos.Runs;
+using Broker.Chaos.Scenarios;
+
+namespace Broker.Chaos.Commands;
+
+/// <summary>The options of a run on local brokers.</summary>
+internal sealed class RunFlags
+{
+    private static readonly TimeSpan SustainedRecovery = TimeSpan.FromSeconds(30);
+
+    private readonly Option<string[]> _faults = new("--faults", "-f") { AllowMultipleArgumentsPerToken = true };
+    private readonly Option<TimeSpan?> _longestFault;
+
+    private readonly Option<string[]> _throughout = new("--throughout")
+    {
+        Description = $"Faults active on all brokers for the whole run: {string.Join(", ", FaultCatalogue.Bearable)}",
+        AllowMultipleArgumentsPerToken = true,
+        CustomParser = FaultNames.ParseBearable,
+    };
+
+    private readonly Option<Aim[]> _aims = new("--target", "--aim", "-a")
+    {
+        AllowMultipleArgumentsPerToken = true,
+        CustomParser = AimNames.Parse,
+    };
+
+    private readonly Option<int?> _nodes = new("--nodes", "-n") { Description = "The number of brokers [default: 3]" };
+    private readonly Option<int?> _replicas = new("--replicas") { Description = "The replication factor [default: 3]" };
+
+    private readonly Option<string> _network = new("--network")
+    {
+        Description = "namespaces: each broker has its own network namespace; proxy: brokers run on loopback",
+    };
+
+    private readonly Option<TimeSpan?> _recovery = Duration.Option(
+        "Probe every kind of operation, which must resume within this time; 30s with a hung disk", "--recovery");
+
+    private readonly Option<bool> _secure = new("--secure") { Description = "Run with TLS, SASL and ACLs" };
+
+    private readonly Option<bool> _overlap = new("--overlap")
+    {
+        Description = "Inject the faults in random order and often two at once, instead of one after another",
+    };
+
+    public RunFlags(Command command, ScenarioUse use, RunOptions defaults, string time)
+    {
+        bool hasProgram = use == ScenarioUse.Exec;
+        _faults.CustomParser = result => FaultNames.Parse(result, hasProgram);
+        _faults.Description = "The faults to inject, separated by commas, or none "
+            + $"[default: {string.Join(',', defaults.Faults)}]\n{FaultNames.Help(hasProgram)}";
+        _aims.Description = $"The target of faults: {AimNames.Allowed} "
+            + $"[default: {(defaults.Aims is [var aim] ? AimNames.NameOf(aim) : "random")}]";
+        _longestFault = Duration.Option(
+            $"The maximum fault duration; at least 2s [default: {defaults.LongestFault.TotalSeconds}s]",
+            "--longest-fault");
+        _network.AcceptOnlyFromAmong([.. Choices.Networks]);
+        _nodes.AcceptOnlyFromAmong("3", "5");
+        _replicas.AcceptOnlyFromAmong("3", "5");
+        Load = new LoadFlags(command, use, defaults, time);
+        Option[] options =
+            [_faults, _aims, _longestFault, _throughout, _nodes, _replicas, _network, _secure, _recovery];
+        Array.ForEach(defaults.IsSequential ? [.. options, _overlap] : options, command.Options.Add);
+    }
+
+    public LoadFlags Load { get; }
+
+    public bool HasReplicas(ParseResult parsed) => parsed.GetValue(_replicas) is not null;
+
+    /// <exception cref="ClusterException">An option or the scenario file is invalid.</exception>
+    public RunOptions Read(ParseResult parsed, RunOptions defaults)
+    {
+        RunOptions options = Load.Read(parsed, defaults);
+        Option[] scheduling = [_faults, _aims, _longestFault, _overlap];
+        if (options.Scenario is not null && Array.Find(scheduling, each => IsGiven(parsed, each)) is { } conflict)
+            throw new ClusterException($"{conflict.Name} conflicts with --scenario, whose steps set the faults");
+
+        ImmutableArray<string> throughout = [.. parsed.GetValue(_throughout) ?? []];
+        IEnumerable<string> faults = options.Scenario?.BuiltInFaults
+            ?? (IsGiven(parsed, _faults) ? parsed.GetRequiredValue(_faults) : defaults.Faults.AsEnumerable());
+        if (options.Scenario is not null && faults.Intersect(throughout).FirstOrDefault() is { } both)
+            throw new ClusterException($"'{both}' is in both --throughout and the scenario's steps; remove one");
+
+        Needs needs = Requirements.Of(faults.Concat(throughout));
+        string network = parsed.GetValue(_network)
+            ?? (needs.HasFlag(Needs.Namespaces) ? Requirements.Namespaces
+                : needs.HasFlag(Needs.Proxy) ? Requirements.Proxy
+                : defaults.Network);
+
+        // Defaults that this network cannot inject give way to the user's choice of it.
+        if (network != Requirements.Proxy && options.Scenario is null && !IsGiven(parsed, _faults))
+            faults = faults.Where(name => !FaultCatalogue.Make(name).Needs.HasFlag(Needs.Proxy));
+        bool isSustained = faults.Any(name => FaultCatalogue.Make(name).IsSustained);
+        return Validated(options with
+        {
+            Faults = [.. faults.Except(throughout)],
+            Throughout = throughout,
+            Aims = IsGiven(parsed, _aims) ? [.. parsed.GetRequiredValue(_aims)] : defaults.Aims,
+            LongestFault = parsed.GetValue(_longestFault) ?? defaults.LongestFault,
+            IsSequential = defaults.IsSequential && !parsed.GetValue(_overlap),
+            Nodes = parsed.GetValue(_nodes) ?? defaults.Nodes,
+            Replicas = parsed.GetValue(_replicas) ?? defaults.Replicas,
+            Network = network,
+            IsSecure = parsed.GetValue(_secure),
+            Objectives = options.Objectives with
+            {
+                MaxRecovery = parsed.GetValue(_recovery) ?? options.Objectives.MaxRecovery
+                    ?? (isSustained ? SustainedRecovery : null),
+            },
+        });
+    }
+
+    private static bool IsGiven(ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };
+
+    private static RunOptions Validated(RunOptions options)
+    {
+        if (options.LongestFault < Schedule.ShortestFault)
+            throw new ClusterException($"--longest-fault: must be at least {Schedule.ShortestFault.TotalSeconds}s");
+        if (options.Replicas > options.Nodes)
+            throw new ClusterException("the replication factor exceeds the number of brokers; add --nodes 5");
+        options.Scenario?.CheckTargets([.. Enumerable.Range(1, options.Nodes)]);
+        return options;
+    }
+}

@@ -1,0 +1,14 @@
+namespace Broker.Chaos.Faults;
+
+/// <summary>What a fault needs from the machine, beyond starting and signalling processes.</summary>
+[Flags]
+internal enum Needs
+{
+    None = 0,
+    Namespaces = 1,
+    TapDevice = 2,
+    Root = 4,
+    Compiler = 8,
+    FakeTime = 16,
+    Proxy = 32,
+}

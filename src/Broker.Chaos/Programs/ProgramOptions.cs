@@ -1,0 +1,25 @@
+namespace Broker.Chaos.Programs;
+
+/// <summary>The program under test, and how to check it.</summary>
+/// <param name="Command">The program and its arguments.</param>
+internal sealed record ProgramOptions(IReadOnlyList<string> Command)
+{
+    public int Instances { get; init; } = 1;
+
+    /// <summary>Null if only the program's exit code is checked.</summary>
+    public Pipeline? Pipeline { get; init; }
+
+    /// <summary>More topics to create before the program starts.</summary>
+    public IReadOnlyList<string> Topics { get; init; } = [];
+
+    public int Partitions { get; init; } = 3;
+
+    /// <summary>How long the program may produce nothing new while records are waiting.</summary>
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Whether it is a failure if the program is still running at the end.</summary>
+    public bool MustExit { get; init; }
+}
+
+/// <summary>The topics of a program that writes one output record for each input record.</summary>
+internal sealed record Pipeline(string Input, string Output, RecordIds Ids);

@@ -1,0 +1,129 @@
+using Broker.Chaos.Reports;
+using Broker.Chaos.Scenarios;
+
+namespace Broker.Chaos.Programs;
+
+/// <summary>Finds the records that a program mishandled, and the fault during which it did.</summary>
+internal sealed class RecordAudit
+{
+    private const string Lost = "record-lost";
+    private const string Unprocessed = "record-unprocessed";
+    private const string Duplicated = "record-duplicated";
+    private const string Reordered = "record-reordered";
+    private const string Delayed = "record-delayed";
+    private const int MaxDetails = 12;
+    private const int MaxRanges = 8;
+
+    private readonly RecordLedger _ledger;
+    private readonly IReadOnlyList<FaultWindow> _faults;
+    private readonly Objectives _limits;
+    private readonly List<(string Kind, FedRecord Record, string When)> _found = [];
+
+    public RecordAudit(RecordLedger ledger, IReadOnlyList<FaultWindow> faults, Objectives limits)
+    {
+        (_ledger, _faults, _limits) = (ledger, faults, limits);
+        foreach (IGrouping<int, FedRecord> partition in ledger.Records.GroupBy(record => record.Partition))
+            FindMissing(partition);
+        foreach (FedRecord record in ledger.Records)
+        {
+            if (record.Copies > 1)
+                _found.Add((Duplicated, record, When(record.FirstSeenAt, record.SecondSeenAt)));
+            if (record.IsReordered)
+                _found.Add((Reordered, record, When(record.SentAt, record.FirstSeenAt)));
+            if (DelayOf(record) > limits.MaxDelay)
+                _found.Add((Delayed, record, When(record.SentAt, record.FirstSeenAt)));
+        }
+    }
+
+    public IEnumerable<RunCheck> Checks =>
+    [
+        Check(Lost, "An input record never came out, although later ones did", _limits.MaxLost),
+        Check(Duplicated, "An input record came out more than once", _limits.MaxDuplicated),
+        Check(Reordered, "A record came out after a later one of its input partition", _limits.MaxReordered),
+        Check(Unprocessed, "The program stopped before the end of its input", 0),
+        Check(Delayed, "A record took longer than the limit to come out", 0),
+        new("record-unexpected", "An output record has no id that was fed", _ledger.Unexpected,
+            _ledger.UnexpectedExamples),
+    ];
+
+    /// <summary>For each fault, the longest delay of a record that was in flight during it.</summary>
+    public IReadOnlyList<TimeSpan> Delays =>
+    [
+        .. _faults.Select(fault => _ledger.Records
+            .Where(record => record.SentAt < fault.To && record.FirstSeenAt > fault.From)
+            .Select(DelayOf).DefaultIfEmpty().Max()),
+    ];
+
+    /// <summary>Lists every anomaly, if there is one.</summary>
+    public void WriteCsv(string file)
+    {
+        if (_found.Count == 0)
+            return;
+        File.WriteAllLines(file, _found.OrderBy(each => each.Record.Id)
+            .Select(each => $"{each.Record.Id},{each.Kind},{each.Record.Partition},{each.Record.Copies},{each.When}")
+            .Prepend("id,anomaly,input_partition,copies,when"));
+    }
+
+    private static TimeSpan DelayOf(FedRecord record) => record is { Copies: > 0, IsWarmUp: false }
+        ? TimeSpan.FromTicks((record.FirstSeenAt - record.SentAt) / TimeSpan.NanosecondsPerTick)
+        : TimeSpan.Zero;
+
+    // A record was lost after the one before it came out, and before the one after it did.
+    private void FindMissing(IEnumerable<FedRecord> partition)
+    {
+        long previous = 0;
+        List<FedRecord> gap = [];
+        foreach (FedRecord record in partition)
+        {
+            if (record.IsMissing)
+                gap.Add(record);
+            if (record.Copies == 0)
+                continue;
+            foreach (FedRecord lost in gap)
+                _found.Add((Lost, lost, When(Math.Max(lost.SentAt, previous), record.FirstSeenAt)));
+            gap.Clear();
+            previous = record.FirstSeenAt;
+        }
+
+        long stopped = gap.Count == 0 ? 0 : Math.Max(gap[0].SentAt, previous);
+        string when = When(stopped, stopped + 1_000_000_000);
+        _found.AddRange(gap.Select(record => (Unprocessed, record, when)));
+    }
+
+    private string When(long from, long to)
+    {
+        (from, to) = (Math.Min(from, to), Math.Max(from, to));
+        FaultWindow[] active = [.. _faults.Where(fault => fault.From <= to && fault.To >= from)];
+        return active.Length > 0 ? $"during {string.Join(" or ", active.TakeLast(3).Select(Name))}"
+            : _faults.LastOrDefault(fault => fault.To < from) is { } last ? $"after {Name(last)}"
+            : "before any fault";
+
+        static string Name(FaultWindow fault) => $"{fault.Name} at {Text.Clock(fault.From)}";
+    }
+
+    private RunCheck Check(string kind, string meaning, int limit)
+    {
+        var found = _found.Where(each => each.Kind == kind).OrderBy(each => each.Record.Id).ToList();
+        List<string> details =
+        [
+            .. found.GroupBy(each => each.When, each => each.Record.Id).Take(MaxDetails)
+                .Select(ids => $"{Text.Of(ids.Count())} {ids.Key}: {Ranges([.. ids])}"),
+        ];
+        string? allowed = found.Count > limit ? null : limit == Objectives.Any ? "on request" : $"the limit is {limit}";
+        if (allowed is null && kind is Duplicated or Reordered)
+            details.Add($"if this is intended, pass --allow {(kind == Duplicated ? "duplicates" : "reordering")}");
+        return new RunCheck(kind, meaning, found.Count, details) { Allowed = allowed };
+    }
+
+    private static string Ranges(long[] ids)
+    {
+        // Consecutive ids have the same distance from their index.
+        string[] ranges =
+        [
+            .. ids.Index().GroupBy(each => each.Item - each.Index, each => each.Item)
+                .Select(run => run.Count() == 1 ? $"{run.First()}" : $"{run.First()}-{run.Last()}"),
+        ];
+        string more = ranges.Length > MaxRanges ? $" and more in {ReportFolder.RecordsName}" : "";
+        return $"{(ids.Length == 1 ? "id" : "ids")} {string.Join(", ", ranges.Take(MaxRanges))}{more}";
+    }
+}

@@ -1,0 +1,137 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Broker.Chaos.Clients;
+using Broker.Chaos.Clusters;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Chaos.Programs;
+
+/// <summary>Puts a number into each input record of a program, and finds it in the output records.</summary>
+internal sealed partial class RecordIds : IRecordFormat
+{
+    public const string Allowed = "value, key, header:NAME, json:PATH or regex:PATTERN";
+
+    private const string Placeholder = "{id}";
+    private const string Header = "chaos-id";
+
+    private readonly string _kind;
+    private readonly string _argument;
+    private readonly string _template;
+    private readonly Regex? _pattern;
+
+    /// <param name="location">Where an output record has the id.</param>
+    /// <param name="template">The value of input records; null for one that has the id in the same location.</param>
+    /// <exception cref="ClusterException">Either is invalid.</exception>
+    public RecordIds(string location, string? template)
+    {
+        (_kind, _argument) = location.Split(':', 2) switch
+        {
+            ["value" or "key"] => (location, ""),
+            ["header" or "regex", { Length: > 0 }] parts => (parts[0], parts[1]),
+            ["json", var path] when JsonPath().Match(path) is { Success: true } match =>
+                ("json", match.Groups[1].Value),
+            _ => throw new ClusterException($"--id {location}: use {Allowed}, such as json:order.id"),
+        };
+        try
+        {
+            _pattern = _kind == "regex" ? new Regex(_argument, RegexOptions.NonBacktracking) : null;
+        }
+        catch (Exception invalid) when (invalid is ArgumentException or NotSupportedException)
+        {
+            throw new ClusterException($"--id {location}: {invalid.Message}");
+        }
+
+        _template = template ?? (_kind != "json" ? Placeholder : _argument.Split('.').Reverse()
+            .Aggregate(Placeholder, (inner, name) => $"{{\"{JsonEncodedText.Encode(name)}\":{inner}}}"));
+        if (_kind is not ("key" or "header") && !_template.Contains(Placeholder, StringComparison.Ordinal))
+            throw new ClusterException($"--template must contain {Placeholder}, which stands for the record's number");
+    }
+
+    /// <summary>Records of one partition share a key, unless the key holds the id.</summary>
+    public ProducerRecord Write(TopicPartition partition, long value)
+    {
+        byte[] id = RecordValue.Write(value);
+        return new ProducerRecord
+        {
+            Topic = partition.Topic,
+            Partition = partition.Partition,
+            Key = _kind == "key" ? id : Encoding.UTF8.GetBytes($"key-{partition.Partition}"),
+            Value = Encoding.UTF8.GetBytes(_template.Replace(Placeholder, $"{value}", StringComparison.Ordinal)),
+            Headers = _kind == "header" && _argument != Header
+                ? [new(Header, id), new(_argument, id)]
+                : [new(Header, id)],
+        };
+    }
+
+    public long Read(ConsumedRecord record) => RecordValue.Read(HeaderOf(record, Header));
+
+    /// <summary>The id of an output record; null unless its location holds exactly one number.</summary>
+    public long? Find(ConsumedRecord record)
+    {
+        string? text = _kind switch
+        {
+            "key" => Decode(record.Key),
+            "header" => Decode(HeaderOf(record, _argument)),
+            "json" => FindInJson(record.Value),
+            "regex" => _pattern!.Match(Decode(record.Value)).Groups.Values.Take(2).Last().Value,
+            _ => Decode(record.Value),
+        };
+        return OneNumber().Match(text ?? "") is { Success: true } match
+            ? long.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture)
+            : null;
+    }
+
+    public static string Describe(ConsumedRecord record)
+    {
+        string headers = string.Join(", ", record.Headers.Take(5).Select(each => $"{each.Key}={Show(each.Value)}"));
+        return $"{record.Partition} offset {record.Offset.Value}: key {Show(record.Key)}, value {Show(record.Value)}"
+            + (headers == "" ? "" : $", headers {headers}");
+
+        static string Show(byte[]? bytes) => bytes is null
+            ? "null"
+            : $"'{string.Concat(Decode(bytes).Take(200).Select(c => char.IsControl(c) ? '.' : c))}'";
+    }
+
+    private static string Decode(byte[]? bytes) => Encoding.UTF8.GetString(bytes ?? []);
+
+    private static byte[]? HeaderOf(ConsumedRecord record, string name) =>
+        record.Headers.LastOrDefault(header => header.Key == name).Value;
+
+    private string? FindInJson(byte[]? value)
+    {
+        try
+        {
+            using JsonDocument document = JsonDocument.Parse(Decode(value).TrimStart('\uFEFF'));
+            JsonElement element = document.RootElement;
+            foreach (string name in _argument.Split('.'))
+            {
+                if (element.ValueKind == JsonValueKind.Array && int.TryParse(name, out int index)
+                    && index >= 0 && index < element.GetArrayLength())
+                {
+                    element = element[index];
+                }
+                else if (element.ValueKind != JsonValueKind.Object || !element.TryGetProperty(name, out element))
+                {
+                    return null;
+                }
+            }
+
+            return element.ValueKind == JsonValueKind.String ? element.GetString()
+                : element.ValueKind == JsonValueKind.Number ? $"{element.GetDouble()}"
+                : null;
+        }
+        catch (Exception invalid) when (invalid is JsonException or InvalidOperationException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    [GeneratedRegex(@"\A[^0-9]*([0-9]{1,18})[^0-9]*\z")]
+    private static partial Regex OneNumber();
+
+    [GeneratedRegex(@"\A(?:\$?\.)?([^.\[\]]+(?:\.[^.\[\]]+)*)\z")]
+    private static partial Regex JsonPath();
+}

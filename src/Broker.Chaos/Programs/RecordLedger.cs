@@ -1,0 +1,122 @@
+namespace Broker.Chaos.Programs;
+
+/// <summary>What happened to one numbered record. Times are on the history's clock.</summary>
+internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarmUp)
+{
+    public long Id => id;
+
+    public int Partition => partition;
+
+    public long SentAt => sentAt;
+
+    /// <summary>Sent before the program was known to be reading, so it may skip the record.</summary>
+    public bool IsWarmUp => isWarmUp;
+
+    public bool IsAcknowledged { get; set; }
+
+    public int Copies { get; set; }
+
+    public long FirstSeenAt { get; set; }
+
+    public long SecondSeenAt { get; set; }
+
+    public bool IsReordered { get; set; }
+
+    public bool IsMissing => IsAcknowledged && !IsWarmUp && Copies == 0;
+}
+
+/// <summary>Matches a program's output records with its input records. Thread-safe.</summary>
+internal sealed class RecordLedger(int partitions)
+{
+    private const int MaxExamples = 3;
+
+    private readonly Lock _gate = new();
+    private readonly List<FedRecord> _records = [];
+    private readonly Dictionary<(int Input, int Output), long> _highest = [];
+    private readonly long[] _latest = new long[partitions];
+    private readonly List<string> _examples = [];
+
+    /// <summary>Whether a record of each input partition has come out.</summary>
+    public bool IsWarm => HasPassed(0);
+
+    public int Fed => _records.Count;
+
+    /// <summary>The number of different ids that have come out.</summary>
+    public int Delivered { get; private set; }
+
+    public int Missing { get; private set; }
+
+    public int Duplicated { get; private set; }
+
+    /// <summary>The number of output records without an id that was fed.</summary>
+    public int Unexpected { get; private set; }
+
+    public IReadOnlyList<string> UnexpectedExamples
+    {
+        get
+        {
+            lock (_gate)
+                return [.. _examples];
+        }
+    }
+
+    /// <summary>All records, by id. Call it after feeding and reading have ended.</summary>
+    public IReadOnlyList<FedRecord> Records => _records;
+
+    /// <summary>Whether each input partition has had a record above this id come out.</summary>
+    public bool HasPassed(long id)
+    {
+        lock (_gate)
+            return Array.TrueForAll(_latest, latest => latest > id);
+    }
+
+    /// <summary>Returns the next id. Ids start at 1, because many serializers omit a zero.</summary>
+    public long Send(int partition, long now, bool isWarmUp)
+    {
+        lock (_gate)
+        {
+            _records.Add(new FedRecord(_records.Count + 1, partition, now, isWarmUp));
+            return _records.Count;
+        }
+    }
+
+    /// <summary>Call it before the partition's next record is sent.</summary>
+    public void Acknowledge(long id)
+    {
+        lock (_gate)
+        {
+            FedRecord record = _records[(int)id - 1];
+            record.IsAcknowledged = true;
+            Missing += record.IsMissing ? 1 : 0;
+        }
+    }
+
+    /// <summary>Notes an output record. Calls for one output partition must be in offset order.</summary>
+    public void Receive(long? id, int partition, long now, Func<string> describe)
+    {
+        lock (_gate)
+        {
+            if (id is not { } number || number < 1 || number > _records.Count)
+            {
+                if (++Unexpected <= MaxExamples)
+                    _examples.Add(describe());
+                return;
+            }
+
+            FedRecord record = _records[(int)number - 1];
+            Missing -= record.IsMissing ? 1 : 0;
+            if (++record.Copies == 2)
+                (record.SecondSeenAt, Duplicated) = (now, Duplicated + 1);
+            if (record.Copies > 1)
+                return;
+
+            // Only first copies have an order. A record whose write timed out may be anywhere in the input.
+            long highest = _highest.GetValueOrDefault((record.Partition, partition));
+            record.IsReordered = record.IsAcknowledged && number < highest;
+            record.FirstSeenAt = now;
+            _highest[(record.Partition, partition)] = Math.Max(highest, number);
+            _latest[record.Partition] = Math.Max(_latest[record.Partition], number);
+            Delivered++;
+        }
+    }
+}

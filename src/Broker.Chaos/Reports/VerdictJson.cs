@@ -1,0 +1,61 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Broker.Chaos.Checkers;
+
+namespace Broker.Chaos.Reports;
+
+/// <summary>A run's results for scripts.</summary>
+internal static class VerdictJson
+{
+    private static readonly JsonSerializerOptions Options =
+        new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static string Write(Report report, string folder) => new JsonObject
+    {
+        ["valid"] = report.Verdict.IsValid,
+        ["workload"] = report.Facts.Workload,
+        ["faults"] = Array(report.Facts.Faults, name => name),
+        ["nodes"] = report.Facts.Nodes,
+        ["client"] = report.Facts.Client,
+        ["seed"] = report.Facts.Seed,
+        ["command"] = report.Facts.Command,
+        ["report"] = Path.Combine(folder, ReportFolder.PageName),
+        ["operations"] = report.History.Completions.Count(),
+        ["recordsFed"] = report.Facts.Fed,
+        ["unavailability"] = Array(report.Faults.IsEmpty ? [] : report.Failovers, row => new JsonObject
+        {
+            ["fault"] = row.Fault,
+            ["times"] = row.Times,
+            ["longestMs"] = row.Max.TotalMilliseconds,
+        }),
+        ["failover"] = Array(report.Failovers, Write),
+        ["findings"] = Array(report.Verdict.Findings, Write),
+        ["checked"] = Array(report.Verdict.Checked, name => name),
+    }.ToJsonString(Options);
+
+    private static JsonNode Write(FailoverRow row) => new JsonObject
+    {
+        ["fault"] = row.Fault,
+        ["times"] = row.Times,
+        ["p50Ms"] = row.P50.TotalMilliseconds,
+        ["p99Ms"] = row.P99.TotalMilliseconds,
+        ["maxMs"] = row.Max.TotalMilliseconds,
+        ["maxRecordDelayMs"] = row.Delay?.TotalMilliseconds,
+    };
+
+    private static JsonNode Write(Finding finding) => new JsonObject
+    {
+        ["name"] = finding.Name,
+        ["count"] = finding.Count,
+        ["allowed"] = finding.Allowed,
+        ["examples"] = Array(finding.Examples, anomaly => new JsonObject
+        {
+            ["what"] = anomaly.What,
+            ["operations"] = Array(anomaly.Proof, operation => operation.Index),
+        }),
+    };
+
+    private static JsonArray Array<T>(IEnumerable<T> items, Func<T, JsonNode?> write) =>
+        new(items.Select(write).ToArray());
+}

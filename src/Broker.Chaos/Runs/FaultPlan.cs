@@ -1,0 +1,64 @@
+using System.Collections.Immutable;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Faults;
+using Broker.Chaos.Scenarios;
+using Broker.Chaos.Workloads.Liveness;
+
+namespace Broker.Chaos.Runs;
+
+/// <summary>The faults of a local run: a scenario's steps, or else a seeded schedule.</summary>
+internal sealed class FaultPlan(RunOptions options)
+{
+    /// <summary>A run without a time limit repeats its faults while they fit into this many rounds.</summary>
+    private const int UsualRounds = 8;
+
+    private static readonly TimeSpan TimeWithoutFaults = TimeSpan.FromSeconds(45);
+
+    private readonly ImmutableArray<Fault> _faults = [.. options.Faults.Select(FaultCatalogue.Make)];
+    private readonly ImmutableArray<Fault> _throughout = [.. options.Throughout.Select(FaultCatalogue.Make)];
+
+    public async Task PrepareAsync(Rig rig)
+    {
+        foreach (Fault fault in _faults.Concat(_throughout))
+            await fault.PrepareAsync(rig);
+    }
+
+    /// <summary>Injects faults until the plan, the time or the token ends. All are healed when it returns.</summary>
+    public async Task PlayAsync(Nemesis nemesis, CommandFaults commands, CancellationToken token)
+    {
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(token);
+        end.CancelAfter(options.Time ?? Timeout.InfiniteTimeSpan);
+        Schedule schedule = new Schedule(options.Seed, _faults, options.Aims)
+        {
+            LongestFault = options.LongestFault,
+            SustainedFault = options.Objectives.MaxRecovery.GetValueOrDefault() + Probes.AttemptTimeout,
+            IsSequential = options.IsSequential,
+        }.With(_throughout);
+        await nemesis.RunAsync(schedule.Throughout, () =>
+        {
+            if (options.Scenario is { } scenario)
+                return PlayAsync(scenario, nemesis, commands, end.Token);
+            if (_faults.IsEmpty)
+                return Deadline.SleepAsync(options.Time ?? TimeWithoutFaults, end.Token);
+            int passes = _faults.Any(fault => fault.IsSustained) ? 1 : Math.Max(1, UsualRounds / _faults.Length);
+            int rounds = options.Time is null ? passes * _faults.Length : int.MaxValue;
+            return nemesis.PlayAsync(schedule.Rounds().Take(rounds), end.Token);
+        });
+    }
+
+    private Task PlayAsync(Scenario scenario, Nemesis nemesis, CommandFaults commands, CancellationToken until)
+    {
+        Random dice = new(options.Seed);
+        return scenario.PlayAsync(InjectAsync, repeatsForever: options.Time is not null, until);
+
+        async Task<bool> InjectAsync(FaultStep step)
+        {
+            if (step.Commands is not null)
+                return await commands.InjectAsync(step, until);
+            Fault fault = _faults.First(each => each.Name == step.Name);
+            Strike strike = new(fault, step.Aim ?? fault.Aims[0], dice.Next(), TimeSpan.Zero, step.Duration);
+            await nemesis.StrikeAsync(strike with { Broker = step.Broker }, until);
+            return true;
+        }
+    }
+}

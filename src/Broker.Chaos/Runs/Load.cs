@@ -1,0 +1,53 @@
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Workloads;
+
+namespace Broker.Chaos.Runs;
+
+/// <summary>The phase of a run in which clients work and faults are injected.</summary>
+internal static class Load
+{
+    /// <summary>Clients outlast the last fault by this long, so that its write pause is measured in full.</summary>
+    private static readonly TimeSpan Tail = TimeSpan.FromSeconds(2);
+
+    /// <summary>Runs the clients until <paramref name="direct"/> returns, a task fails, or the token fires.</summary>
+    /// <param name="direct">Injects the faults, and has healed them when it returns.</param>
+    /// <param name="others">More clients.</param>
+    public static async Task RunAsync(
+        IWorkload workload,
+        Stage stage,
+        int clients,
+        Func<CancellationToken, Task> direct,
+        Func<CancellationToken, Task>? others,
+        CancellationToken token)
+    {
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(token);
+        await Task.WhenAll(
+        [
+            .. Enumerable.Range(0, clients).Select(each => GuardAsync(until => workload.PlayAsync(stage, each, until))),
+            GuardAsync(others ?? (_ => Task.CompletedTask)),
+            GuardAsync(async until =>
+            {
+                await direct(until);
+                await Deadline.SleepAsync(Tail, until);
+                await end.CancelAsync();
+            }),
+        ]);
+
+        async Task GuardAsync(Func<CancellationToken, Task> run)
+        {
+            try
+            {
+                await run(end.Token);
+            }
+            catch (OperationCanceledException) when (end.IsCancellationRequested)
+            {
+                // The phase has ended.
+            }
+            catch
+            {
+                await end.CancelAsync();
+                throw;
+            }
+        }
+    }
+}

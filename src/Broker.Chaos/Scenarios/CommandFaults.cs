@@ -1,0 +1,157 @@
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Deployments;
+using Broker.Chaos.Histories;
+using Broker.Chaos.Reports;
+using Broker.Chaos.Runs;
+using Broker.Client;
+
+namespace Broker.Chaos.Scenarios;
+
+/// <summary>Injects the faults that a scenario defines. After an inject command, its heal always runs.</summary>
+internal sealed class CommandFaults(
+    DeployedCluster cluster, RunMonitor monitor, Progress progress, string folder, int seed)
+{
+    /// <summary>How long an inject command may still run after the run is interrupted.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
+    private readonly Random _dice = new(seed);
+    private readonly string _log = Path.Combine(folder, ReportFolder.CommandsName);
+    private readonly List<string> _failures = [];
+    private bool _isRecovering;
+
+    public HashSet<string> Fired { get; } = [];
+
+    public RunCheck Check =>
+        new("fault-failed", "A scenario's fault could not be injected or healed", _failures.Count, _failures)
+        {
+            IsError = true,
+        };
+
+    /// <summary>Returns when the fault is healed and the cluster has recovered.</summary>
+    /// <returns>False if the scenario must stop, because another fault could take the cluster down.</returns>
+    public async Task<bool> InjectAsync(FaultStep step, CancellationToken until)
+    {
+        if (!await WaitUntilHealthyAsync(until) || await FindTargetsAsync(step, until) is not { } found)
+            return false;
+
+        (BrokerDescription[] brokers, string text) = found;
+        FaultDefinition fault = step.Commands!;
+        BrokerDescription?[] targets = brokers.Length == 0 ? [null] : [.. brokers];
+        monitor.Record(Operation.Nemesis, OperationType.Info, Functions.Start + step.Name, new Told(text));
+        _isRecovering = true;
+        try
+        {
+            bool[] injected = await Task.WhenAll(
+                targets.Select(broker => RunAsync(step, "inject", fault.Inject, broker, until)));
+            if (injected.All(each => each))
+            {
+                Fired.Add(step.Name);
+                await Deadline.SleepAsync(step.Duration, until);
+            }
+        }
+        finally
+        {
+            if (fault.Heal is { } heal)
+                await Task.WhenAll(targets.Select(each => RunAsync(step, "heal", heal, each, CancellationToken.None)));
+        }
+
+        bool continues = _failures.Count == 0 && await WaitUntilHealthyAsync(until);
+        monitor.Record(Operation.Nemesis, OperationType.Info, Functions.Stop + step.Name, new Told(""));
+        return continues;
+    }
+
+    /// <summary>Waits for the cluster to recover from a fault that the end of the run cut short.</summary>
+    public Task FinishAsync(CancellationToken token) =>
+        _isRecovering && _failures.Count == 0 ? WaitUntilHealthyAsync(token) : Task.CompletedTask;
+
+    private async Task<bool> WaitUntilHealthyAsync(CancellationToken until)
+    {
+        try
+        {
+            string? missing = await cluster.FindMissingAsync(until);
+            _isRecovering = false;
+            if (missing is null)
+                return true;
+            progress.Say($"the cluster has not recovered, so the remaining steps are skipped; missing: {missing}");
+            monitor.ReportUnhealed(missing);
+        }
+        catch (OperationCanceledException) when (until.IsCancellationRequested)
+        {
+            // The time is over, or the run was interrupted.
+        }
+
+        return false;
+    }
+
+    private async Task<(BrokerDescription[], string)?> FindTargetsAsync(FaultStep step, CancellationToken until)
+    {
+        try
+        {
+            (BrokerDescription[] Brokers, string) targets = await cluster.FindAsync(step, _dice, until);
+            if (Array.Find(targets.Brokers, broker => !FaultCommand.IsPlainHost(broker.Address.Host)) is not { } odd)
+                return targets;
+            Fail($"{step.Name} was not injected: broker {odd.Id.Value} advertises an invalid host name");
+        }
+        catch (Exception failure) when (failure is ClusterException or RequestException or IOException)
+        {
+            Fail($"{step.Name} was not injected: {failure.Message}");
+        }
+        catch (OperationCanceledException) when (until.IsCancellationRequested)
+        {
+            // The time is over, or the run was interrupted.
+        }
+
+        return null;
+    }
+
+    private async Task<bool> RunAsync(
+        FaultStep step, string kind, FaultCommand command, BrokerDescription? broker, CancellationToken until)
+    {
+        string what = $"{kind} of {step.Name}"
+            + (broker is null ? "" : $" on broker {broker.Id.Value} ({broker.Address})");
+        Dictionary<string, string?> variables = FaultCommand.VariablesFor(step.Name, broker);
+        string? log = TryLog($"--- {what}: {command}") ? _log : null;
+
+        // Detached, because it may start a broker that must outlive this process.
+        using LaunchedProcess process = new(command.ToArguments(variables), log, variables, isDetached: true);
+        using CancellationTokenSource exited = CancellationTokenSource.CreateLinkedTokenSource(until);
+        await Task.WhenAny(process.Exited, Deadline.SleepAsync(step.Commands!.Timeout, exited.Token));
+        await exited.CancelAsync();
+        if (until.IsCancellationRequested)
+            await Task.WhenAny(process.Exited, Task.Delay(Grace, CancellationToken.None));
+
+        bool hasExited = !process.IsRunning;
+        await process.StopAsync(Grace);
+        int code = await process.Exited;
+        if (hasExited ? code != 0 : !until.IsCancellationRequested)
+        {
+            string cause = hasExited ? $"exited with code {code}" : $"timed out after {Text.Of(step.Commands.Timeout)}";
+            string remedy = kind == "heal" ? "; the fault may still be active, so heal it yourself" : "";
+            Fail($"{what} {cause}{remedy}. {LaunchedProcess.Tail(_log)}");
+        }
+
+        return hasExited && code == 0;
+    }
+
+    // A full disk must not keep a heal command from running.
+    private bool TryLog(string line)
+    {
+        try
+        {
+            lock (_failures)
+                File.AppendAllText(_log, $"{line}\n");
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    private void Fail(string text)
+    {
+        progress.Say(text);
+        lock (_failures)
+            _failures.Add(text);
+    }
+}

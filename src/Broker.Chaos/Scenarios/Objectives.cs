@@ -1,0 +1,24 @@
+namespace Broker.Chaos.Scenarios;
+
+/// <summary>The limits that a run must meet. The counts apply to a program; brokers are allowed none.</summary>
+internal sealed record Objectives
+{
+    public const int Any = int.MaxValue;
+
+    /// <summary>The longest time for which a partition may accept no write.</summary>
+    public TimeSpan? MaxWritePause { get; init; }
+
+    /// <summary>The time within which every kind of operation must resume. Null runs no probes.</summary>
+    public TimeSpan? MaxRecovery { get; init; }
+
+    /// <summary>The longest time that a record may take from the program's input to its output.</summary>
+    public TimeSpan? MaxDelay { get; init; }
+
+    public int MaxLost { get; init; }
+
+    public int MaxDuplicated { get; init; }
+
+    public int MaxReordered { get; init; }
+
+    public int MaxCrashes { get; init; }
+}

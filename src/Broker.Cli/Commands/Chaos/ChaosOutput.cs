@@ -1,0 +1,74 @@
+using System.CommandLine;
+using Broker.Chaos.Reports;
+using Broker.Chaos.Runs;
+using Broker.Chaos.Scenarios;
+using Broker.Cli.Output;
+
+namespace Broker.Cli.Commands.Chaos;
+
+/// <summary>The output options of a chaos run. Progress goes to standard error, results to standard output.</summary>
+internal sealed class ChaosOutput
+{
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    private readonly Option<FileInfo> _junit = new("--junit")
+    {
+        Description = "Also write the report's JUnit XML to this file",
+        HelpName = "file",
+    };
+
+    private readonly Option<bool> _dryRun = new("--dry-run")
+    {
+        Description = "Validate the options and the scenario, print the plan, and start nothing",
+    };
+
+    public ChaosOutput(Command command)
+    {
+        command.Options.Add(_format);
+        command.Options.Add(_junit);
+        command.Options.Add(_dryRun);
+    }
+
+    public static Progress NewProgress() => new(Console.Error, !Console.IsErrorRedirected);
+
+    public bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
+
+    /// <summary>Prints the plan for a dry run, or else makes sure that the results can be written.</summary>
+    /// <returns>Whether to run.</returns>
+    public bool Prepare(ParseResult parsed, LoadOptions options)
+    {
+        if (parsed.GetValue(_dryRun))
+        {
+            PlanText.Write(Console.Out, options);
+            return false;
+        }
+
+        // Also removes an earlier result, which CI would take for this run's.
+        if (parsed.GetValue(_junit) is { } file)
+        {
+            file.Directory?.Create();
+            file.Create().Dispose();
+            file.Delete();
+        }
+
+        return true;
+    }
+
+    /// <returns>The exit code.</returns>
+    public int Print(ParseResult parsed, Report report, string folder)
+    {
+        if (parsed.GetValue(_junit) is { } file)
+            JUnit.Write(report, file.FullName);
+        if (IsJson(parsed))
+        {
+            Console.WriteLine(VerdictJson.Write(report, folder));
+        }
+        else
+        {
+            Summary.Write(Console.Out, report);
+            Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");
+        }
+
+        return report.ExitCode;
+    }
+}

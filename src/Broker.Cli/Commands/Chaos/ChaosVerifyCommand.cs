@@ -1,0 +1,149 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Chaos.Canary;
+using Broker.Chaos.Commands;
+using Broker.Chaos.Deployments;
+using Broker.Chaos.Reports;
+using Broker.Chaos.Runs;
+using Broker.Chaos.Scenarios;
+using Broker.Cli.Output;
+using Broker.Client;
+
+namespace Broker.Cli.Commands.Chaos;
+
+/// <summary><c>broker chaos verify</c></summary>
+internal sealed class ChaosVerifyCommand : ClientCommand
+{
+    private const string DefaultListen = "127.0.0.1:9464";
+
+    private static readonly VerifyOptions Defaults = new() { Rate = 100, Time = TimeSpan.FromMinutes(1) };
+    private static readonly VerifyOptions CanaryDefaults = new() { Workload = "canary", Rate = 10 };
+
+    private readonly LoadFlags _flags;
+    private readonly ChaosOutput _output;
+
+    private readonly Option<string> _prefix = new("--prefix")
+    {
+        Description = "The start of the run's topic, group and transactional ids; a random part follows",
+        DefaultValueFactory = _ => Defaults.Prefix,
+    };
+
+    private readonly Option<short?> _replicas = new("--replicas")
+    {
+        Description = "The replication factor of the run's topics [default: the cluster's]",
+    };
+
+    private readonly Option<string[]> _configs = new("--topic-config")
+    {
+        Description = "A config of the run's topics, NAME=VALUE; may be repeated",
+    };
+
+    private readonly Option<bool> _canary = new("--canary")
+    {
+        Description = "Write and read 10 records per second until stopped, and export metrics to Prometheus",
+    };
+
+    private readonly Option<string> _listen = new("--listen")
+    {
+        Description = $"The canary's address for /metrics; 0.0.0.0:PORT for all interfaces [default: {DefaultListen}]",
+    };
+
+    private readonly Option<int?> _partitions = new("--partitions")
+    {
+        Description = "The canary's partitions [default: one per broker]",
+    };
+
+    public ChaosVerifyCommand()
+        : base("verify", "Run a checked workload on a deployed cluster while you or a scenario inject faults")
+    {
+        _flags = new LoadFlags(this, ScenarioUse.Verify, Defaults, "How long to run [default: 1m, or the scenario]");
+        Option[] options = [_prefix, _replicas, _configs, _canary, _listen, _partitions];
+        Array.ForEach(options, Options.Add);
+        _output = new ChaosOutput(this);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        bool isCanary = parsed.GetValue(_canary);
+        VerifyOptions options = Read(parsed, isCanary);
+        ClientOptions connection = ConnectionOf(parsed);
+        Verification? verification = isCanary ? null : new(options, connection, ChaosOutput.NewProgress());
+        if (!_output.Prepare(parsed, options))
+            return;
+
+        using Interruption interruption = new();
+        if (verification is null)
+        {
+            ExitCode = await RunCanaryAsync(parsed, options, connection, interruption.Stop);
+            return;
+        }
+
+        (Report report, string folder) = await verification.RunAsync(interruption.Stop, interruption.Abort);
+        int code = _output.Print(parsed, report, folder);
+        ExitCode = code == 0 && interruption.Stop.IsCancellationRequested ? Interruption.ExitCode : code;
+    }
+
+    private VerifyOptions Read(ParseResult parsed, bool isCanary)
+    {
+        string[] unused = isCanary
+            ? ["--scenario", "--workload", "--report", "--junit", "--heal-timeout", "--seed"]
+            : [_listen.Name, _partitions.Name];
+        if (Options.FirstOrDefault(each => unused.Contains(each.Name) && parsed.GetResult(each) is not null) is { } bad)
+            throw new UsageException($"{bad.Name} {(isCanary ? "does not apply to" : "needs")} --canary");
+
+        string prefix = parsed.GetRequiredValue(_prefix);
+        if (prefix.Length > 200 || !prefix.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'))
+            throw new UsageException($"--prefix {prefix}: use at most 200 letters, digits, dots, - and _");
+
+        VerifyOptions options = _flags.Read(parsed, isCanary ? CanaryDefaults : Defaults);
+        return options with
+        {
+            Prefix = prefix,
+            Command = _flags.CommandLine(parsed, "broker", options.Seed),
+            Topics = new TopicSettings
+            {
+                Partitions = parsed.GetAtLeast(_partitions, 1),
+                ReplicationFactor = parsed.GetAtLeast(_replicas, (short)1),
+                Configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], _configs.Name),
+            },
+        };
+    }
+
+    private async Task<int> RunCanaryAsync(
+        ParseResult parsed, VerifyOptions options, ClientOptions connection, CancellationToken stop)
+    {
+        Progress progress = new(Console.Error, !Console.IsErrorRedirected) { LogInterval = TimeSpan.FromMinutes(1) };
+        await using CanaryEndpoint endpoint =
+            await CanaryEndpoint.StartAsync(parsed.GetValue(_listen) ?? DefaultListen, stop);
+        progress.Say($"metrics: {endpoint.Url}");
+        (CanaryCounts counts, RunCheck cleanup) = await new CanaryRun(options, connection, progress).RunAsync(stop);
+        long unread = counts.Unverified + counts.Pending;
+        string? failure = counts.Lost + counts.Duplicated > 0 ? "records were lost or duplicated"
+            : unread > 0 ? $"{unread} acknowledged records were never read"
+            : counts.Acknowledged == 0 ? "no write succeeded"
+            : counts.LongestPause > options.Objectives.MaxWritePause ? "a write pause exceeded the limit"
+            : null;
+        if (_output.IsJson(parsed))
+        {
+            Json.Print(new JsonObject
+            {
+                ["valid"] = failure is null,
+                ["failure"] = failure,
+                ["acknowledged"] = counts.Acknowledged,
+                ["failed"] = counts.Failed,
+                ["verified"] = counts.Verified,
+                ["lost"] = counts.Lost,
+                ["duplicated"] = counts.Duplicated,
+                ["unverified"] = unread,
+                ["longestWritePauseMs"] = counts.LongestPause.TotalMilliseconds,
+            });
+        }
+        else
+        {
+            string verdict = failure is null ? "No anomaly" : $"Failed, {failure}";
+            Console.WriteLine($"{verdict}: {CanaryRun.Describe(counts)}");
+        }
+
+        return failure is not null ? 1 : cleanup.Count > 0 ? 2 : 0;
+    }
+}
