@@ -13,6 +13,7 @@ using Broker.Server.Security;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Broker.HttpApi;
 
@@ -55,13 +56,16 @@ public sealed class ApiCall
 
     internal bool HasLease => _lease.IsValueCreated;
 
-    private NodeAccess Access { get; }
+    internal NodeAccess Access { get; }
 
     /// <summary>The call of a request under <c>/api</c>.</summary>
     public static ApiCall Of(HttpContext context) => context.Features.GetRequiredFeature<ApiCall>();
 
     /// <summary>Called by ASP.NET Core to bind a handler's parameter.</summary>
     public static ValueTask<ApiCall?> BindAsync(HttpContext context) => new(Of(context));
+
+    internal T Resolve<T>()
+        where T : notnull => Http.RequestServices.GetRequiredService<T>();
 
     internal void RequireCluster(AclOperation operation) => Require(operation, Resource.Cluster);
 

@@ -13,6 +13,8 @@ internal static class ApiDocument
         ["search"] = "Only names that contain this text, in any case.",
         ["after"] = "The previous page's `next`.",
         ["limit"] = "The most items to return. Default: 100.",
+        ["sort"] = "`name` (default), `partitions`, `bytes`, `records_in`, `bytes_in`, `bytes_out` or `consumers`.",
+        ["usage"] = "Adds each topic's size, rates and number of consumers.",
         ["from"] = "`earliest`, `latest`, an offset, or -N for the last N offsets of each partition.",
         ["time"] = "Start at the first record at or after this time: Unix milliseconds or ISO 8601.",
         ["cursor"] = "The previous response's `cursor`. Replaces partition, from and time.",

@@ -6,6 +6,7 @@ using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Queues;
 using Broker.HttpApi.Records;
+using Broker.HttpApi.SignIn;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -23,6 +24,7 @@ namespace Broker.HttpApi;
     RespectRequiredConstructorParameters = true,
     MaxDepth = JsonBody.MaxDepth)]
 [JsonSerializable(typeof(bool?))]
+[JsonSerializable(typeof(long?))]
 [JsonSerializable(typeof(Problem))]
 [JsonSerializable(typeof(SessionInfo))]
 [JsonSerializable(typeof(ClusterInfo))]
@@ -35,6 +37,8 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(NewRecords))]
 [JsonSerializable(typeof(ProduceResult))]
 [JsonSerializable(typeof(RecordPage))]
+[JsonSerializable(typeof(PurgeRequest))]
+[JsonSerializable(typeof(PurgeResult))]
 [JsonSerializable(typeof(ConfigList))]
 [JsonSerializable(typeof(ConfigChange))]
 [JsonSerializable(typeof(GroupPage))]
@@ -48,6 +52,7 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(NewPassword))]
 [JsonSerializable(typeof(Page<Acl>))]
 [JsonSerializable(typeof(AclList))]
+[JsonSerializable(typeof(Page<EntityQuotas>))]
 [JsonSerializable(typeof(NewQueue))]
 [JsonSerializable(typeof(CreatedQueue))]
 [JsonSerializable(typeof(QueueInfo))]
@@ -56,6 +61,11 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(AcknowledgeRequest))]
 [JsonSerializable(typeof(RedriveRequest))]
 [JsonSerializable(typeof(RedriveResult))]
+[JsonSerializable(typeof(SignInMethods))]
+[JsonSerializable(typeof(SignInRequest))]
+[JsonSerializable(typeof(SignInStart))]
+[JsonSerializable(typeof(SignInGrant))]
+[JsonSerializable(typeof(SignInTokens))]
 internal sealed partial class ApiJson : JsonSerializerContext
 {
     /// <summary>With the server's options, which do not escape quotes and non-ASCII letters.</summary>

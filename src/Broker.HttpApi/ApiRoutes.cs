@@ -3,10 +3,12 @@ using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Queues;
 using Broker.HttpApi.RaftState;
 using Broker.HttpApi.Records;
+using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Statistics;
 using Broker.HttpApi.WebConsole;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Broker.HttpApi;
 
@@ -27,17 +29,21 @@ internal static class ApiRoutes
     {
         root.MapOpenApi(Prefix + "/openapi.json");
         ConsoleFiles.Map(root);
+        root.ServiceProvider.GetRequiredService<SignInEndpoints>().Map(root);
         ClusterEndpoints.Map(api);
         StatisticsEndpoints.Map(api);
+        ActivityEndpoints.Map(api);
         RaftEndpoints.Map(api);
         TopicEndpoints.Map(api);
         ProduceEndpoint.Map(api);
         ReadEndpoints.Map(api);
+        PurgeEndpoint.Map(api);
         ConfigEndpoints.Map(api);
         GroupEndpoints.Map(api);
         QueueEndpoints.Map(api);
         ReassignmentEndpoints.Map(api);
         UserEndpoints.Map(api);
         AclEndpoints.Map(api);
+        QuotaEndpoints.Map(api);
     }
 }

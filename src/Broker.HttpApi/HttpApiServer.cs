@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json.Serialization;
 using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.SignIn;
+using Broker.HttpApi.Statistics;
 using Broker.Server;
 using Broker.Server.Http;
 using Microsoft.AspNetCore.Builder;
@@ -33,6 +35,10 @@ public static partial class HttpApiServer
     private static void AddServices(IServiceCollection services, HttpApiHost host)
     {
         services.AddSingleton(_ => new ApiPipeline(host));
+        services.AddSingleton(_ => new SignInEndpoints(host));
+        services.AddSingleton(_ => new ClusterActivity());
+        services.AddSingleton(all => new LagSampler(host, all.GetRequiredService<ClusterActivity>()));
+        services.AddHostedService(all => all.GetRequiredService<LagSampler>());
         services.AddOpenApi(ApiDocument.Configure);
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
         services.Configure<KestrelServerOptions>(kestrel =>

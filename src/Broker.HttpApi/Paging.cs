@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Broker.HttpApi.Pipeline;
 
 namespace Broker.HttpApi;
@@ -9,18 +11,23 @@ internal static class Paging
     private const int MaxLimit = 1000;
 
     /// <param name="keyOf">Unique, and ordered by ordinal comparison.</param>
-    public static Page<T> Of<T>(IEnumerable<T> items, Func<T, string> keyOf, string? after, int? limit)
+    public static Page<T> Of<T>(
+        IEnumerable<T> items, Func<T, string> keyOf, string? after, int? limit, bool descending = false)
     {
-        int size = Inputs.InRange("limit", limit ?? DefaultLimit, 1, MaxLimit);
+        int size = SizeOf(limit);
+        Comparer<string> order = Comparer<string>.Create(
+            (left, right) => descending ? string.CompareOrdinal(right, left) : string.CompareOrdinal(left, right));
         (string Key, T Item)[] all = [.. items.Select(item => (keyOf(item), item))];
         (string Key, T Item)[] rest =
         [
-            .. all.Where(each => after is null || string.CompareOrdinal(each.Key, after) > 0)
-                .OrderBy(each => each.Key, StringComparer.Ordinal).Take(size + 1),
+            .. all.Where(each => after is null || order.Compare(each.Key, after) > 0)
+                .OrderBy(each => each.Key, order).Take(size + 1),
         ];
         string? next = rest.Length > size ? rest[size - 1].Key : null;
         return new Page<T>([.. rest.Take(size).Select(each => each.Item)], all.Length, next);
     }
+
+    public static int SizeOf(int? limit) => Inputs.InRange("limit", limit ?? DefaultLimit, 1, MaxLimit);
 
     public static string KeyOf(string topic, int partition) => FormattableString.Invariant($"{topic},{partition:D10}");
 
@@ -32,5 +39,10 @@ internal static class Paging
 /// <param name="Next">The value of <c>after</c> for the next page; null on the last.</param>
 internal sealed record Page<T>(IReadOnlyList<T> Items, int Total, string? Next)
 {
-    public Page<TResult> Select<TResult>(Func<T, TResult> map) => new([.. Items.Select(map)], Total, Next);
+    [Description("If the list combines the brokers' reports: the brokers that did not respond.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int[]? Unavailable { get; init; }
+
+    public Page<TResult> Select<TResult>(Func<T, TResult> map) =>
+        new([.. Items.Select(map)], Total, Next) { Unavailable = Unavailable };
 }

@@ -323,7 +323,8 @@ public sealed class BrokerNode
         parts.Listeners.Serve(handlers, Security, work, _shutdown.Options.RequestTimeout);
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
-        Access = new NodeAccess(services, parts.Peers.Mesh, tunnels);
+        Access = new NodeAccess(
+            services, parts.Peers.Mesh, tunnels, parts.Metrics.ServeActivity(parts, control, replicas));
     }
 
     // First the leaderships that clients wait for; when they have found the new leaders, all others; then the metadata

@@ -25,6 +25,8 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["receive"] = "{'topic':'walk'}",
         ["acknowledge"] = "{'receipts':['x']}",
         ["redrive"] = "{}",
+        ["purge"] = "{}",
+        ["alterQuotas"] = "{'user':'u','limits':{'producer_byte_rate':1}}",
     };
 
     private static readonly string[] ToEachLeader =
@@ -72,7 +74,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
 
             // "walk" is a consumer group, so there is no such queue.
             using HttpResponseMessage response = await viewer.OpenAsync(line);
-            Assert.Equal((line, line.Contains("queues/") ? 404 : 200), (line, (int)response.StatusCode));
+            Assert.Equal((line, line == "GET /api/v1/queues/walk" ? 404 : 200), (line, (int)response.StatusCode));
         }
 
         Assert.Equal(3, (await viewer.ReadAllAsync("walk")).Count);
@@ -93,6 +95,25 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
             Reply reply = await nobody.SendAsync(line.Replace("walk", "secret"), body);
             Assert.True(reply.Status == 403 || !(line.Contains("walk") || reply.Text.Contains("secret")), line);
         }
+    }
+
+    [Fact]
+    public async Task A_user_of_one_prefix_sees_only_its_own_usage_and_consumers()
+    {
+        await cluster.Admin.CreateAsync("team.orders");
+        await cluster.Admin.CreateAsync("payroll");
+        foreach (string group in (string[])["team.app", "auditors"])
+            await cluster.Sdk.Groups.ResetAsync(group, [new(new("team.orders", 0), null, new(0))], Token);
+        ApiClient user = await UserAsync("member", "Read Topic team.orders", "Read Group team.app");
+        await cluster.Admin.UntilAsync("GET topics/team.orders/consumers", reply => (int)reply.Json["total"]! == 2);
+
+        JsonNode topic = Assert.Single((await user.OkAsync("GET topics?sort=consumers"))["items"]!.AsArray())!;
+        Assert.Equal(("team.orders", 1), ($"{topic["name"]}", (int)topic["usage"]!["consumers"]!));
+        Assert.Equal(["team.app"], Column((await user.OkAsync("GET topics/team.orders/consumers"))["items"], "group"));
+        foreach (string route in (string[])["groups/auditors/history", "brokers/1/connections", "quotas"])
+            (await user.SendAsync($"GET {route}")).Problem(403);
+        (await user.SendAsync(
+            "POST queues/team.app/redrive", "{'deadLetterTopic':'payroll','partition':0,'offset':0}")).Problem(403);
     }
 
     [Fact]

@@ -47,6 +47,20 @@ internal sealed class Redrive(
         }
     }
 
+    /// <summary>Copies one record and keeps the position of full runs. False if a run would skip it.</summary>
+    public async Task<bool> CopyOneAsync(ConsumedRecord<byte[], byte[]> record, CancellationToken token)
+    {
+        if (DeadLetter.From(record.Headers) is not { } origin || origin.Group != group || IsOriginOnly(record))
+            return false;
+
+        await AddAsync(record, origin, token).ConfigureAwait(false);
+        var producer = client.CreateProducer<byte[], byte[]>(new());
+        await using var closesProducer = producer.ConfigureAwait(false);
+        if (!settings.DryRun)
+            await producer.SendAsync(_batch[0], CancellationToken.None).ConfigureAwait(false);
+        return true;
+    }
+
     private RequestException Stopped(ErrorCode code, string cause, Exception inner) => new(
         code,
         $"the redrive of group '{group}' stopped after {_redriven} records",

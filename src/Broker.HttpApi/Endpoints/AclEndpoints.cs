@@ -25,10 +25,11 @@ internal static class AclEndpoints
 
     internal static async Task<Page<Acl>> ListAsync(
         ApiCall call, string? principal, string? operation, string? resourceType, string? resourceName,
-        string? patternType, string? host, string? permission, string? after, int? limit)
+        string? patternType, string? host, string? permission, string? search, string? after, int? limit)
     {
         AclFilter filter = FilterOf(principal, operation, resourceType, resourceName, patternType, host, permission);
-        IReadOnlyList<AclBinding> acls = await call.Client.Acls.ListAsync(filter, call.Token);
+        IEnumerable<AclBinding> acls = (await call.Client.Acls.ListAsync(filter, call.Token))
+            .Where(acl => Paging.Matches(acl.Principal, search) || Paging.Matches(acl.ResourceName, search));
         return Paging.Of(acls, acl => acl.ToString(), after, limit).Select(Acl.Of);
     }
 

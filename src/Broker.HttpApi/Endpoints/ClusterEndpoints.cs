@@ -1,6 +1,8 @@
 using Broker.Client.Health;
+using Broker.HttpApi.Errors;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Builder;
@@ -25,6 +27,11 @@ internal static class ClusterEndpoints
     public static int? IdOf(BrokerId broker) => broker == BrokerId.None ? null : broker.Value;
 
     public static int[] IdsOf(IEnumerable<BrokerId> brokers) => [.. brokers.Select(broker => broker.Value)];
+
+    public static BrokerId RequireBroker(ApiCall call, int id) =>
+        call.Services.Cluster.Image.Brokers.ContainsKey(new BrokerId(id))
+            ? new BrokerId(id)
+            : throw KafkaErrors.Of(ErrorCode.ResourceNotFound, $"Broker {id} is not registered.");
 
     internal static SessionInfo DescribeSession(ApiCall call)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Broker.Client;
 using Broker.HttpApi.Pipeline;
 using Broker.Model;
@@ -30,11 +31,14 @@ internal static class TopicEndpoints
     }
 
     internal static async Task<Page<TopicInfo>> ListAsync(
-        ApiCall call, string? search, [FromQuery(Name = "internal")] bool? withInternal, string? after, int? limit)
+        ApiCall call, string? search, [FromQuery(Name = "internal")] bool? withInternal, string? after, int? limit,
+        string? sort, bool? descending, bool? usage)
     {
+        TopicListing.Sort by = Inputs.Choice<TopicListing.Sort>("sort", sort) ?? TopicListing.Sort.Name;
         IEnumerable<TopicDescription> topics = (await call.Client.Admin.ListTopicsAsync(call.Token))
             .Where(topic => (withInternal == true || !topic.IsInternal) && Paging.Matches(topic.Name, search));
-        return Paging.Of(topics, topic => topic.Name, after, limit).Select(topic => Describe(call, topic));
+        return (await TopicListing.PageAsync(call, topics, by, descending == true, usage == true, after, limit))
+            .Select(each => Describe(call, each.Topic) with { Usage = each.Usage });
     }
 
     internal static async Task<Created<CreatedTopic>> CreateAsync(ApiCall call)
@@ -111,6 +115,9 @@ internal sealed record TopicInfo(
     int UnderReplicated)
 {
     public required IReadOnlyList<string> Operations { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TopicUsageInfo? Usage { get; init; }
 }
 
 internal sealed record PartitionInfo(

@@ -59,6 +59,7 @@ internal static class JsonErrors
             TypeCode.Boolean => "true or false",
             TypeCode.Int32 => "a 32-bit integer, without quotes or a decimal point",
             TypeCode.Int64 => "a 64-bit integer, without quotes or a decimal point",
+            TypeCode.Double => "a number, without quotes",
             _ => "a string of valid Unicode",
         },
     };

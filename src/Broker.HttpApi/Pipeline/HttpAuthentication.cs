@@ -15,7 +15,8 @@ namespace Broker.HttpApi.Pipeline;
 /// <summary>Finds the principal of a request: by its Authorization header, or else its client certificate.</summary>
 internal static class HttpAuthentication
 {
-    private const string Listener = "http";
+    public const string Listener = "http";
+
     private const string Basic = "Basic";
     private const string Bearer = "Bearer";
 

@@ -134,6 +134,8 @@ internal static class QueueEndpoints
         if (string.IsNullOrWhiteSpace(group))
             throw Inputs.Invalid("a queue", group, "a name that is not blank");
         RedriveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.RedriveRequest);
+        if (request is not { Partition: null, Offset: null })
+            return await SingleRedrive.RunAsync(call, group, request);
         if (!request.DryRun)
             call.Require(AclOperation.Write, Resource.TransactionalId($"{group}.redrive"));
         var options = new RedriveOptions
@@ -174,7 +176,9 @@ internal sealed record AcknowledgeRequest(
     [property: Description("accept, release, reject or renew.")] string Outcome = "accept");
 
 internal sealed record RedriveRequest(
-    long? Limit = null, string? TargetTopic = null, bool DryRun = false, string? DeadLetterTopic = null);
+    long? Limit = null, string? TargetTopic = null, bool DryRun = false, string? DeadLetterTopic = null,
+    [property: Description("With offset: redrives only this record of the dead-letter topic.")] int? Partition = null,
+    long? Offset = null);
 
 internal sealed record QueueInfo(
     string Id, string State, long? Backlog, string? DeadLetterTopic, IReadOnlyList<string> Operations,

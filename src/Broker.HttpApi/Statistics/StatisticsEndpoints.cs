@@ -39,4 +39,7 @@ internal sealed record ClusterStatistics(long Time, int? MetadataLeader, IReadOn
 internal sealed record BrokerStatistics(int Id, string? Address, string? Rack, bool Reachable, BrokerUsage? Usage);
 
 [JsonSerializable(typeof(ClusterStatistics))]
+[JsonSerializable(typeof(LagHistoryInfo))]
+[JsonSerializable(typeof(Page<ConsumerInfo>))]
+[JsonSerializable(typeof(Page<ConnectionSummary>))]
 internal sealed partial class StatisticsJson : JsonSerializerContext;

@@ -20,6 +20,7 @@ internal static class BrokerOptionsRules
         CheckAdvertised(Settings.PeerAdvertised.Key, options.PeerAdvertised, errors);
         CheckVoter(options, errors);
         ShareSettings.Check(options.Groups.Share, errors);
+        HttpApiSettings.Check(options, errors);
         CheckSharedAddresses(options, errors);
         Below(Settings.Heartbeat, options.Raft.Heartbeat, Settings.ElectionMin, options.Raft.ElectionMin, errors);
         Below(Settings.ElectionMin, options.Raft.ElectionMin, Settings.ElectionMax, options.Raft.ElectionMax, errors);

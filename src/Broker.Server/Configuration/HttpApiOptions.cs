@@ -11,4 +11,7 @@ public sealed record HttpApiOptions
 
     /// <summary>The most requests in progress, including long polls and live tails.</summary>
     public int MaxConcurrentRequests { get; init; } = 256;
+
+    /// <summary>Null if the console has no single sign-on.</summary>
+    internal OidcOptions? Oidc { get; init; }
 }

@@ -1,3 +1,5 @@
+using Broker.Server.Configuration.Authentication;
+
 namespace Broker.Server.Configuration;
 
 /// <summary>The settings of the HTTP API.</summary>
@@ -20,18 +22,63 @@ internal static class HttpApiSettings
         "http.api.max.concurrent.requests", Defaults.MaxConcurrentRequests, 1, 1024,
         "The most HTTP API requests in progress, including long polls and live tails.");
 
+    private static readonly Setting<string> OidcClientId = SettingKind.Text(
+        "http.oidc.client.id", "", "a client id, or empty",
+        "Enables [single sign-on](console.md#single-sign-on) at `sasl.oauthbearer.expected.issuer`.");
+
+    private static readonly Setting<string> OidcClientSecret = SettingKind.Text(
+        "http.oidc.client.secret", "", "a secret, or empty", "The secret of that client, if it has one.");
+
+    private static readonly Setting<string> OidcScope = new(
+        "http.oidc.scope", "openid", "scopes separated by spaces or commas", "The scopes that the console requests.",
+        text => text.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries) is { Length: > 0 } scopes
+            ? string.Join(' ', scopes)
+            : null);
+
+    private static readonly Setting<string> OidcAudience = SettingKind.Text(
+        "http.oidc.audience", "", "an audience, or empty", "The `audience` parameter, for providers that need one.");
+
     public static IReadOnlyList<SettingDefinition> All { get; } =
-        [Enable, AllowedHosts, MaxRequestBytes, MaxConcurrentRequests];
+    [
+        Enable, AllowedHosts, MaxRequestBytes, MaxConcurrentRequests,
+        OidcClientId, OidcClientSecret, OidcScope, OidcAudience,
+    ];
 
     public static HttpApiOptions Read(SettingValues values) => new()
     {
         AllowedHosts = values.Get(AllowedHosts) ?? "",
         MaxRequestBytes = values.Get(MaxRequestBytes),
         MaxConcurrentRequests = values.Get(MaxConcurrentRequests),
+        Oidc = Text(values, OidcClientId) is not { } clientId ? null : new OidcOptions
+        {
+            ClientId = clientId,
+            ClientSecret = Text(values, OidcClientSecret),
+            Scope = values.Get(OidcScope)!,
+            Audience = Text(values, OidcAudience),
+        },
     };
+
+    /// <summary>Single sign-on yields tokens, so the API must accept them.</summary>
+    public static void Check(BrokerOptions options, List<string> errors)
+    {
+        SecurityOptions security = options.Security;
+        if (options.HttpApi.Oidc is null)
+            return;
+
+        if (!SecuritySettings.IsWebUrl(security.Tokens?.Issuer))
+            errors.Add($"{OidcClientId.Key}: set {SecuritySettings.Issuer.Key} to the identity provider's URL.");
+        if (security.RequiresAuthentication
+            && !security.Listeners.Values.Any(listener => listener.Mechanisms.Contains("OAUTHBEARER")))
+        {
+            errors.Add($"{OidcClientId.Key}: no listener accepts tokens; add OAUTHBEARER to sasl.enabled.mechanisms.");
+        }
+    }
 
     public static string[] Split(string hosts) =>
         hosts.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    private static string? Text(SettingValues values, Setting<string> setting) =>
+        values.Get(setting) is { Length: > 0 } text ? text : null;
 
     private static bool IsHost(string host) => host == "*" || Uri.CheckHostName(host) != UriHostNameType.Unknown;
 }

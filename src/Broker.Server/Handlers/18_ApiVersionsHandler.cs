@@ -4,6 +4,7 @@ using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Handlers.Transactions;
+using Broker.Server.Monitoring;
 using Broker.Server.Network.Frames;
 
 namespace Broker.Server.Handlers;
@@ -103,5 +104,7 @@ internal sealed class ApiVersionsHandler : ApiHandler
         var request = new ApiVersionsRequest();
         request.Read(ref reader, context.Version);
         context.Session.IsOfSdk |= request.ClientSoftwareName == ClientSoftware.Sdk;
+        if (request.ClientSoftwareName is { Length: > 0 } name)
+            context.Session.Software = ConnectionSummary.Shorten($"{name} {request.ClientSoftwareVersion}");
     }
 }

@@ -20,14 +20,35 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
         () => BrokerMeter.Largest(Read(), maxSeries, (Group: BrokerMeter.Other, Topic: BrokerMeter.Other))
             .Select(lag => meter.Measure(lag.Value, new("group", lag.Key.Group), new("topic", lag.Key.Topic))));
 
+    /// <summary>Unlike a collection, waits for the leaders. A lag is null if one of them does not respond.</summary>
+    public async Task<Dictionary<(string Group, string Topic), long?>> MeasureAsync()
+    {
+        Dictionary<(string Group, string Topic), long?> lags = [];
+        foreach (IGrouping<BrokerId, Commit> led in Commits().GroupBy(LeaderOf))
+        {
+            (Commit Commit, OffsetRanges.Bounds? Local)[] commits = [.. led.Select(each => (each, LocalBounds(each)))];
+            Dictionary<PartitionId, OffsetRanges.Bounds> fetched = led.Key == BrokerId.None || led.Key == cluster.Self
+                ? []
+                : await ranges.FetchAsync(
+                    led.Key, commits.Where(each => each.Local is null).Select(each => each.Commit.Id).Distinct());
+            foreach ((Commit commit, OffsetRanges.Bounds? local) in commits)
+            {
+                (string, string) key = (commit.Group, commit.Topic.Name);
+                lags[key] = lags.GetValueOrDefault(key, 0)
+                    + (local ?? fetched.GetValueOrDefault(commit.Id))?.LagOf(commit.Offset);
+            }
+        }
+
+        return lags;
+    }
+
     private IEnumerable<((string Group, string Topic), long)> Read()
     {
         Dictionary<(string, string), long> lags = [];
         List<Commit> remote = [];
         foreach (Commit commit in Commits())
         {
-            bool isInSync = commit.Topic.Partitions[commit.Index].InSync.Contains(cluster.Self);
-            if ((isInSync || LeaderOf(commit) == cluster.Self) && ranges.Local(commit.Id) is { } bounds)
+            if (LocalBounds(commit) is { } bounds)
             {
                 Add(commit, bounds.LagOf(commit.Offset));
                 continue;
@@ -56,6 +77,11 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
         let topic = cluster.Image.FindTopic(commit.Partition.Topic)
         where topic is not null && (uint)commit.Partition.Partition < topic.Partitions.Count && commit.Offset >= 0
         select new Commit(commit.Group, topic, commit.Partition.Partition, commit.Offset);
+
+    private OffsetRanges.Bounds? LocalBounds(Commit commit) =>
+        commit.Topic.Partitions[commit.Index].InSync.Contains(cluster.Self) || LeaderOf(commit) == cluster.Self
+            ? ranges.Local(commit.Id)
+            : null;
 
     private BrokerId LeaderOf(Commit commit) => cluster.LeaderOf(commit.Topic, commit.Index).Leader;
 

@@ -32,7 +32,7 @@ internal sealed class TopicTraffic(int limit, Func<string, bool> exists)
             meter.Counters(name, unit, description, () => meter.By("topic", Read(select)));
     }
 
-    internal List<(string Topic, long Value)> Read(Func<Totals, long> select)
+    internal List<(string Topic, T Value)> Read<T>(Func<Totals, T> select)
     {
         lock (_gate)
         {

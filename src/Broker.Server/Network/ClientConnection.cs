@@ -1,5 +1,6 @@
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Monitoring;
 using Broker.Server.Network.Frames;
 using Broker.Server.Network.Secure;
 using Broker.Server.Security;
@@ -31,6 +32,8 @@ public sealed class ClientConnection : IDisposable
     private readonly ILogger _logger;
     private readonly List<ResponseFrame> _sending = [];
     private readonly ListenerSecurity? _security;
+    private readonly long _id;
+    private readonly long _opened;
     private string? _cutOff;
 
     internal ClientConnection(IClientTransport transport, string listener, ClientResources resources)
@@ -38,6 +41,7 @@ public sealed class ClientConnection : IDisposable
         BrokerOptions options = resources.Options;
         ConnectionLimits limits = options.Connections;
         _time = resources.Time;
+        (_id, _opened) = (resources.NextConnectionId(), _time.GetTimestamp());
         _security = resources.Security.GetValueOrDefault(listener);
         if (_security?.Tls is not null)
             transport = new TlsTransport(transport, _security);
@@ -82,6 +86,17 @@ public sealed class ClientConnection : IDisposable
         _transport.Dispose();
         _session.Dispose();
     }
+
+    internal ConnectionSummary Describe() => new(
+        _id,
+        _session.Client.Listener,
+        _session.Client.Address,
+        _session.Sasl is { HasAuthenticated: false } ? null : _session.Client.Principal.ToString(),
+        ConnectionSummary.Shorten(_session.ClientId),
+        _session.Software,
+        (long)_time.GetElapsedTime(_opened).TotalMilliseconds,
+        (long)_clock.Idle.TotalMilliseconds,
+        _session.InFlight);
 
     private async Task ServeAsync()
     {

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Broker.Server.Configuration;
+using Broker.Server.Monitoring;
 using Broker.Server.Network.Frames;
 using Broker.Server.Security;
 using Broker.Server.Timing;
@@ -9,6 +11,8 @@ namespace Broker.Server.Network;
 /// <summary>What all client connections of a broker share.</summary>
 public sealed class ClientResources
 {
+    private long _lastConnectionId;
+
     public ClientResources(
         BrokerOptions options,
         IRequestDispatcher dispatcher,
@@ -41,8 +45,20 @@ public sealed class ClientResources
 
     internal ConnectionCounts Counts { get; } = new();
 
+    internal ConcurrentQueue<KafkaListener> Listeners { get; } = [];
+
     /// <summary>
     /// A connection that runs as soon as its RunAsync is called; a simulator brings its own transport.
     /// </summary>
     public ClientConnection Connect(IClientTransport transport, string listener) => new(transport, listener, this);
+
+    internal long NextConnectionId() => Interlocked.Increment(ref _lastConnectionId);
+
+    internal ConnectionReport Describe(ConnectionQuery query)
+    {
+        List<ConnectionSummary> open = [];
+        foreach (KafkaListener listener in Listeners)
+            listener.ForEachConnection(connection => open.Add(connection.Describe()));
+        return ConnectionReport.Of(open, query);
+    }
 }

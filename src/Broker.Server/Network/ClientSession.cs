@@ -49,6 +49,12 @@ public sealed class ClientSession : IDisposable
     /// <summary>Whether the client identified itself as the .NET SDK.</summary>
     public bool IsOfSdk { get; set; }
 
+    /// <summary>The name and version of the client library, if it sent them.</summary>
+    internal string? Software { get; set; }
+
+    /// <summary>That of the latest request.</summary>
+    internal string? ClientId { get; set; }
+
     internal ConnectionMute Mute { get; } = new();
 
     /// <summary>Null on a listener without SASL.</summary>

@@ -19,6 +19,8 @@ internal sealed class ConnectionClock(
     private bool _isStopped;
     private bool _hasReceived;
 
+    public TimeSpan Idle => time.GetElapsedTime(Volatile.Read(ref _received));
+
     public void Start() => deadlines.Add(this, deadlines.After(NextLook));
 
     public void Stop()

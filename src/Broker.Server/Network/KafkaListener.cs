@@ -28,6 +28,7 @@ public sealed class KafkaListener : IDisposable
         _listener = listener;
         _resources = resources;
         _logger = resources.Logger;
+        resources.Listeners.Enqueue(this);
     }
 
     public HostAndPort BoundAddress => _listener.BoundAddress;
@@ -132,7 +133,7 @@ public sealed class KafkaListener : IDisposable
         ForEachConnection(connection => connection.CutOff("the broker is shutting down"));
     }
 
-    private void ForEachConnection(Action<ClientConnection> act)
+    internal void ForEachConnection(Action<ClientConnection> act)
     {
         ClientConnection[] connections;
         lock (_gate)

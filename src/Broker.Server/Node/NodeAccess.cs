@@ -1,7 +1,9 @@
 using Broker.Replication;
+using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 
 namespace Broker.Server.Node;
 
 /// <summary>What the HTTP adapter uses of a broker that serves clients.</summary>
-internal sealed record NodeAccess(NodeServices Services, PeerMesh Mesh, ClientTunnels Tunnels);
+internal sealed record NodeAccess(
+    NodeServices Services, PeerMesh Mesh, ClientTunnels Tunnels, ActivityReports Activity);

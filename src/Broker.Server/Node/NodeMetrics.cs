@@ -16,6 +16,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
 {
     private readonly BrokerMeter _meter = new(environment.NewMeter("Broker.Node"), options.Id);
     private readonly TrafficHistory _history = new(environment.Time);
+    private ConsumerLag? _lag;
+    private TopicTraffic? _traffic;
 
     public BrokerMeter Meter => _meter;
 
@@ -65,7 +67,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
         new QueueMetrics(replicas.Queues.Replicas, replicas.Queues.Traffic, _meter, options.Metrics.MaxSeries)
             .Register();
         new PartitionMetrics(control.View, replicas.Partitions, options.Metrics.MaxSeries).Register(_meter);
-        new ConsumerLag(control.View, replicas.Groups, ranges, options.Metrics.MaxSeries).Register(_meter);
+        _lag = new ConsumerLag(control.View, replicas.Groups, ranges, options.Metrics.MaxSeries);
+        _lag.Register(_meter);
         _meter.Counter("broker.group.rebalances", "Group rebalances started.", () => replicas.Groups.Events.Rebalances);
         _meter.Counter(
             "broker.group.members.expired", "Group members removed after a timeout.",
@@ -80,7 +83,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
 
     public void ObserveClients(NodeParts parts, NodeServices services, ApiDispatcher dispatcher)
     {
-        var traffic = new TopicTraffic(
+        TopicTraffic traffic = _traffic = new TopicTraffic(
             options.Metrics.MaxSeries, topic => services.Cluster.Image.FindTopic(topic) is not null);
         traffic.Register(_meter);
         services.FetchService.Fetched += traffic.Fetched;
@@ -120,6 +123,17 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
                 parts.Storage.Resources.Reserve.RoomForRecords,
                 _history.Read());
         }
+    }
+
+    /// <summary>Call it once replicas and clients are observed, and clients are served.</summary>
+    public ActivityReports ServeActivity(NodeParts parts, NodeControl control, NodeReplicas replicas)
+    {
+        var topics = new TopicActivity(
+            control.View, replicas.Partitions, new TopicRates(_traffic!, environment.Time), _lag!, replicas.Groups,
+            replicas.Queues.Replicas);
+        var reports = new ActivityReports(parts.Peers.Mesh, topics, parts.Listeners.Clients!.Describe);
+        reports.Serve();
+        return reports;
     }
 
     public void Dispose() => _meter.Dispose();

@@ -75,7 +75,9 @@ public sealed class ApiDispatcher : IRequestDispatcher
         int size = frame.Length;
         try
         {
-            var context = new RequestContext(session, frame, ReadHeader(frame), _buffers)
+            RequestHeader header = ReadHeader(frame);
+            session.ClientId = header.ClientId;
+            var context = new RequestContext(session, frame, header, _buffers)
             {
                 Quotas = Quotas is { IsActive: true } && IsCharged(session) ? Quotas : null,
             };

@@ -1,0 +1,72 @@
+using System.ComponentModel;
+using Broker.Client;
+using Broker.HttpApi.Statistics;
+using Broker.Server.Monitoring;
+
+namespace Broker.HttpApi.Endpoints;
+
+/// <summary>Sorts and pages topics, and adds their usage.</summary>
+internal static class TopicListing
+{
+    internal enum Sort
+    {
+        Name,
+        Partitions,
+        Bytes,
+        RecordsIn,
+        BytesIn,
+        BytesOut,
+        Consumers,
+    }
+
+    public static async Task<Page<(TopicDescription Topic, TopicUsageInfo? Usage)>> PageAsync(
+        ApiCall call, IEnumerable<TopicDescription> topics, Sort sort, bool descending, bool withUsage, string? after,
+        int? limit)
+    {
+        if (!withUsage && sort is (Sort.Name or Sort.Partitions))
+            return PageOf(_ => null);
+
+        ClusterActivity activity = call.Resolve<ClusterActivity>();
+        Task<LagSurvey> surveying = activity.LagsAsync(call.Access, call.Token);
+        UsageSurvey usage = await activity.UsageAsync(call.Access, call.Token);
+        LagSurvey lags = await surveying;
+        return PageOf(UsageOf) with { Unavailable = ClusterEndpoints.IdsOf(usage.Unavailable.Union(lags.Unavailable)) };
+
+        Page<(TopicDescription Topic, TopicUsageInfo? Usage)> PageOf(Func<TopicDescription, TopicUsageInfo?> usageOf) =>
+            Paging.Of(
+                topics.Select(topic => (Topic: topic, Usage: usageOf(topic))),
+                each => KeyOf(sort, each.Topic, each.Usage), after, limit, descending);
+
+        TopicUsageInfo UsageOf(TopicDescription topic)
+        {
+            TopicUsage? found = usage.Topics.GetValueOrDefault(topic.Id.Value);
+            return new(
+                found?.Bytes, found?.Rate?.Records, found?.Rate?.BytesIn, found?.Rate?.BytesOut,
+                ActivityEndpoints.ConsumersOf(call, lags, topic.Name).Count());
+        }
+    }
+
+    // An unknown value sorts below 0.
+    private static string KeyOf(Sort sort, TopicDescription topic, TopicUsageInfo? usage)
+    {
+        double? value = sort switch
+        {
+            Sort.Partitions => topic.Partitions.Count,
+            Sort.Bytes => usage?.Bytes,
+            Sort.RecordsIn => usage?.RecordsInPerSecond,
+            Sort.BytesIn => usage?.BytesInPerSecond,
+            Sort.BytesOut => usage?.BytesOutPerSecond,
+            _ => usage?.Consumers,
+        };
+        return sort == Sort.Name
+            ? topic.Name
+            : FormattableString.Invariant($"{(value + 1) ?? 0:0000000000000000000.000},{topic.Name}");
+    }
+}
+
+internal sealed record TopicUsageInfo(
+    [property: Description("The size of all replicas.")] long? Bytes,
+    double? RecordsInPerSecond,
+    double? BytesInPerSecond,
+    double? BytesOutPerSecond,
+    [property: Description("Consumer groups with committed offsets, and share groups.")] int Consumers);

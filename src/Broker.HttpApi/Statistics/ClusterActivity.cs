@@ -1,0 +1,124 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Broker.HttpApi.Errors;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Monitoring;
+using Broker.Server.Node;
+
+namespace Broker.HttpApi.Statistics;
+
+/// <summary>
+/// Combines all brokers' reports of topic usage and lag. Callers share a recent result, so the load on the cluster does
+/// not grow with their number. Results are not filtered: callers authorize. Thread-safe.
+/// </summary>
+internal sealed class ClusterActivity
+{
+    private const int ConcurrentCalls = 8;
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private readonly Recent<UsageSurvey> _usage = new(SurveyUsageAsync);
+    private readonly Recent<LagSurvey> _lags = new(SurveyLagsAsync);
+
+    public Task<UsageSurvey> UsageAsync(NodeAccess node, CancellationToken token) => _usage.Get(node).WaitAsync(token);
+
+    public Task<LagSurvey> LagsAsync(NodeAccess node, CancellationToken token) => _lags.Get(node).WaitAsync(token);
+
+    private static async Task<UsageSurvey> SurveyUsageAsync(NodeAccess node)
+    {
+        Dictionary<Guid, TopicUsage> topics = [];
+        BrokerId[] unavailable = await CollectAsync<TopicUsage>(node, node.Activity.TopicsAsync, usage =>
+            topics[usage.Topic] = topics.TryGetValue(usage.Topic, out TopicUsage? sum) ? Add(sum, usage) : usage);
+        return new UsageSurvey(topics, unavailable);
+
+        static TopicUsage Add(TopicUsage left, TopicUsage right) => new(
+            left.Topic, left.Bytes + right.Bytes,
+            (left.Rate, right.Rate) is ({ } a, { } b)
+                ? new TopicRate(a.Records + b.Records, a.BytesIn + b.BytesIn, a.BytesOut + b.BytesOut)
+                : null);
+    }
+
+    private static async Task<LagSurvey> SurveyLagsAsync(NodeAccess node)
+    {
+        // Each leader reports a part of a backlog. A consumer group has one coordinator, or two during a failover.
+        Dictionary<GroupLag, long?> lags = [];
+        BrokerId[] unavailable = await CollectAsync<GroupLag>(node, node.Activity.LagsAsync, each =>
+        {
+            GroupLag key = each with { Lag = null };
+            lags[key] = each.IsShare ? lags.GetValueOrDefault(key, 0) + each.Lag : each.Lag;
+        });
+
+        IClusterView cluster = node.Services.Cluster;
+        IEnumerable<GroupLag> all =
+            from each in lags
+            let topic = cluster.Image.FindTopic(each.Key.Topic)
+            where topic is not null
+            select each.Key with { Lag = !each.Key.IsShare || AllLeadersReported(topic) ? each.Value : null };
+        return new LagSurvey(all.ToLookup(each => each.Topic), unavailable);
+
+        bool AllLeadersReported(TopicImage topic) => Enumerable.Range(0, topic.Partitions.Count)
+            .Select(index => cluster.LeaderOf(topic, index).Leader)
+            .All(leader => leader != BrokerId.None && !unavailable.Contains(leader));
+    }
+
+    /// <summary>Passes each item of each report to <paramref name="add"/>, one at a time.</summary>
+    /// <returns>The brokers that did not report.</returns>
+    private static async Task<BrokerId[]> CollectAsync<T>(
+        NodeAccess node, Func<BrokerId, CancellationToken, Task<T[]?>> read, Action<T> add)
+    {
+        IClusterView cluster = node.Services.Cluster;
+        ConcurrentBag<BrokerId> unavailable = [];
+        Lock gate = new();
+        ParallelOptions parallel = new() { MaxDegreeOfParallelism = ConcurrentCalls };
+        await Parallel.ForEachAsync(cluster.Image.Brokers.Keys, parallel, async (broker, token) =>
+        {
+            if (!cluster.IsAlive(broker) || await read(broker, token) is not { } items)
+            {
+                unavailable.Add(broker);
+                return;
+            }
+
+            lock (gate)
+                Array.ForEach(items, add);
+        });
+        return [.. unavailable.Order()];
+    }
+
+    private sealed class Recent<T>(Func<NodeAccess, Task<T>> load)
+    {
+        private readonly Lock _gate = new();
+        private Task<T>? _latest;
+        private long _started;
+
+        public Task<T> Get(NodeAccess node)
+        {
+            lock (_gate)
+            {
+                if (_latest is null || (_latest.IsCompleted && Stopwatch.GetElapsedTime(_started) > MaxAge))
+                    (_latest, _started) = (LoadAsync(node), Stopwatch.GetTimestamp());
+                return _latest;
+            }
+        }
+
+        // A survey that never ended would block all later ones.
+        private async Task<T> LoadAsync(NodeAccess node)
+        {
+            try
+            {
+                return await load(node).WaitAsync(Timeout);
+            }
+            catch (TimeoutException)
+            {
+                throw KafkaErrors.Of(ErrorCode.RequestTimedOut, "The brokers did not report their usage in time.");
+            }
+        }
+    }
+}
+
+/// <param name="Topics">By topic id.</param>
+internal sealed record UsageSurvey(IReadOnlyDictionary<Guid, TopicUsage> Topics, BrokerId[] Unavailable);
+
+internal sealed record LagSurvey(ILookup<string, GroupLag> ByTopic, BrokerId[] Unavailable);

@@ -1,0 +1,59 @@
+using Broker.HttpApi.Pipeline;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.HttpApi.Statistics;
+
+/// <summary>
+/// Samples the lag of all groups for as long as the API is served. The history is kept here rather than on the
+/// coordinators, so that it outlasts their failovers, and costs nothing in a cluster without the API.
+/// </summary>
+internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activity) : BackgroundService
+{
+    public const int IntervalMs = 10_000;
+
+    private const long MaxHistoryBytes = 16 << 20;
+    private const int HeapDivisor = 64;
+
+    private readonly ILogger _logger = host.Loggers.CreateLogger(ApiPipeline.LogCategory);
+
+    public LagHistory History { get; } =
+        new(Math.Min(MaxHistoryBytes, host.Node().Options.Resources.HeapBytes / HeapDivisor));
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using PeriodicTimer timer = new(TimeSpan.FromMilliseconds(IntervalMs));
+
+        // The server is disposed without being stopped, and the host would log a cancellation then as a failure.
+        using CancellationTokenRegistration stop = stoppingToken.Register(timer.Dispose);
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            try
+            {
+                await SampleAsync(stoppingToken);
+            }
+            catch (Exception failure)
+            {
+                // An exception would stop the HTTP server, and with it the health checks.
+                if (!stoppingToken.IsCancellationRequested)
+                    LogFailure(failure);
+            }
+        }
+    }
+
+    private async Task SampleAsync(CancellationToken token)
+    {
+        if (host.Node() is not { IsReady: true, Access: { } node })
+            return;
+
+        long time = node.Services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        LagSurvey survey = await activity.LagsAsync(node, token);
+        History.Add(
+            time,
+            survey.ByTopic.SelectMany(lags => lags)
+                .Select(each => new LagSample(each.Group, each.IsShare, each.Topic, each.Lag)));
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Sampling the lag of groups failed")]
+    private partial void LogFailure(Exception failure);
+}
