@@ -1,6 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Broker.HttpApi;
+using Broker.Model;
+using Broker.Server.Http;
+using Broker.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -24,6 +29,9 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
 
     protected string Address { get; set; } = fixture.Address;
 
+    /// <summary>The only other origin that the tab may visit.</summary>
+    protected string? Issuer { get; set; }
+
     protected IPage Page { get; private set; } = null!;
 
     protected ILocator Main => Page.Locator("main");
@@ -45,8 +53,11 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
         Page.PageError += (_, error) => Violations.Enqueue(error);
         Page.Request += (_, request) =>
         {
-            if (!request.Url.StartsWith(Address, StringComparison.Ordinal))
+            if (!request.Url.StartsWith(Address, StringComparison.Ordinal)
+                && !request.Url.StartsWith($"{Issuer}/", StringComparison.Ordinal))
+            {
                 Violations.Enqueue($"Outside request: {request.Url}");
+            }
         };
         await Page.AddInitScriptAsync(
             "addEventListener('securitypolicyviolation', e => { throw new Error('CSP: ' + e.violatedDirective); })");
@@ -71,6 +82,22 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
             Assert.True(attempt < 600, "Timed out waiting for a condition.");
             await Task.Delay(100, Token);
         }
+    }
+
+    /// <summary>Uses the console of another cluster than the development cluster.</summary>
+    protected async Task<HttpServer> ServeAsync(TestCluster cluster)
+    {
+        HttpServer server = await HttpApiServer.StartAsync(
+            new(new HostAndPort("127.0.0.1", 0), () => cluster[1].Node, NullLoggerFactory.Instance), Token);
+        Address = $"http://{server.BoundAddress}/";
+        return server;
+    }
+
+    protected async Task SignInAsync(string user, string password)
+    {
+        await Field("User name").FillAsync(user);
+        await Field("Password").FillAsync(password);
+        await Field("Password").PressAsync("Enter");
     }
 
     protected Task OpenAsync(string route) => Page.GotoAsync($"{Address}#{route}");

@@ -50,6 +50,59 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
     }
 
     [Fact]
+    public async Task Lag_from_before_the_page_opened_is_charted_and_outlasts_the_coordinator()
+    {
+        await CreateTopicAsync("views");
+        await ProduceAsync("views", Enumerable.Range(0, 70).Select(value => new { value }));
+        await using var client = BrokerClient.Create(Fixture.ClientOptions);
+        await client.Groups.ResetAsync("counter", [new(new("views", 0), null, new(0))], Token);
+        await UntilSampledAsync(70);
+        await PostAsync($"dev/brokers/{(await SendAsync(HttpMethod.Get, "groups/counter"))["coordinator"]}/kill");
+        await client.Groups.ResetAsync("counter", [new(new("views", 0), null, new(69))], Token);
+        await UntilSampledAsync(1);
+
+        await OpenAsync("/groups/counter");
+        await Expect(Figure("Total lag")).ToHaveTextAsync("1");
+        await Expect(Field("Lag over time").Locator(".y-axis span")).ToHaveTextAsync(["80", "40", "0"]);
+        await ScreenshotAsync("lag-history");
+
+        Task UntilSampledAsync(long lag) => UntilAsync(async () =>
+            (await SendAsync(HttpMethod.Get, "groups/counter/history"))["points"]!.AsArray()
+                .Any(point => (long?)point!["lag"] == lag));
+    }
+
+    [Fact]
+    public async Task One_dead_letter_is_redriven_and_the_jobs_and_dead_letters_are_purged()
+    {
+        await PostAsync("queues", new { name = "renders", partitions = 1 });
+        await ProduceAsync("renders", new { value = "first" }, new { value = "second" });
+        var received = await PostAsync("queues/renders/receive", new { limit = 2, waitMs = 30_000 });
+        IEnumerable<string> receipts = received["records"]!.AsArray().Select(each => $"{each!["receipt"]}");
+        await PostAsync("queues/renders/acknowledge", new { receipts, outcome = "reject" });
+        await UntilAsync(async () =>
+            (await SendAsync(HttpMethod.Get, "topics/renders.dlq/records"))["records"]!.AsArray().Count == 2);
+
+        await OpenAsync("/queues/renders/dead-letters");
+        await Records.GetByText("second").ClickAsync();
+        await ScreenshotAsync("dead-letter");
+        await Button("Redrive this record").ClickAsync();
+        await ScreenshotAsync("redrive-one");
+        await Button("Redrive").ClickAsync();
+        await Expect(Figure("Backlog")).ToHaveTextAsync("1");
+
+        foreach ((string button, string topic) in ((string, string)[])
+            [("Purge jobs", "renders"), ("Purge records", "renders.dlq")])
+        {
+            await Button(button).ClickAsync();
+            await Field("Type its name to confirm").FillAsync(topic);
+            await Button("Purge").ClickAsync();
+        }
+
+        await Expect(Figure("Backlog")).ToHaveTextAsync("0");
+        await Expect(Main).ToContainTextAsync("No records");
+    }
+
+    [Fact]
     public async Task A_queue_is_created_and_its_jobs_are_deleted_only_by_force()
     {
         await OpenAsync("/queues");

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Xunit;
 
 namespace Broker.Browser.Tests;
@@ -78,5 +79,58 @@ public sealed class MessageTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Records.Last.ClickAsync();
         var download = await Page.RunAndWaitForDownloadAsync(() => Button("Download").ClickAsync());
         Assert.Equal(900_000, new FileInfo(await download.PathAsync()).Length);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task Records_are_exported_in_a_form_that_can_be_produced_and_are_purged()
+    {
+        await CreateTopicAsync("archive");
+        await CreateTopicAsync("restored");
+        object[] headers = [new { key = "h", value = "/w==", encoding = "base64" }, new { key = "none" }];
+        await ProduceAsync("archive", Enumerable.Range(0, 1200).Select(value => new { value }));
+        await ProduceAsync(
+            "archive", new { key = "k", value = (string?)null },
+            new { value = "/wA=", valueEncoding = "base64", headers });
+        await OpenAsync("/topics/archive");
+        await Button("Export").ClickAsync();
+        await ScreenshotAsync("export");
+        JsonObject[] all = await DownloadAsync("Save file", "archive.jsonl");
+        Array.ForEach(all, record => record.Remove("offset"));
+        await ProduceAsync("restored", all);
+        Assert.Equal(await ReadAsync("archive"), await ReadAsync("restored"));
+
+        await Field("Filter").FillAsync("119");
+        await Button("Search").ClickAsync();
+        await Button("Export").ClickAsync();
+        await Field("Maximum records").FillAsync("2");
+        JsonObject[] matches = await DownloadAsync("Save file", "archive-partial.jsonl");
+        Assert.Equal(["119", "1119"], matches.Select(each => $"{each["value"]}"));
+
+        await Records.GetByText("1197").ClickAsync();
+        Assert.Equal(1197, (int)Assert.Single(await DownloadAsync("Export record", "archive-0-1197.json"))["offset"]!);
+        await Button("Purge up to here").ClickAsync();
+        await Expect(Button("Purge")).ToBeDisabledAsync();
+        await Field("Type its name to confirm").FillAsync("archive");
+        await ScreenshotAsync("purge");
+        await Button("Purge").ClickAsync();
+        await Expect(Records).ToHaveTextAsync(["1199", "1198"]);
+
+        await Button("Purge records").ClickAsync();
+        await Field("Type its name to confirm").FillAsync("archive");
+        await Button("Purge").ClickAsync();
+        await Expect(Page.GetByText("Purged 4 offsets")).ToBeVisibleAsync();
+        Assert.Equal("[]", await ReadAsync("archive"));
+    }
+
+    private async Task<string> ReadAsync(string topic) =>
+        (await SendAsync(HttpMethod.Get, $"topics/{topic}/records?limit=2000"))["records"]!.ToJsonString();
+
+    private async Task<JsonObject[]> DownloadAsync(string button, string fileName)
+    {
+        var download = await Page.RunAndWaitForDownloadAsync(() => Button(button).ClickAsync());
+        Assert.Equal(fileName, download.SuggestedFilename);
+        string[] lines = await File.ReadAllLinesAsync(await download.PathAsync(), Token);
+        return [.. lines.Select(line => JsonNode.Parse(line)!.AsObject())];
     }
 }

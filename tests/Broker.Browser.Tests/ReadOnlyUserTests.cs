@@ -1,9 +1,6 @@
 using Broker.Client;
-using Broker.HttpApi;
-using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -19,15 +16,13 @@ public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
         await PrepareAsync(cluster, admin);
-        await using var server = await HttpApiServer.StartAsync(
-            new(new HostAndPort("127.0.0.1", 0), () => cluster[1].Node, NullLoggerFactory.Instance), Token);
-        Address = $"http://{server.BoundAddress}/";
+        await using var server = await ServeAsync(cluster);
 
         await OpenAsync("/topics");
-        await SignInAsync("wrong");
+        await SignInAsync("viewer", "wrong");
         await Expect(Page.GetByRole(AriaRole.Alert)).ToBeVisibleAsync();
         await ScreenshotAsync("sign-in");
-        await SignInAsync(Password);
+        await SignInAsync("viewer", Password);
         await ExpectRefusalAsync("Create topic", "Name", "mine");
         await Expect(Page.GetByText("Development cluster")).ToHaveCountAsync(0);
 
@@ -58,13 +53,6 @@ public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixt
             Token);
         await using Producer producer = admin.CreateProducer();
         await producer.SendAsync(new() { Topic = "ledger", Value = "first"u8.ToArray() }, Token);
-    }
-
-    private async Task SignInAsync(string password)
-    {
-        await Field("User name").FillAsync("viewer");
-        await Field("Password").FillAsync(password);
-        await Field("Password").PressAsync("Enter");
     }
 
     // The button is disabled, and the broker refuses the change even if it is enabled.

@@ -19,8 +19,9 @@ public sealed class ShellTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(Field("Search topics")).ToBeFocusedAsync();
         await Expect(Field("Search topics")).ToHaveValueAsync("keys-");
 
-        await Page.Keyboard.PressAsync("Tab");
-        await Page.Keyboard.PressAsync("Tab");
+        // Past the checkbox and the seven sortable columns.
+        for (int stop = 0; stop < 9; stop++)
+            await Page.Keyboard.PressAsync("Tab");
         await CreateTopicAsync("keys-a");
         await Expect(Link("keys-a")).ToBeVisibleAsync();
         await Expect(Link("keys-b")).ToBeFocusedAsync();

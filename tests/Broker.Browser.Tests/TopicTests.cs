@@ -1,7 +1,4 @@
-using Broker.HttpApi;
-using Broker.Model;
 using Broker.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -49,6 +46,40 @@ public sealed class TopicTests(ConsoleFixture fixture) : ConsoleTest(fixture)
     }
 
     [Fact]
+    public async Task Topics_are_sorted_by_size_rate_and_consumers()
+    {
+        foreach (string name in (string[])["sort-a", "sort-b", "sort-c"])
+            await CreateTopicAsync(name);
+        await ProduceAsync("sort-b", new { value = new string('x', 500_000) });
+        await ProduceAsync("sort-a", new { value = new string('x', 50_000) });
+        await PostAsync("queues/sorters/receive", new { topic = "sort-c" });
+        ILocator names = Rows.Locator("td:first-child a");
+
+        await OpenAsync("/topics");
+        await Field("Search topics").FillAsync("sort-");
+        await Expect(names).ToHaveTextAsync(["sort-a", "sort-b", "sort-c"]);
+        await Button("Size on disk").ClickAsync();
+        await Expect(names).ToHaveTextAsync(["sort-b", "sort-a", "sort-c"]);
+        await Button("Size on disk").ClickAsync();
+        await Expect(names).ToHaveTextAsync(["sort-c", "sort-a", "sort-b"]);
+        await Expect(Page.Locator("th[aria-sort=ascending]")).ToHaveTextAsync("Size on disk");
+
+        await Button("Records in/s").ClickAsync();
+        await UntilAsync(async () =>
+        {
+            await ProduceAsync("sort-a", new { value = 1 });
+            return await names.First.InnerTextAsync() == "sort-a";
+        });
+        await ScreenshotAsync("topics-sorted");
+
+        await Button("Consumers").ClickAsync();
+        await Expect(names.First).ToHaveTextAsync("sort-c");
+        await Link("1").ClickAsync();
+        await Expect(Rows.Locator("td")).ToHaveTextAsync(["sorters", "Queue", "0"]);
+        await ScreenshotAsync("consumers");
+    }
+
+    [Fact]
     public async Task Ten_thousand_partitions_are_paged_searched_and_read()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
@@ -56,9 +87,7 @@ public sealed class TopicTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await using var client = await cluster.ConnectAsync(Token);
         await using var producer = client.CreateProducer();
         await producer.SendAsync(new() { Topic = "wide", Partition = 9876, Value = "far"u8.ToArray() }, Token);
-        await using var server = await HttpApiServer.StartAsync(
-            new(new HostAndPort("127.0.0.1", 0), () => cluster[1].Node, NullLoggerFactory.Instance), Token);
-        Address = $"http://{server.BoundAddress}/";
+        await using var server = await ServeAsync(cluster);
 
         foreach (string route in (string[])["/topics/wide/partitions", "/raft"])
         {

@@ -5,13 +5,15 @@ import { currentPage } from "./shell/router.js";
 import { session, signInPage } from "./shell/session.js";
 import { handleShortcut } from "./shell/shortcuts.js";
 import { sidebar } from "./shell/sidebar.js";
+import { sso } from "./shell/sso.js";
 import { loaded } from "./ui/states.js";
 import { button } from "./ui/widgets.js";
 
 const dev = devPanel();
+const mustSignIn = () => statusOf(session.error) === 401 || (sso.error && session.data && !session.data.authenticated);
 
 document.addEventListener("keydown", handleShortcut);
-mount(document.createElement("div"), () => statusOf(session.error) === 401 ? signInPage() : h("div.shell", {},
+mount(document.createElement("div"), () => mustSignIn() ? signInPage() : h("div.shell", {},
     button("Skip to content", () => document.querySelector("main")?.focus(), { class: "skip" }),
     sidebar(),
     h("div.content", {},

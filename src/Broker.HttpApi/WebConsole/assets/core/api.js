@@ -35,14 +35,12 @@ export function withQuery(route, query) {
     return pairs.length ? `${route}?${new URLSearchParams(pairs.map(([name, value]) => [name, `${value}`]))}` : route;
 }
 
-/** @param {string} route @param {RequestInit} init */
-async function request(route, init) {
+/** Sends no credentials. @param {string} url @param {RequestInit} init */
+export async function call(url, init) {
     const headers = new Headers({ "X-Requested-With": "fetch", ...init.headers });
-    const stored = sessionStorage.getItem(CREDENTIALS);
-    if (stored && !headers.has("Authorization")) headers.set("Authorization", stored);
     if (init.body) headers.set("Content-Type", "application/json");
 
-    const response = await fetch(`api/v1${route}`, { ...init, headers, cache: "no-store" }).catch(() => {
+    const response = await fetch(url, { ...init, headers, cache: "no-store" }).catch(() => {
         throw new ApiError({
             status: 0,
             detail: "The broker did not respond.",
@@ -51,6 +49,20 @@ async function request(route, init) {
     });
     if (!response.ok) throw new ApiError({ ...await response.json().catch(() => ({})), status: response.status });
     return response;
+}
+
+let prepare = () => Promise.resolve();
+
+/** @param {() => Promise<void>} step May replace the credentials. */
+export function beforeEachRequest(step) {
+    prepare = step;
+}
+
+/** @param {string} route @param {RequestInit} init */
+async function request(route, init) {
+    await prepare();
+    const stored = sessionStorage.getItem(CREDENTIALS);
+    return call(`api/v1${route}`, { headers: stored ? { Authorization: stored } : {}, ...init });
 }
 
 let reads = new AbortController();
@@ -73,7 +85,10 @@ export async function get(route, signal) {
     }
 }
 
-/** @param {"POST" | "PATCH" | "DELETE"} method @param {string} route @param {object} [body] @returns {Promise<any>} */
+/**
+ * @param {"POST" | "PUT" | "PATCH" | "DELETE"} method @param {string} route @param {object} [body]
+ * @returns {Promise<any>}
+ */
 export async function send(method, route, body) {
     const response = await request(route, { method, body: JSON.stringify(body) });
     return JSON.parse(await response.text() || "null");

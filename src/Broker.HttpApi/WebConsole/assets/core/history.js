@@ -1,4 +1,4 @@
-/** The time span of every chart. */
+/** The time span of the samples that the browser keeps. */
 export const WINDOW_MS = 300_000;
 
 /** @typedef {{ time: number, value: number | null }} Point */

@@ -1,16 +1,18 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Message } from "../messages/record.js" */
+/** @import { Topic } from "../topics/topic.js" */
 /** @import { Column } from "../ui/table.js" */
 /** @import { Queue } from "./queue.js" */
-import { send } from "../core/api.js";
+import { get, path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, plural } from "../core/format.js";
+import { Poll } from "../core/poll.js";
 import { messageBrowser } from "../messages/browser.js";
 import { preview } from "../messages/detail.js";
 import { openForm } from "../ui/dialog.js";
 import { input, numberInput, optionalNumber } from "../ui/forms.js";
 import { empty } from "../ui/states.js";
-import { link, toast } from "../ui/widgets.js";
+import { button, link, needs, toast } from "../ui/widgets.js";
 
 /** @type {Column<Message>[]} */
 const COLUMNS = [
@@ -37,6 +39,38 @@ export const redrive = route => openForm({
     },
 });
 
+/** @param {string} route @param {string} deadLetterTopic @param {Message} message */
+const redriveOne = (route, deadLetterTopic, { partition, offset }) => openForm({
+    title: "Redrive one dead letter",
+    fields: () => [
+        h("p", {}, `Copies the record at offset ${offset} of ${deadLetterTopic}-${partition}. `,
+            "Every group that reads the target topic receives it."),
+        h("p.warn", {}, "The dead letter stays, and is not marked: redriving all dead letters can copy it again."),
+        input("Target topic", "topic", { placeholder: "The original topic" }),
+    ],
+    action: "Redrive",
+    submit: async ({ topic }) => {
+        const targetTopic = topic.trim() || undefined;
+        await send("POST", `${route}/redrive`, { deadLetterTopic, partition, offset, targetTopic });
+        toast("1 record redriven");
+    },
+});
+
+/** @param {AbortSignal} lifetime @param {string} route @param {string} topic @param {string[]} operations */
+function openBrowser(lifetime, route, topic, operations) {
+    /** @type {Poll<Topic>} */
+    const poll = new Poll(lifetime, 10_000, signal => get(path`/topics/${topic}`, signal));
+    const view = messageBrowser(lifetime, topic, {
+        columns: COLUMNS,
+        canProduce: false,
+        actions: (message, close) => button("Redrive this record", () => {
+            close();
+            redriveOne(route, topic, message);
+        }, needs(operations, "Read")),
+    });
+    return () => view(poll.data);
+}
+
 /** @param {AbortSignal} lifetime @param {string} route */
 export function deadLetters(lifetime, route) {
     /** @type {{ topic: string, view: () => Content } | undefined} */
@@ -47,7 +81,7 @@ export function deadLetters(lifetime, route) {
             return empty("No dead-letter topic",
                 link(`${route}/configuration`, "Set errors.deadletterqueue.topic.name to keep failed records."));
         }
-        if (browser?.topic !== topic) browser = { topic, view: messageBrowser(lifetime, topic, COLUMNS) };
+        if (browser?.topic !== topic) browser = { topic, view: openBrowser(lifetime, route, topic, operations) };
         return browser.view();
     };
 }

@@ -1,15 +1,15 @@
 /** @import { Member } from "./members.js" */
 import { get, path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { compact, count } from "../core/format.js";
-import { historyOf, remember } from "../core/history.js";
+import { count } from "../core/format.js";
+import { remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
-import { chart } from "../ui/chart.js";
 import { confirmDeletion } from "../ui/dialog.js";
 import { PagedList } from "../ui/paging.js";
 import { empty, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { brokerName, button, figures, heading, link, needs } from "../ui/widgets.js";
+import { lagChart } from "./lag-chart.js";
 import { memberList, stateBadge } from "./members.js";
 import { resetOffsets } from "./reset.js";
 
@@ -39,6 +39,7 @@ export function groupPage(lifetime, id) {
     /** @type {PagedList<Position>} */
     const offsets = new PagedList(lifetime, `${route}/offsets`, {}, 2000);
     const members = memberList();
+    const lag = lagChart(lifetime, route, "Lag over time");
 
     const reset = () => resetOffsets(route, id, offsets.poll.data?.items.map(each => each.topic) ?? [], () => {
         poll.refresh();
@@ -61,7 +62,7 @@ export function groupPage(lifetime, id) {
                 Members: count(group.members.length),
                 Coordinator: brokerName(group.coordinator),
             }),
-            chart("Lag over time", [{ name: "Records", points: historyOf(route) }], compact),
+            lag(),
             h("h2", {}, "Members"),
             members(group.members),
             h("h2", {}, "Offsets"),

@@ -1,9 +1,10 @@
+/** @import { Content } from "../core/dom.js" */
 import { get, path } from "../core/api.js";
 import { h, redraw } from "../core/dom.js";
 import { Poll } from "../core/poll.js";
 import { session } from "../shell/session.js";
 import { PagedList } from "../ui/paging.js";
-import { empty, failure } from "../ui/states.js";
+import { empty } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { brokerName, button, heading, link, needs } from "../ui/widgets.js";
 import { stateBadge } from "./members.js";
@@ -13,10 +14,6 @@ const TEXTS = {
     groups: { title: "Consumer groups", hint: "A group appears when a consumer joins it or commits an offset." },
     queues: { title: "Queues", hint: "Create a queue to distribute jobs among workers." },
 };
-
-/** @param {number[]} brokers */
-const incomplete = (brokers = []) =>
-    brokers.length > 0 && failure(`This list may be incomplete: no response from broker ${brokers.join(", ")}.`);
 
 const SUMMARY_MAX_AGE_MS = 5000;
 
@@ -40,23 +37,29 @@ function loadSummaries(lifetime, kind, visible) {
     return summaries;
 }
 
-/** @param {AbortSignal} lifetime @param {"groups" | "queues"} kind */
-export function groupListPage(lifetime, kind) {
+/** @param {AbortSignal} lifetime @param {"groups" | "queues"} kind @param {Content} whenEmpty */
+export function groupList(lifetime, kind, whenEmpty) {
     /** @type {PagedList<{ id: string, type: string, state: string, coordinator: number }>} */
     const list = new PagedList(lifetime, `/${kind}`);
     const summaries = loadSummaries(lifetime, kind, () => list.poll.data?.items ?? []);
+    const view = () => list.view(groups => table(groups, group => group.id, [
+        ["Name", ({ id }) => link(path`/${kind}/${id}`, id)],
+        ["State", group => stateBadge(group.state)],
+        ["Type", group => group.type],
+        ["Coordinator", group => brokerName(group.coordinator)],
+        numeric("Members", ({ id }) => summaries.get(id)?.members),
+        numeric(kind === "groups" ? "Lag" : "Backlog", ({ id }) => summaries.get(id)?.lag),
+    ]), whenEmpty);
+    return { list, view };
+}
+
+/** @param {AbortSignal} lifetime @param {"groups" | "queues"} kind */
+export function groupListPage(lifetime, kind) {
+    const { list, view } = groupList(lifetime, kind, empty(`No ${kind} yet`, TEXTS[kind].hint));
     return () => [
         heading(TEXTS[kind].title, kind === "queues" && button("Create queue", createQueue,
             { class: "primary", ...needs(session.data?.canCreateTopics ? ["Create"] : [], "Create") })),
         h("div.row", {}, list.search(`Search ${kind}`)),
-        incomplete(list.poll.data?.unavailable),
-        list.view(groups => table(groups, group => group.id, [
-            ["Name", ({ id }) => link(path`/${kind}/${id}`, id)],
-            ["State", group => stateBadge(group.state)],
-            ["Type", group => group.type],
-            ["Coordinator", group => brokerName(group.coordinator)],
-            numeric("Members", ({ id }) => summaries.get(id)?.members),
-            numeric(kind === "groups" ? "Lag" : "Backlog", ({ id }) => summaries.get(id)?.lag),
-        ]), empty(`No ${kind} yet`, TEXTS[kind].hint)),
+        view(),
     ];
 }

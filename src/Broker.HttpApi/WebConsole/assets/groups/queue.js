@@ -2,16 +2,17 @@
 /** @import { Member } from "./members.js" */
 import { get, path } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { compact, count, duration } from "../core/format.js";
-import { historyOf, remember } from "../core/history.js";
+import { count, duration } from "../core/format.js";
+import { remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
-import { chart } from "../ui/chart.js";
+import { purge } from "../messages/purge.js";
 import { configEditor } from "../ui/configs.js";
 import { LocalPages } from "../ui/paging.js";
 import { empty, failure, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { button, figures, heading, link, muted, needs, tabs } from "../ui/widgets.js";
 import { deadLetters, redrive } from "./dead-letters.js";
+import { lagChart } from "./lag-chart.js";
 import { memberList, stateBadge } from "./members.js";
 import { deleteQueue } from "./queue-forms.js";
 import { resetOffsets } from "./reset.js";
@@ -25,12 +26,13 @@ import { resetOffsets } from "./reset.js";
 
 const TABS = { backlog: "Backlog", "dead-letters": "Dead letters", configuration: "Configuration" };
 
-/** @param {string} route */
-function backlog(route) {
+/** @param {AbortSignal} lifetime @param {string} route */
+function backlog(lifetime, route) {
+    const history = lagChart(lifetime, route, "Backlog over time");
     const members = memberList();
     const pages = new LocalPages();
     return (/** @type {Queue} */ queue) => [
-        chart("Backlog over time", [{ name: "Records", points: historyOf(route) }], compact),
+        history(),
         h("h2", {}, "Members"),
         members(queue.members),
         h("h2", {}, "Partitions"),
@@ -51,9 +53,10 @@ function backlog(route) {
 /** @param {AbortSignal} lifetime @param {string} id @param {string} tab @returns {(queue: Queue) => Content} */
 function openTab(lifetime, id, tab) {
     switch (tab) {
-        case "backlog": return backlog(path`/queues/${id}`);
+        case "backlog": return backlog(lifetime, path`/queues/${id}`);
         case "dead-letters": return deadLetters(lifetime, path`/queues/${id}`);
-        case "configuration": return configEditor(lifetime, path`/groups/${id}/configs`, /^(share|errors)\./);
+        case "configuration":
+            return configEditor(lifetime, path`/groups/${id}/configs`, { names: /^(share|errors)\./ });
         default: return () => empty("Page not found");
     }
 }
@@ -77,6 +80,7 @@ export function queuePage(lifetime, id, tab = "backlog") {
             poll.data.deadLetterTopic
                 && button("Redrive dead letters", () => redrive(route), needs(poll.data.operations, "Read")),
             button("Reset offsets", reset, needs(poll.data.operations, "Read")),
+            poll.data.ownsTopic && button("Purge jobs", () => purge(id, () => poll.refresh()), { class: "danger" }),
             button("Delete queue", remove, { class: "danger", ...needs(poll.data.operations, "Delete") }),
         ], link("/queues", "Queues")),
         loaded(poll, queue => [

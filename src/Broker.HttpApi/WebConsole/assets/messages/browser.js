@@ -1,3 +1,4 @@
+/** @import { View } from "../core/dom.js" */
 /** @import { Topic } from "../topics/topic.js" */
 /** @import { Column } from "../ui/table.js" */
 /** @import { Message } from "./record.js" */
@@ -8,19 +9,21 @@ import { empty, failure, loading } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { badge, button, muted, needs } from "../ui/widgets.js";
 import { preview, showMessage } from "./detail.js";
+import { exportMessage, exportRecords } from "./export.js";
 import { produce } from "./produce.js";
+import { purge } from "./purge.js";
 import { sizeOf } from "./record.js";
 import { Search } from "./search.js";
 
 const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time", live: "Live tail" };
 
-/** @param {Message[]} messages @param {Column<Message>[]} extraColumns */
-const messageTable = (messages, extraColumns) => table(messages, each => `${each.partition} ${each.offset}`, [
+/** @param {Message[]} messages @param {Column<Message>[]} extraColumns @param {(message: Message) => void} open */
+const messageTable = (messages, extraColumns, open) => table(messages, each => `${each.partition} ${each.offset}`, [
     ["Time", each => dateTime(each.timestamp), "nowrap muted"],
     numeric("Partition", each => each.partition),
     numeric("Offset", each => each.offset),
     ["Key", each => preview(each.key), "mono clip key"],
-    ["Value", each => h("button.cell", { title: "Open record", onclick: () => showMessage(each) }, preview(each.value)),
+    ["Value", each => h("button.cell", { title: "Open record", onclick: () => open(each) }, preview(each.value)),
         "mono clip value"],
     ...extraColumns,
     numeric("Headers", each => each.headers.length || null),
@@ -46,8 +49,12 @@ const progress = search => h("div.row", {},
         ? button("Continue", () => search.resume())
         : search.state !== "done" && button("Pause", () => search.pause()));
 
-/** @param {AbortSignal} lifetime @param {string} name The topic. @param {Column<Message>[]} extraColumns */
-export function messageBrowser(lifetime, name, extraColumns = []) {
+/**
+ * @param {AbortSignal} lifetime @param {string} name The topic.
+ * @param {{ columns?: Column<Message>[], actions?: (message: Message, close: () => void) => View,
+ *     canProduce?: boolean }} extras
+ */
+export function messageBrowser(lifetime, name, { columns = [], actions, canProduce = true } = {}) {
     let start = "newest";
     let search = new Search(lifetime, name, { start });
 
@@ -73,6 +80,20 @@ export function messageBrowser(lifetime, name, extraColumns = []) {
 
     const produced = () => search.criteria.start === "live" || restart();
 
+    /** @param {Topic | undefined} topic @param {string} label @param {() => unknown} action */
+    const purgeButton = (topic, label, action) => topic?.internal === false
+        && button(label, action, { class: "danger", ...needs(topic.operations, "Delete") });
+
+    /** @param {Topic | undefined} topic @param {Message} message */
+    const open = (topic, message) => showMessage(message, close => [
+        purgeButton(topic, "Purge up to here", () => {
+            close();
+            purge(name, restart, message);
+        }),
+        button("Export record", () => exportMessage(name, message)),
+        actions?.(message, close),
+    ]);
+
     return (/** @type {Topic | undefined} */ topic = undefined) => [
         h("form.toolbar", { onsubmit, onchange },
             select("Start from", "start", STARTS),
@@ -81,10 +102,15 @@ export function messageBrowser(lifetime, name, extraColumns = []) {
             numberInput("Partition", "partition", { placeholder: "All", max: topic && topic.partitionCount - 1 }),
             input("Filter", "filter", { type: "search", placeholder: "Text in key, value or headers" }),
             h("button", {}, "Search"),
-            topic?.internal === false && button("Produce record", () => produce(topic, produced),
-                { class: "primary", ...needs(topic.operations, "Write") })),
+            h("div.row.actions", {},
+                button("Export", () => exportRecords(name, search)),
+                purgeButton(topic, "Purge records", () => purge(name, restart)),
+                canProduce && topic?.internal === false && button("Produce record", () => produce(topic, produced),
+                    { class: "primary", ...needs(topic.operations, "Write") }))),
         failure(search.error),
         progress(search),
-        search.messages.length > 0 ? messageTable(search.messages, extraColumns) : placeholder(search),
+        search.messages.length > 0
+            ? messageTable(search.messages, columns, message => open(topic, message))
+            : placeholder(search),
     ];
 }

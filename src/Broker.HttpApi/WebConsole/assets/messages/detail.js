@@ -1,3 +1,4 @@
+/** @import { Content } from "../core/dom.js" */
 /** @import { Message, Payload } from "./record.js" */
 import { hexDump } from "../core/bytes.js";
 import { h, redraw } from "../core/dom.js";
@@ -5,7 +6,7 @@ import { bytes, dateTime } from "../core/format.js";
 import { openDialog } from "../ui/dialog.js";
 import { LocalPages } from "../ui/paging.js";
 import { table } from "../ui/table.js";
-import { badge, button, card, muted } from "../ui/widgets.js";
+import { badge, button, card, download, muted } from "../ui/widgets.js";
 import { highlightJson, isJson } from "./json.js";
 import { excerpt, isBinary, lossyText } from "./record.js";
 
@@ -15,13 +16,6 @@ const MAX_SHOWN_BYTES = 100_000;
 export function preview(payload, length = 200) {
     if (!payload?.bytes.length) return badge(payload ? "empty" : "null");
     return isBinary(payload) ? [badge("hex"), " ", excerpt(payload, length)] : excerpt(payload, length);
-}
-
-/** @param {Payload} payload @param {string} fileName */
-function download(payload, fileName) {
-    const href = URL.createObjectURL(new Blob([payload.bytes], { type: "application/octet-stream" }));
-    Object.assign(document.createElement("a"), { href, download: fileName }).click();
-    URL.revokeObjectURL(href);
 }
 
 /** @param {string} title @param {?Payload} payload @param {string} fileName */
@@ -46,12 +40,12 @@ function payloadViewer(title, payload, fileName) {
             selected = index;
             redraw();
         }, { "aria-pressed": `${index === selected}` })),
-        button("Download", () => download(payload, fileName)),
+        button("Download", () => download([payload.bytes], fileName)),
     ]);
 }
 
-/** @param {Message} message */
-export function showMessage({ partition, offset, timestamp, key, value, headers }) {
+/** @param {Message} message @param {(close: () => void) => Content} actions */
+export function showMessage({ partition, offset, timestamp, key, value, headers }, actions) {
     const keyViewer = payloadViewer("Key", key, `${partition}-${offset}.key`);
     const valueViewer = payloadViewer("Value", value, `${partition}-${offset}.value`);
     const pages = new LocalPages();
@@ -63,6 +57,6 @@ export function showMessage({ partition, offset, timestamp, key, value, headers 
             ["Header", header => header.key, "mono"],
             ["Value", header => preview(header.value, 4000), "mono"],
         ])),
-        h("div.row.end", {}, button("Close", close)),
+        h("div.row.end", {}, actions(close), button("Close", close)),
     ], "wide");
 }

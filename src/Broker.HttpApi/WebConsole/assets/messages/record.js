@@ -1,4 +1,4 @@
-import { fromBase64, fromText, toHex, toText } from "../core/bytes.js";
+import { fromBase64, fromText, toBase64, toHex, toText } from "../core/bytes.js";
 
 /**
  * @typedef {{ bytes: Uint8Array<ArrayBuffer>, text: ?string }} Payload The text is null unless the bytes are UTF-8.
@@ -21,6 +21,24 @@ export const decode = record => ({
     key: payload(record.key, record.keyEncoding),
     value: payload(record.value, record.valueEncoding),
     headers: record.headers.map(({ key, value, encoding }) => ({ key, value: payload(value, encoding) })),
+});
+
+/** @param {?Payload} payload */
+const dataOf = payload => payload && (payload.text ?? toBase64(payload.bytes));
+
+/** @param {?Payload} payload */
+const encodingOf = payload => payload && (payload.text === null ? "base64" : "text");
+
+/** The record in the form of the HTTP API. @param {Message} message */
+export const encode = ({ partition, offset, timestamp, key, value, headers }) => ({
+    partition,
+    offset,
+    timestamp,
+    key: dataOf(key),
+    keyEncoding: encodingOf(key),
+    value: dataOf(value),
+    valueEncoding: encodingOf(value),
+    headers: headers.map(each => ({ key: each.key, value: dataOf(each.value), encoding: encodingOf(each.value) })),
 });
 
 /** @param {Message} message */

@@ -121,6 +121,8 @@ export class Search {
             }
         } catch (error) {
             const status = statusOf(error) ?? 0;
+            // The token that opened the stream has expired. The next attempt has a renewed one, or fails.
+            if (status === 401 && this.state === "live") return;
             if (signal.aborted || (status >= 400 && status < 500)) throw error;
             this.error = error;
         }

@@ -1,4 +1,5 @@
 /** @import { Health } from "./health.js" */
+import { brokerTable } from "../brokers/list.js";
 import { get } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, compact, duration } from "../core/format.js";
@@ -6,8 +7,7 @@ import { historyOf, remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
 import { chart } from "../ui/chart.js";
 import { loaded } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
-import { badge, brokerColor, brokerName, heading, meter, muted } from "../ui/widgets.js";
+import { brokerColor, heading } from "../ui/widgets.js";
 import { healthView } from "./health.js";
 
 /**
@@ -51,19 +51,6 @@ const charts = ({ brokers, time }) => h("div.columns", {}, [...TRAFFIC, DISK].ma
     brokers.map(({ id }) => ({ name: `Broker ${id}`, style: brokerColor(id), points: historyOf(`${field} ${id}`) })),
     format,
     time)));
-
-/** @param {Statistics} statistics */
-const brokerTable = ({ brokers, metadataLeader }) => table(brokers, broker => broker.id, [
-    ["Broker", ({ id }) => h("div.row", {}, brokerName(id), id === metadataLeader && badge("Metadata leader"))],
-    ["State", ({ reachable }) => reachable ? badge("Up", "good") : badge("Unreachable", "bad")],
-    ["Address", ({ address, rack }) => [address, rack && muted(` rack ${rack}`)], "mono"],
-    numeric("Leaders", ({ usage }) => usage?.leaders),
-    numeric("Replicas", ({ usage }) => usage?.replicas),
-    numeric("Connections", ({ usage }) => usage?.connections),
-    ["Disk", ({ usage }) => usage && h("div.row", {},
-        meter(1 - usage.diskUsableBytes / usage.diskTotalBytes, "Disk used"),
-        muted(`${bytes(usage.diskUsableBytes)} free`))],
-]);
 
 /** @param {AbortSignal} lifetime */
 export function overviewPage(lifetime) {

@@ -1,8 +1,12 @@
 /** @import { Content } from "../core/dom.js" */
+import { accessPage } from "../access/access.js";
+import { brokerPage } from "../brokers/broker.js";
+import { brokerListPage } from "../brokers/list.js";
 import { h, redraw } from "../core/dom.js";
 import { groupPage } from "../groups/group.js";
 import { groupListPage } from "../groups/list.js";
 import { queuePage } from "../groups/queue.js";
+import { homePage } from "../overview/home.js";
 import { overviewPage } from "../overview/overview.js";
 import { raftGroupPage } from "../raft/group.js";
 import { raftPage } from "../raft/list.js";
@@ -10,6 +14,7 @@ import { topicListPage } from "../topics/list.js";
 import { topicPage } from "../topics/topic.js";
 import { empty } from "../ui/states.js";
 import { link } from "../ui/widgets.js";
+import { clusterOperations, session } from "./session.js";
 
 /** @type {{ hash: string, lifetime: AbortController, view: () => Content } | undefined} */
 let current;
@@ -29,10 +34,14 @@ export function segments() {
  */
 function open(lifetime, [section, name, part]) {
     switch (section) {
-        case "": return overviewPage(lifetime);
+        case "": return clusterOperations().includes("Describe")
+            ? overviewPage(lifetime)
+            : homePage(lifetime, session.data?.principal ?? "");
         case "topics": return name ? topicPage(lifetime, name, part) : topicListPage(lifetime);
         case "groups": return name ? groupPage(lifetime, name) : groupListPage(lifetime, section);
         case "queues": return name ? queuePage(lifetime, name, part) : groupListPage(lifetime, section);
+        case "brokers": return name ? brokerPage(lifetime, name, part) : brokerListPage(lifetime);
+        case "access": return accessPage(lifetime, name, part);
         case "raft": return name ? raftGroupPage(lifetime, name, part) : raftPage(lifetime);
         default: return () => empty("Page not found", link("/", "Go to the overview"));
     }

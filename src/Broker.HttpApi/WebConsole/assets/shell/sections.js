@@ -1,8 +1,22 @@
-/** The main navigation: path segment, label, shortcut key after "g", and an icon as a 20×20 SVG path. */
+/**
+ * The main navigation: path segment, label, shortcut key after "g", and an icon as a 20×20 SVG path. A section with
+ * `needs` is listed only for a user who has one of those permissions on the cluster.
+ */
 export const SECTIONS = [
     { name: "", label: "Overview", key: "o", icon: "M2 10h4l2-6 4 12 2-6h4" },
     { name: "topics", label: "Topics", key: "t", icon: "M10 3l8 4-8 4-8-4zM2 12l8 4 8-4" },
     { name: "groups", label: "Groups", key: "g", icon: "M3 3h5v5H3zM12 3h5v5h-5zM3 12h5v5H3zM12 12h5v5h-5z" },
     { name: "queues", label: "Queues", key: "q", icon: "M3 5v10M7 5v10M11 10h7M15 7l3 3-3 3" },
-    { name: "raft", label: "Raft", key: "r", icon: "M8 3h4v4H8zM2 13h4v4H2zM14 13h4v4h-4zM9 7l-4 6M11 7l4 6" },
+    {
+        name: "brokers", label: "Brokers", key: "b", needs: ["Describe"],
+        icon: "M3 3h14v6H3zM3 11h14v6H3zM5 6h2M5 14h2",
+    },
+    {
+        name: "raft", label: "Raft", key: "r", needs: ["Describe"],
+        icon: "M8 3h4v4H8zM2 13h4v4H2zM14 13h4v4h-4zM9 7l-4 6M11 7l4 6",
+    },
+    {
+        name: "access", label: "Access", key: "a", needs: ["Describe", "DescribeConfigs"],
+        icon: "M4 9h12v8H4zM7 9V6a3 3 0 0 1 6 0v3",
+    },
 ];

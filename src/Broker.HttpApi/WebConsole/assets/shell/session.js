@@ -6,7 +6,9 @@ import { Poll } from "../core/poll.js";
 import { collectStatistics } from "../overview/overview.js";
 import { formView, openForm } from "../ui/dialog.js";
 import { input, select } from "../ui/forms.js";
-import { button } from "../ui/widgets.js";
+import { failure } from "../ui/states.js";
+import { button, muted } from "../ui/widgets.js";
+import { endSso, sso, startSso } from "./sso.js";
 
 /**
  * @typedef {{ principal: string, authenticated: boolean, broker: number, operations: string[],
@@ -20,8 +22,12 @@ export const session = new Poll(new AbortController().signal, 3000, async signal
     return current;
 });
 
+/** What the user may do on the cluster resource. @returns {string[]} */
+export const clusterOperations = () => session.data?.operations ?? [];
+
 /** Reloading drops everything that the previous user could see. @param {string | null} authorization */
 function switchUser(authorization) {
+    endSso();
     setCredentials(authorization);
     location.reload();
 }
@@ -30,6 +36,9 @@ const form = {
     title: "Sign in",
     action: "Sign in",
     fields: (/** @type {Values} */ { method }) => [
+        sso.enabled && button("Use single sign-on", startSso, { class: "primary" }),
+        failure(sso.error),
+        sso.enabled && muted("Or use the same credentials as a Kafka client."),
         select("Method", "method", { password: "User name and password", token: "Bearer token" }),
         ...method === "token" ? [input("Token", "token", { type: "password", required: true })] : [
             input("User name", "user", { required: true, autofocus: true, autocomplete: "username" }),
@@ -50,8 +59,8 @@ export const signOut = () => switchUser(null);
 
 export const signInPage = () => h("main.card.sign-in", {},
     h("div.brand", {}, h("img", { src: "assets/logo.svg", alt: "" }), h("h1", {}, "Sign in to Broker")),
-    h("p.muted", {}, hasCredentials()
-        ? "Your credentials are no longer accepted. Sign in again."
-        : "Use the same credentials as a Kafka client."),
+    hasCredentials()
+        ? muted("Your credentials are no longer accepted. Sign in again.")
+        : !sso.enabled && muted("Use the same credentials as a Kafka client."),
     inlineForm(),
     hasCredentials() && button("Forget credentials", signOut));

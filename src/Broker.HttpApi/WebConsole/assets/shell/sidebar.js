@@ -3,7 +3,7 @@ import { h, redraw } from "../core/dom.js";
 import { button, muted } from "../ui/widgets.js";
 import { segments } from "./router.js";
 import { SECTIONS } from "./sections.js";
-import { session, signIn, signOut } from "./session.js";
+import { clusterOperations, session, signIn, signOut } from "./session.js";
 import { showShortcuts } from "./shortcuts.js";
 
 const THEME = "broker.theme";
@@ -21,9 +21,11 @@ function switchTheme() {
     redraw();
 }
 
+const sections = () => SECTIONS.filter(({ needs }) => needs?.some(each => clusterOperations().includes(each)) ?? true);
+
 export const sidebar = () => h("aside.sidebar", {},
     h("div.brand", {}, h("img", { src: "assets/logo.svg", alt: "" }), "Broker"),
-    h("nav", { "aria-label": "Main" }, SECTIONS.map(({ name, label, icon }) =>
+    h("nav", { "aria-label": "Main" }, sections().map(({ name, label, icon }) =>
         h("a", { href: `#/${name}`, "aria-current": segments()[0] === name && "page" },
             h("svg", { viewBox: "0 0 20 20", "aria-hidden": "true" }, h("path", { d: icon })), label))),
     h("footer", {},

@@ -1,6 +1,8 @@
+/** @import { Content } from "../core/dom.js" */
 /** @import { Topic } from "./topic.js" */
 import { path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
+import { bytes, compact, count } from "../core/format.js";
 import { session } from "../shell/session.js";
 import { openForm } from "../ui/dialog.js";
 import { input, numberInput, optionalNumber, parsePairs, textArea } from "../ui/forms.js";
@@ -9,6 +11,11 @@ import { empty } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { badge, button, heading, link, needs } from "../ui/widgets.js";
 import { topicStatus } from "./topic.js";
+
+/**
+ * @typedef {{ bytes: ?number, recordsInPerSecond: ?number, bytesInPerSecond: ?number, bytesOutPerSecond: ?number,
+ *     consumers: number }} Usage
+ */
 
 const createTopic = () => openForm({
     title: "Create topic",
@@ -32,19 +39,35 @@ const createTopic = () => openForm({
     },
 });
 
+export const createTopicButton = () => button("Create topic", createTopic,
+    { class: "primary", ...needs(session.data?.canCreateTopics ? ["Create"] : [], "Create") });
+
+/** @param {AbortSignal} lifetime @param {Content} whenEmpty */
+export function topicList(lifetime, whenEmpty) {
+    /** @type {PagedList<Topic & { usage: Usage }>} */
+    const list = new PagedList(lifetime, "/topics", { sort: "name", usage: true });
+    const view = () => list.view(topics => table(topics, topic => topic.name, [
+        list.sortable("name", ["Name", ({ name, internal }) =>
+            [link(path`/topics/${name}`, name), " ", internal && badge("Internal")]]),
+        ["Status", topicStatus],
+        list.sortable("partitions", numeric("Partitions", topic => topic.partitionCount)),
+        numeric("Replicas", topic => topic.replicationFactor),
+        list.sortable("bytes", ["Size on disk", ({ usage }) => bytes(usage.bytes), "number"]),
+        list.sortable("records_in", ["Records in/s", ({ usage }) => compact(usage.recordsInPerSecond), "number"]),
+        list.sortable("bytes_in", ["Bytes in/s", ({ usage }) => bytes(usage.bytesInPerSecond), "number"]),
+        list.sortable("bytes_out", ["Bytes out/s", ({ usage }) => bytes(usage.bytesOutPerSecond), "number"]),
+        list.sortable("consumers", ["Consumers", ({ name, usage }) =>
+            usage.consumers ? link(path`/topics/${name}/consumers`, count(usage.consumers)) : 0, "number"]),
+    ]), whenEmpty);
+    return { list, view };
+}
+
 /** @param {AbortSignal} lifetime */
 export function topicListPage(lifetime) {
-    /** @type {PagedList<Topic>} */
-    const list = new PagedList(lifetime, "/topics");
+    const { list, view } = topicList(lifetime, empty("No topics yet", "Create a topic to start producing."));
     return () => [
-        heading("Topics", button("Create topic", createTopic,
-            { class: "primary", ...needs(session.data?.canCreateTopics ? ["Create"] : [], "Create") })),
+        heading("Topics", createTopicButton()),
         h("div.row", {}, list.search("Search topics"), list.toggle("Internal topics", "internal")),
-        list.view(topics => table(topics, topic => topic.name, [
-            ["Name", ({ name, internal }) => [link(path`/topics/${name}`, name), " ", internal && badge("Internal")]],
-            ["Status", topicStatus],
-            numeric("Partitions", topic => topic.partitionCount),
-            numeric("Replication factor", topic => topic.replicationFactor),
-        ]), empty("No topics yet", "Create a topic to start producing.")),
+        view(),
     ];
 }

@@ -5,6 +5,7 @@ import { count, plural } from "../core/format.js";
 import { Poll } from "../core/poll.js";
 import { messageBrowser } from "../messages/browser.js";
 import { partitionGroups } from "../raft/list.js";
+import { clusterOperations } from "../shell/session.js";
 import { configEditor } from "../ui/configs.js";
 import { confirmDeletion, openForm } from "../ui/dialog.js";
 import { numberInput } from "../ui/forms.js";
@@ -12,6 +13,7 @@ import { PagedList } from "../ui/paging.js";
 import { empty, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs, toast } from "../ui/widgets.js";
+import { consumerList } from "./consumers.js";
 
 /**
  * @typedef {{ name: string, internal: boolean, partitionCount: number, replicationFactor: number, leaderless: number,
@@ -20,7 +22,15 @@ import { badge, brokerName, button, heading, link, muted, needs, tabs, toast } f
  *     endOffset: ?number }} Partition
  */
 
-const TABS = { messages: "Messages", partitions: "Partitions", raft: "Replication", configuration: "Configuration" };
+const canSeeRaft = () => clusterOperations().includes("Describe");
+
+const visibleTabs = () => ({
+    messages: "Messages",
+    partitions: "Partitions",
+    consumers: "Consumers",
+    ...canSeeRaft() ? { raft: "Replication" } : {},
+    configuration: "Configuration",
+});
 
 /** @param {Topic} topic */
 export function topicStatus({ leaderless, underReplicated }) {
@@ -51,7 +61,8 @@ function partitionList(lifetime, name) {
     /** @type {PagedList<Partition>} */
     const list = new PagedList(lifetime, path`/topics/${name}/partitions`);
     return () => list.view(items => table(items, each => each.partition, [
-        ["Partition", ({ partition }) => link(path`/raft/${name}/${partition}`, `${name}-${partition}`)],
+        ["Partition", ({ partition }) =>
+            canSeeRaft() ? link(path`/raft/${name}/${partition}`, `${name}-${partition}`) : `${name}-${partition}`],
         ["Leader", each => brokerName(each.leader)],
         ["Replicas", ({ replicas, inSync }) => h("div.row", {},
             replicas.map(id => inSync.includes(id) ? badge(`${id}`) : badge(`${id} out of sync`, "warn")))],
@@ -65,6 +76,7 @@ function openTab(lifetime, name, tab) {
     switch (tab) {
         case "messages": return messageBrowser(lifetime, name);
         case "partitions": return partitionList(lifetime, name);
+        case "consumers": return consumerList(lifetime, name);
         case "raft": return partitionGroups(lifetime, name);
         case "configuration": return configEditor(lifetime, path`/topics/${name}/configs`);
         default: return () => empty("Page not found");
@@ -89,7 +101,7 @@ export function topicPage(lifetime, name, tab = "messages") {
         loaded(poll, topic => [
             h("div.row", {}, topicStatus(topic),
                 muted(`${plural(topic.partitionCount, "partition")} · replication factor ${topic.replicationFactor}`)),
-            tabs(route, TABS, tab),
+            tabs(route, visibleTabs(), tab),
             h("div.stack", {}, content(topic)),
         ]),
     ];

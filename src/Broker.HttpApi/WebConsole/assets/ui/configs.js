@@ -21,8 +21,12 @@ function readable({ name, value }) {
     return name.endsWith(".ms") ? ` (${duration(amount)})` : null;
 }
 
-/** @param {AbortSignal} lifetime @param {string} route @param {RegExp} names The settings to show. */
-export function configEditor(lifetime, route, names = /./) {
+/**
+ * @param {AbortSignal} lifetime @param {string} route
+ * @param {{ names?: RegExp, listsOnlyOverrides?: boolean }} options The settings to show, and whether the route omits
+ *     those that are not set.
+ */
+export function configEditor(lifetime, route, { names = /./, listsOnlyOverrides = false } = {}) {
     /** @type {Poll<{ configs: Config[] }>} */
     const poll = new Poll(lifetime, 3000, signal => get(route, signal));
     let search = "";
@@ -42,21 +46,28 @@ export function configEditor(lifetime, route, names = /./) {
         submit: values => save(name, values.value),
     });
 
+    const add = () => openForm({
+        title: "Add setting",
+        fields: () => [input("Name", "name", { required: true }), input("Value", "value")],
+        action: "Save",
+        submit: ({ name, value }) => save(name.trim(), value),
+    });
+
     /** @param {Config} config */
     const reset = ({ name }) => openForm({
         title: `Reset ${name}`,
-        fields: () => h("p", {}, "The cluster's default applies immediately."),
+        fields: () => h("p", {}, "The default applies immediately."),
         action: "Reset",
         submit: () => save(name, null),
     });
 
     /** @param {Config[]} configs @param {object} permission */
-    const list = (configs, permission) => !configs.length ? empty("No matches") : table(configs, each => each.name, [
+    const list = (configs, permission) => table(configs, each => each.name, [
         ["Name", each => each.name, "mono"],
         ["Value", each => each.isSensitive ? muted("hidden") : [each.value, muted(readable(each))], "mono"],
         ["Source", each =>
             each.isOverridden ? badge("Overridden", "warn") : muted(each.isDefault ? "Default" : "Broker setting")],
-        ["Actions", each => !each.isReadOnly && [
+        ["Actions", each => each.isReadOnly ? muted("Read-only") : [
             each.isOverridden
                 && button("Reset", () => reset(each), { ...permission, "aria-label": `Reset ${each.name}` }),
             button("Edit", () => edit(each), { ...permission, "aria-label": `Edit ${each.name}` }),
@@ -64,12 +75,17 @@ export function configEditor(lifetime, route, names = /./) {
     ]);
 
     return (/** @type {{ operations: string[] }} */ { operations }) => [
-        h("div.row", {}, searchBox("Search settings", text => {
-            search = text.trim().toLowerCase();
-            redraw();
-        })),
-        loaded(poll, ({ configs }) => list(
-            configs.filter(({ name }) => names.test(name) && name.includes(search)),
-            needs(operations, "AlterConfigs"))),
+        h("div.toolbar", {},
+            searchBox("Search settings", text => {
+                search = text.trim().toLowerCase();
+                redraw();
+            }),
+            listsOnlyOverrides
+                && button("Add setting", add, { class: "primary", ...needs(operations, "AlterConfigs") })),
+        loaded(poll, ({ configs }) => {
+            const shown = configs.filter(({ name }) => names.test(name) && name.includes(search));
+            if (shown.length === 0) return empty(search ? "No matches" : "No settings");
+            return list(shown, needs(operations, "AlterConfigs"));
+        }),
     ];
 }

@@ -15,6 +15,7 @@ export function openDialog(title, createView, className = "") {
     const view = createView(() => element.close());
     element.onclose = mount(element, () => [h("h2", {}, title), view()].flat());
     element.showModal();
+    return element;
 }
 
 /**

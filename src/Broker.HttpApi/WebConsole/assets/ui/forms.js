@@ -38,9 +38,13 @@ export const select = (label, name, options) => labelled(label,
 export const checkbox = (label, changed) => h("label.check", {},
     h("input", { type: "checkbox", onchange: (/** @type {Event} */ event) => changed(inputOf(event).checked) }), label);
 
+/** A checkbox whose name is among the form's values while it is checked. @param {string} name */
+export const option = name => h("label.check", { key: name }, h("input", { type: "checkbox", name }), name);
+
 /** @param {string} label @param {(text: string) => void} changed */
-export const searchBox = (label, changed) => h("input", {
+export const searchBox = (label, changed, value = "") => h("input", {
     type: "search",
+    value,
     placeholder: label,
     "aria-label": label,
     oninput: (/** @type {Event} */ event) => changed(inputOf(event).value),

@@ -1,11 +1,12 @@
 /** @import { Query } from "../core/api.js" */
 /** @import { Content } from "../core/dom.js" */
+/** @import { Column } from "./table.js" */
 import { get, withQuery } from "../core/api.js";
 import { h, redraw } from "../core/dom.js";
 import { count } from "../core/format.js";
 import { Poll } from "../core/poll.js";
 import { checkbox, searchBox } from "./forms.js";
-import { empty, loaded } from "./states.js";
+import { empty, failure, loaded } from "./states.js";
 import { button, muted } from "./widgets.js";
 
 const PAGE_SIZE = 50;
@@ -48,10 +49,12 @@ export class PagedList {
     /** @type {string[]} The cursor of each page after the first, up to the current one. */
     #cursors = [];
     #query;
+    #initialSearch;
 
     /** @param {AbortSignal} lifetime @param {string} route @param {Query} query */
     constructor(lifetime, route, query = {}, interval = 3000) {
         this.#query = query;
+        this.#initialSearch = `${query.search ?? ""}`;
         /** @type {Poll<{ items: T[], total: number, next: string | null, page: number, unavailable?: number[] }>} */
         this.poll = new Poll(lifetime, interval, async signal => ({
             page: this.#cursors.length,
@@ -61,7 +64,7 @@ export class PagedList {
 
     /** @param {string} label */
     search(label) {
-        return searchBox(label, text => this.#filter({ search: text.trim() }));
+        return searchBox(label, text => this.#filter({ search: text.trim() }), this.#initialSearch);
     }
 
     /** @param {string} label @param {string} parameter */
@@ -69,10 +72,24 @@ export class PagedList {
         return checkbox(label, checked => this.#filter({ [parameter]: checked || null }));
     }
 
+    /**
+     * Makes a column's title sort the list. Numbers start with the largest.
+     * @param {string} sort @param {Column<T>} column @returns {Column<T>}
+     */
+    sortable(sort, [title, cell, className]) {
+        const isSorted = this.#query.sort === sort;
+        const descending = isSorted ? !this.#query.descending : className === "number";
+        const order = isSorted && (this.#query.descending ? "descending" : "ascending");
+        const onclick = () => this.#filter({ sort, descending });
+        return [h("button.sort", { type: "button", onclick }, title), cell, className, { "aria-sort": order }];
+    }
+
     /** @param {(items: T[]) => Content} view @param {Content} whenEmpty */
     view(view, whenEmpty) {
         const nothing = this.#query.search ? empty("No matches", "Try a shorter search.") : whenEmpty;
-        return loaded(this.poll, ({ items, total, next, page }) => [
+        return loaded(this.poll, ({ items, total, next, page, unavailable = [] }) => [
+            unavailable.length > 0
+                && failure(`This list may be incomplete: no response from broker ${unavailable.join(", ")}.`),
             h("div.stack", {}, total > 0 ? view(items) : nothing),
             pager(page, total, target => {
                 this.#cursors = [...this.#cursors.slice(0, page), ...next ? [next] : []].slice(0, target);

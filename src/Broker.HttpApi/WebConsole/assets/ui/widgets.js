@@ -52,6 +52,13 @@ export const tabs = (route, labels, current) => h("nav.tabs", { "aria-label": "S
     Object.entries(labels).map(([name, label]) =>
         h("a", { href: `#${route}/${name}`, "aria-current": name === current && "page" }, label)));
 
+/** @param {BlobPart[]} parts @param {string} fileName */
+export function download(parts, fileName) {
+    const href = URL.createObjectURL(new Blob(parts, { type: "application/octet-stream" }));
+    Object.assign(document.createElement("a"), { href, download: fileName }).click();
+    URL.revokeObjectURL(href);
+}
+
 /** @param {string} text */
 export function toast(text) {
     const element = document.body.appendChild(document.createElement("div"));

@@ -1,0 +1,120 @@
+/** @import { Values } from "../ui/forms.js" */
+import { send, statusOf, withQuery } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { plural } from "../core/format.js";
+import { clusterOperations } from "../shell/session.js";
+import { openForm } from "../ui/dialog.js";
+import { input, option, select } from "../ui/forms.js";
+import { PagedList } from "../ui/paging.js";
+import { empty } from "../ui/states.js";
+import { table } from "../ui/table.js";
+import { badge, button, muted, needs, toast } from "../ui/widgets.js";
+
+/**
+ * @typedef {{ principal: string, operation: string, resourceType: string, resourceName: string, patternType: string,
+ *     host: string, permission: string }} Acl
+ */
+
+const TYPES = {
+    Topic: "Topic", Group: "Group or queue", TransactionalId: "Transactional id", Cluster: "Cluster",
+    Role: "Role membership",
+};
+
+/** @type {Record<string, string[]>} */
+const OPERATIONS = {
+    Topic: ["Read", "Write", "Describe", "Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs", "All"],
+    Group: ["Read", "Describe", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
+    TransactionalId: ["Write", "Describe", "All"],
+    Cluster: [
+        "Describe", "Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs", "IdempotentWrite", "ClusterAction",
+        "All",
+    ],
+};
+
+/** @param {Acl} acl */
+const isMembership = acl => acl.resourceType === "User" && acl.resourceName.startsWith("Role:");
+
+/** @param {Acl} acl */
+function describe(acl) {
+    if (isMembership(acl)) return `${acl.principal} is a member of ${acl.resourceName}`;
+    const resource = `${acl.resourceType} ${acl.patternType === "Prefixed" ? "prefix " : ""}${acl.resourceName}`;
+    const host = acl.host === "*" ? "" : ` from ${acl.host}`;
+    return `${acl.permission} ${acl.principal} ${acl.operation} on ${resource}${host}`;
+}
+
+/** @param {Values} values */
+function aclsOf({ type, name = "kafka-cluster", patternType, permission, host, ...values }) {
+    const principal = values.principal.includes(":") ? values.principal.trim() : `User:${values.principal.trim()}`;
+    if (type === "Role") {
+        const resourceName = `Role:${values.role.trim().replace(/^Role:/, "")}`;
+        return [{ principal, operation: "All", resourceType: "User", resourceName }];
+    }
+    const operations = OPERATIONS[type].filter(operation => operation in values);
+    if (operations.length === 0) throw new Error("Select at least one operation.");
+    return operations.map(operation => ({
+        principal, operation, resourceType: type, resourceName: name.trim(), patternType, permission,
+        host: host.trim() || "*",
+    }));
+}
+
+/** @param {() => Promise<void>} refresh */
+const addAcls = refresh => openForm({
+    title: "Add ACLs",
+    fields: ({ type = "Topic" }) => [
+        input("Principal", "principal", { required: true, placeholder: "User:alice, Role:billing or User:*" }),
+        select("Resource type", "type", TYPES),
+        type === "Role" && input("Role", "role", { required: true }),
+        type !== "Role" && type !== "Cluster" && h("div.pair", {},
+            input("Resource name", "name", { required: true, placeholder: "A name, a prefix, or * for all" }),
+            select("Match", "patternType", { Literal: "Exact name", Prefixed: "Prefix" })),
+        type !== "Role" && h("fieldset", {},
+            h("legend", {}, "Operations"), OPERATIONS[type].map(operation => option(operation))),
+        type !== "Role" && h("div.pair", {},
+            select("Permission", "permission", { Allow: "Allow", Deny: "Deny" }),
+            input("Client address", "host", { placeholder: "Any" })),
+    ],
+    action: "Add",
+    submit: async values => {
+        const acls = aclsOf(values);
+        await send("POST", "/acls", { acls });
+        toast(`Added ${plural(acls.length, "ACL")}`);
+        await refresh();
+    },
+});
+
+/** @param {() => Promise<void>} refresh @param {Acl} acl */
+const removeAcl = (refresh, acl) => openForm({
+    title: "Remove ACL",
+    fields: () => [h("p", {}, describe(acl)), muted("The change applies at once, on open connections too.")],
+    action: "Remove",
+    confirmed: () => true,
+    submit: () => send("DELETE", withQuery("/acls", acl)).then(refresh),
+});
+
+/** @param {AbortSignal} lifetime @param {string | undefined} search */
+export function aclList(lifetime, search) {
+    /** @type {PagedList<Acl>} */
+    const list = new PagedList(lifetime, "/acls", { search });
+    const refresh = () => list.poll.refresh();
+    return () => {
+        if (statusOf(list.poll.error) === 409) {
+            return empty("ACLs are not enabled", "Set authorizer.class.name=StandardAuthorizer on every broker.");
+        }
+        const permission = needs(clusterOperations(), "Alter");
+        return [
+            h("div.toolbar", {},
+                list.search("Search principals and resources"),
+                button("Add ACLs", () => addAcls(refresh), { class: "primary", ...permission })),
+            list.view(acls => table(acls, acl => JSON.stringify(acl), [
+                ["Principal", acl => acl.principal, "mono"],
+                ["Permission", acl => badge(acl.permission, acl.permission === "Allow" ? "good" : "bad")],
+                ["Operation", acl => isMembership(acl) ? "Member of" : acl.operation],
+                ["Resource type", acl => isMembership(acl) ? "Role" : acl.resourceType],
+                ["Resource", acl => [acl.resourceName, " ", acl.patternType === "Prefixed" && badge("Prefix")], "mono"],
+                ["Client address", acl => acl.host === "*" ? muted("Any") : acl.host],
+                ["Actions", acl => button("Remove", () => removeAcl(refresh, acl),
+                    { class: "danger", ...permission, "aria-label": `Remove: ${describe(acl)}` }), "number"],
+            ]), empty("No ACLs", "Add one to grant access to a user who is not a super user.")),
+        ];
+    };
+}

@@ -1,0 +1,75 @@
+/** @import { Message } from "./record.js" */
+/** @import { Search } from "./search.js" */
+import { get, path, withQuery } from "../core/api.js";
+import { h, redraw } from "../core/dom.js";
+import { bytes, count, plural } from "../core/format.js";
+import { openForm } from "../ui/dialog.js";
+import { numberInput, select } from "../ui/forms.js";
+import { download, muted, toast } from "../ui/widgets.js";
+import { decode, encode, matches } from "./record.js";
+
+/** The browser holds the whole file in memory. */
+const MAX_BYTES = 200_000_000;
+const BATCH = 1000;
+const SCOPES = { all: "All that match, from the oldest", shown: "Those shown" };
+
+/** @param {Message[]} messages */
+const jsonLines = messages => new Blob(messages.map(message => `${JSON.stringify(encode(message))}\n`));
+
+/** @param {string} topic @param {Message} message */
+export const exportMessage = (topic, message) =>
+    download([jsonLines([message])], `${topic}-${message.partition}-${message.offset}.json`);
+
+/**
+ * @param {string} topic @param {Search} search Its partition and filter apply. @param {number} limit
+ * @param {AbortSignal} signal @param {(scanned: number) => void} progress
+ */
+async function readAll(topic, { criteria, filter }, limit, signal, progress) {
+    const file = { parts: /** @type {Blob[]} */ ([]), records: 0, isComplete: false };
+    /** @type {import("../core/api.js").Query} */
+    let position = { partition: criteria.partition, from: "earliest" };
+    for (let size = 0, scanned = 0; !file.isComplete && file.records < limit && size < MAX_BYTES;) {
+        const page = await get(withQuery(path`/topics/${topic}/records`, { ...position, limit: BATCH }), signal);
+        if (page.records.length === 0 && page.unavailable.length > 0) {
+            throw new Error(`Nothing was saved: ${plural(page.unavailable.length, "partition")} cannot be read now.`);
+        }
+        /** @type {Message[]} */
+        const found = page.records.map(decode).filter((/** @type {Message} */ each) => matches(each, filter));
+        const taken = found.slice(0, limit - file.records);
+        const part = jsonLines(taken);
+        file.parts.push(part);
+        file.records += taken.length;
+        file.isComplete = page.caughtUp && taken.length === found.length;
+        size += part.size;
+        position = { cursor: page.cursor };
+        progress(scanned += page.records.length);
+    }
+    return file;
+}
+
+/** @param {string} topic @param {Search} search */
+export function exportRecords(topic, search) {
+    const open = new AbortController();
+    let scanned = 0;
+    const dialog = openForm({
+        title: `Export ${topic}`,
+        fields: ({ scope }) => [
+            h("p", {}, `Saves one JSON object per line, up to ${bytes(MAX_BYTES)}. Binary data is in base64.`),
+            select("Records", "scope", SCOPES),
+            scope !== "shown" && numberInput("Maximum records", "limit", { min: 1, value: 100_000, required: true }),
+            scanned > 0 && muted(`${count(scanned)} scanned`),
+        ],
+        action: "Save file",
+        submit: async ({ scope, limit }) => {
+            const { parts, records, isComplete } = scope === "shown"
+                ? { parts: [jsonLines(search.messages)], records: search.messages.length, isComplete: true }
+                : await readAll(topic, search, Number(limit), open.signal, total => {
+                    scanned = total;
+                    redraw();
+                });
+            download(parts, `${topic}${isComplete ? "" : "-partial"}.jsonl`);
+            toast(`Exported ${plural(records, "record")}${isComplete ? "" : ", then stopped at the limit"}`);
+        },
+    });
+    dialog.addEventListener("close", () => open.abort());
+}
