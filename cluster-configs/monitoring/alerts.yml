@@ -121,6 +121,14 @@ groups:
           summary: "Broker {{ $labels.broker }} has no disk space for commits and acknowledgements"
           description: Free disk space. See disk_reserve_exhausted in docs/runbooks.md.
 
+      - alert: BalancerStuck
+        expr: broker_balancer_state{state="stuck"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The balancer cannot repair the cluster
+          description: Run `broker cluster balancer status`. See balancer_stuck in docs/runbooks.md.
+
       - alert: ReplicaStateLost
         expr: broker_replication_state_lost > 0
         for: 1m

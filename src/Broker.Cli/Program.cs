@@ -53,6 +53,8 @@ RootCommand root = new(
         new ReassignmentsCommand(),
         new DecommissionCommand(),
         new RebalanceCommand(),
+        new BalancerCommand(),
+        new MaintenanceCommand(),
         new VotersCommand(),
         new UnregisterCommand(),
         new ConfigCommand(),

@@ -220,29 +220,39 @@ public sealed class AdminClient : IAdminClient
 
     /// <summary>
     /// Has a partition's replicas moved; returns when that is written down, and
-    /// <see cref="ListReassignmentsAsync"/> tells how it goes.
+    /// <see cref="ListReassignmentsAsync"/> tells how it goes. This pins the partition: the balancer leaves it alone.
     /// </summary>
     /// <param name="replicas">
     /// The brokers that are to have it, the preferred leader first; null to go back to where it was before.
     /// </param>
     /// <exception cref="RequestException">It was refused; nothing moves.</exception>
     /// <exception cref="UnreachableException">The connection broke on the way; it may have been begun.</exception>
-    public async Task ReassignAsync(
-        string topic, int partition, IReadOnlyList<BrokerId>? replicas, CancellationToken token = default)
+    public Task ReassignAsync(
+        string topic, int partition, IReadOnlyList<BrokerId>? replicas, CancellationToken token = default) =>
+        ReassignAsync(topic, [partition], replicas, pin: 0, token);
+
+    /// <param name="pin">The request's tagged field of that name.</param>
+    internal async Task ReassignAsync(
+        string topic, int[] partitions, IReadOnlyList<BrokerId>? replicas, sbyte pin, CancellationToken token)
     {
-        AlterPartitionReassignmentsRequest request = new() { TimeoutMs = TimeoutMs };
+        AlterPartitionReassignmentsRequest request = new() { TimeoutMs = TimeoutMs, Pin = pin };
         AlterPartitionReassignmentsRequest.ReassignableTopic named = request.Topics.Add();
         named.Name = topic;
-        AlterPartitionReassignmentsRequest.ReassignablePartition wish = named.Partitions.Add();
-        wish.PartitionIndex = partition;
-        wish.Replicas = replicas is null ? null : [.. replicas];
+        foreach (int partition in partitions)
+        {
+            AlterPartitionReassignmentsRequest.ReassignablePartition target = named.Partitions.Add();
+            target.PartitionIndex = partition;
+            target.Replicas = replicas is null ? null : [.. replicas];
+        }
+
         AlterPartitionReassignmentsResponse response = await SendToControllerAsync(
                 request, answer => answer.ErrorCode, token)
             .ConfigureAwait(false);
-        ThrowIfFailed(response.ErrorCode, $"{topic}/{partition} was not reassigned", response.ErrorMessage);
-        AlterPartitionReassignmentsResponse.ReassignablePartitionResponse result =
-            response.Responses.Single().Partitions.Single();
-        ThrowIfFailed(result.ErrorCode, $"{topic}/{partition} was not reassigned", result.ErrorMessage);
+        ThrowIfFailed(response.ErrorCode, $"{topic}/{partitions[0]} was not reassigned", response.ErrorMessage);
+        foreach (var result in response.Responses.Single().Partitions)
+        {
+            ThrowIfFailed(result.ErrorCode, $"{topic}/{result.PartitionIndex} was not reassigned", result.ErrorMessage);
+        }
     }
 
     /// <summary>All partitions whose replicas are being moved, by topic and index.</summary>

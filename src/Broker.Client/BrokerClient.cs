@@ -41,6 +41,7 @@ public sealed class BrokerClient : IBrokerClient
         Features = new FeatureClient(options, _pool, Admin);
         BrokerConfigs = new BrokerConfigClient(options, _pool, Admin);
         Draining = new DrainMarks(Admin);
+        Balancer = new BalancerClient(Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
         Partitions = new PartitionClient(options, _pool, _metadata, Admin);
@@ -74,6 +75,9 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>Which brokers are to leave the cluster.</summary>
     public DrainMarks Draining { get; }
 
+    /// <summary>The balancer and maintenance mode.</summary>
+    public BalancerClient Balancer { get; }
+
     /// <summary>The Raft groups of partitions, replica by replica.</summary>
     public ReplicaClient Replicas { get; }
 
@@ -103,6 +107,7 @@ public sealed class BrokerClient : IBrokerClient
     IQuotaClient IBrokerClient.Quotas => Quotas;
     IBrokerConfigClient IBrokerClient.BrokerConfigs => BrokerConfigs;
     IDrainMarks IBrokerClient.Draining => Draining;
+    IBalancerClient IBrokerClient.Balancer => Balancer;
     IReplicaClient IBrokerClient.Replicas => Replicas;
     IDiskClient IBrokerClient.Disks => Disks;
     IGroupClient IBrokerClient.Groups => Groups;

@@ -38,6 +38,9 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="BrokerClient.Draining"/>
     IDrainMarks Draining { get; }
 
+    /// <inheritdoc cref="BrokerClient.Balancer"/>
+    IBalancerClient Balancer => throw new NotSupportedException("This client has no balancer operations.");
+
     /// <inheritdoc cref="BrokerClient.Replicas"/>
     IReplicaClient Replicas { get; }
 

@@ -219,6 +219,7 @@ public sealed class BrokerNode
             NodeDisk.Join(Disk, parts, replicas, _environment, Fail);
             work.Add(control.LeadAsync);
             work.Add(control.RebuildAsync);
+            control.StartBalancer(work);
             work.Add(control.Lifecycle.RunAsync);
             Task serving = UntilReadyAsync(parts, control, replicas, work, stop);
             Exception? failure = await work.UntilAsync(serving, _fatal.Task, stop);
@@ -300,6 +301,7 @@ public sealed class BrokerNode
             LiveOptions = control.LiveOptions,
             Cluster = control.View,
             Controller = control.Client,
+            Route = control.Route,
             Elections = replicas.Elections,
             Voters = parts.Log as IMetadataVoters,
             Partitions = replicas.Partitions,

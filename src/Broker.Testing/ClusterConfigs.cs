@@ -41,6 +41,7 @@ internal static class ClusterConfigs
         return new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["auto.create.topics.enable"] = "true",
+            ["balancer.enable"] = "false",
             ["default.replication.factor"] = replicas,
             ["offsets.topic.num.partitions"] = "3",
             ["transaction.state.log.num.partitions"] = "3",

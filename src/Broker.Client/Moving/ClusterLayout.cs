@@ -1,5 +1,8 @@
+using System.Collections.Immutable;
 using Broker.Client.Disks;
 using Broker.Model;
+using Broker.Model.Balancing;
+using Broker.Protocol.Messages;
 
 namespace Broker.Client.Moving;
 
@@ -20,6 +23,15 @@ public sealed record ClusterLayout
 
     public required DiskSurvey Disks { get; init; }
 
+    /// <summary>The partitions that were placed manually. Only a drain moves them.</summary>
+    public IReadOnlySet<TopicPartition> Pinned { get; init; } = ImmutableHashSet<TopicPartition>.Empty;
+
+    /// <summary>The brokers in maintenance mode, which keep their replicas and get no more.</summary>
+    public IReadOnlySet<BrokerId> InMaintenance { get; init; } = ImmutableHashSet<BrokerId>.Empty;
+
+    /// <summary>A rebalance moves replicas off a disk that is fuller than this fraction. Default 0.8.</summary>
+    public double DiskThreshold { get; init; } = BalanceLimits.Default.DiskThreshold;
+
     /// <summary>Without all of them a plan does not look at bytes.</summary>
     public bool AreSizesKnown => Brokers.All(broker => Disks.Disks.ContainsKey(broker.Id));
 
@@ -34,8 +46,13 @@ public sealed record ClusterLayout
     public static async Task<ClusterLayout> ReadAsync(BrokerClient client, CancellationToken token = default)
     {
         ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token).ConfigureAwait(false);
+        ListPartitionReassignmentsResponse limits = await client.Balancer.ReadLimitsAsync(token).ConfigureAwait(false);
         return new ClusterLayout
         {
+            Pinned = limits.Pinned.SelectMany(
+                topic => topic.PartitionIndexes.Select(index => new TopicPartition(topic.Name, index))).ToHashSet(),
+            InMaintenance = limits.InMaintenance.ToHashSet(),
+            DiskThreshold = limits.DiskThreshold > 0 ? limits.DiskThreshold : BalanceLimits.Default.DiskThreshold,
             Brokers = cluster.Brokers,
             Draining = await client.Draining.FindAsync(cluster.Brokers, token).ConfigureAwait(false),
             Topics = await client.Admin.ListTopicsAsync(token).ConfigureAwait(false),

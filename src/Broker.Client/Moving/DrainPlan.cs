@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Model.Balancing;
 
 namespace Broker.Client.Moving;
 
@@ -14,25 +15,16 @@ public static class DrainPlan
     /// its disk.</exception>
     public static IReadOnlyList<ReplicaMove> Make(BrokerId leaving, ClusterLayout layout)
     {
-        var spread = new ReplicaSpread(layout, layout.Brokers.Select(broker => broker.Id)
-            .Where(broker => broker != leaving && !layout.Draining.Contains(broker)));
-
-        // The largest first: the others find room more easily.
-        foreach (MovablePartition partition in spread.Partitions.Where(each => each.Replicas.Contains(leaving))
-            .OrderByDescending(each => each.Bytes))
-        {
-            BrokerId successor = spread.SuccessorOf(partition, leaving)
-                ?? throw new NoRoomException(Explain(partition, leaving, spread));
-            spread.Move(partition, leaving, successor);
-        }
-
-        return spread.Changed();
+        ReplicaLayout planned = PlannerInput.Of(layout, leaving);
+        return Evacuation.Run(planned, planned.Find(leaving)) is [var stuck, ..]
+            ? throw new NoRoomException(Explain(stuck.Spec, leaving, Evacuation.IsEverywhere(planned, stuck)))
+            : PlannerInput.MovesOf(planned);
     }
 
-    private static string Explain(MovablePartition partition, BrokerId leaving, ReplicaSpread spread)
+    private static string Explain(PartitionSpec partition, BrokerId leaving, bool isEverywhere)
     {
         string name = $"{partition.Name.Topic}/{partition.Name.Partition}";
-        return spread.Takers.All(partition.Replicas.Contains)
+        return isEverywhere
             ? $"{name} has replicas on {string.Join(',', partition.Replicas)}, and no other live broker can replace "
                 + $"broker {leaving}: start another broker, or reassign that partition to fewer replicas first"
             : $"{name} needs {partition.Bytes} bytes, and no other broker has enough disk space after the other "

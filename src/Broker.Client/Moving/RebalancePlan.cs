@@ -1,31 +1,35 @@
 using Broker.Model;
+using Broker.Model.Balancing;
 
 namespace Broker.Client.Moving;
 
-// First racks, then replicas, then bytes, then preferred leaders. Where two replicas of a partition stand in one rack
-// and another rack has none, one goes there: an outage of a rack leaves such, when its replicas were rebuilt
-// elsewhere. For the sake of even numbers a replica moves from a broker to one with at least two fewer, as long as one
-// of the two is out of bounds, from the fullest to the emptiest that it can; so every move makes things more even, and
-// none is made that is not needed. It takes the place in the list of the one that goes, and leaves the partition in as
-// many racks as before. Bytes are then evened out by moves that leave counts as even (ByteBalance). Leaders change
-// along chains of partitions, by the order of the lists alone: nothing is copied.
-
 /// <summary>
-/// How replicas, bytes and preferred leaders become even: each broker within a tenth of the mean, or as near to it as
-/// whole replicas, racks and lists allow. Pure, and the same for the same cluster.
+/// The moves that relieve full disks, spread replicas over racks, and bring each broker's replicas, bytes and preferred
+/// leaders within a tenth of the mean, or as near as whole replicas and racks allow. It is the balancer's planner,
+/// without traffic measurements. Pure: the same layout gives the same plan.
 /// </summary>
 public sealed class RebalancePlan
 {
-    private RebalancePlan(ReplicaSpread spread, IReadOnlyList<BrokerShare> before)
+    private RebalancePlan(ReplicaLayout layout)
     {
-        Moves = spread.Changed();
-        Before = before;
-        After = spread.Shares();
-        Uneven = ByteBalance.Remainder(spread);
+        Before = SharesOf(layout);
+        BalancePlanner.Balance(layout);
+        After = SharesOf(layout);
+        Moves = PlannerInput.MovesOf(layout);
+        Explanations = layout.Moves().ToDictionary(move => move.Partition, move => move.Explanation);
+        var bytes = new ByteBalance(layout);
+        Uneven =
+        [
+            .. layout.Active.Where(broker => Math.Abs(broker.Bytes - bytes.Mean) > bytes.Tolerance)
+                .Select(broker => Explain(layout, broker, bytes)),
+        ];
     }
 
     /// <summary>By topic and index; those that copy nothing only change the order. Empty where all is even.</summary>
     public IReadOnlyList<ReplicaMove> Moves { get; }
+
+    /// <summary>The reason for each move, as a sentence.</summary>
+    public IReadOnlyDictionary<TopicPartition, string> Explanations { get; }
 
     /// <summary>Of every broker that takes replicas, by id.</summary>
     public IReadOnlyList<BrokerShare> Before { get; }
@@ -36,115 +40,21 @@ public sealed class RebalancePlan
     public IReadOnlyList<UnevenBroker> Uneven { get; }
 
     /// <summary>
-    /// Draining brokers get nothing, and what they have stays. What is being moved already is counted where it goes and
-    /// left alone; so is what has a replica on no living broker.
+    /// Brokers that are draining or in maintenance keep their replicas and get none. A partition stays if it is
+    /// pinned, is already moving or has a replica on a broker that is down.
     /// </summary>
-    public static RebalancePlan Make(ClusterLayout layout)
+    public static RebalancePlan Make(ClusterLayout layout) => new(PlannerInput.Of(layout));
+
+    private static BrokerShare[] SharesOf(ReplicaLayout layout) =>
+        [.. layout.Active.Select(broker => new BrokerShare(broker.Id, broker.Replicas, broker.Leads, broker.Bytes))];
+
+    // A broker may have its excess in one piece, or find no piece small enough for its deficit.
+    private static UnevenBroker Explain(ReplicaLayout layout, PlannedBroker broker, ByteBalance bytes)
     {
-        var spread = new ReplicaSpread(
-            layout, layout.Brokers.Select(broker => broker.Id).Where(broker => !layout.Draining.Contains(broker)));
-        IReadOnlyList<BrokerShare> before = spread.Shares();
-        foreach (MovablePartition partition in spread.Partitions)
-            MoveApart(spread, partition);
-
-        while (TryMove(spread) || ByteBalance.TryStep(spread))
-        {
-        }
-
-        while (TryLead(spread))
-        {
-        }
-
-        return new RebalancePlan(spread, before);
-    }
-
-    private static void MoveApart(ReplicaSpread spread, MovablePartition partition)
-    {
-        while (spread.WaysApart(partition)
-            .OrderByDescending(way => spread.Replicas[way.From] - spread.Replicas[way.To])
-            .ThenBy(way => way.From == spread.LeaderOf(partition))
-            .Select(way => ((BrokerId From, BrokerId To)?)way)
-            .FirstOrDefault() is { } best)
-        {
-            spread.Move(partition, best.From, best.To);
-        }
-    }
-
-    private static bool TryMove(ReplicaSpread spread)
-    {
-        (int least, int most) = spread.Bounds(spread.Replicas.Values.Sum());
-        BrokerId[] byLoad =
-        [
-            .. spread.Takers.OrderByDescending(broker => spread.Replicas[broker])
-                .ThenByDescending(broker => spread.Bytes[broker]),
-        ];
-        foreach (BrokerId from in byLoad)
-        {
-            foreach (BrokerId to in byLoad.Reverse())
-            {
-                bool isNeeded = spread.Replicas[from] > most || spread.Replicas[to] < least;
-                if (isNeeded && spread.Replicas[from] >= spread.Replicas[to] + 2 && TryMove(spread, from, to))
-                    return true;
-            }
-        }
-
-        return false;
-    }
-
-    // The replica that leaves their bytes most alike, and of such ones one that makes leaders more even, or not less.
-    private static bool TryMove(ReplicaSpread spread, BrokerId from, BrokerId to)
-    {
-        long gap = spread.Bytes[from] - spread.Bytes[to];
-        bool givesLead = spread.Leads[from] > spread.Leads[to];
-        MovablePartition? moved = spread.Movable(from, to)
-            .OrderBy(partition => Math.Abs(gap - (2 * partition.Bytes)))
-            .ThenBy(partition => (spread.LeaderOf(partition) == from) != givesLead)
-            .FirstOrDefault();
-        if (moved is null)
-            return false;
-
-        spread.Move(moved, from, to);
-        return true;
-    }
-
-    // Breadth first from a broker over "leads a partition that the next one has a replica of".
-    private static bool TryLead(ReplicaSpread spread)
-    {
-        (int least, int most) = spread.Bounds(spread.Leads.Values.Sum());
-        foreach (BrokerId from in spread.Takers.OrderByDescending(broker => spread.Leads[broker]))
-        {
-            var cameBy = new SortedDictionary<BrokerId, MovablePartition>();
-            var queue = new Queue<BrokerId>([from]);
-            while (queue.TryDequeue(out BrokerId leader))
-            {
-                foreach ((MovablePartition partition, BrokerId next) in spread.SuccessorsOf(leader))
-                {
-                    if (next == from || !cameBy.TryAdd(next, partition))
-                        continue;
-                    bool isNeeded = spread.Leads[from] > most || spread.Leads[next] < least;
-                    if (isNeeded && spread.Leads[from] >= spread.Leads[next] + 2)
-                    {
-                        HandOver(spread, from, next, cameBy);
-                        return true;
-                    }
-
-                    queue.Enqueue(next);
-                }
-            }
-        }
-
-        return false;
-    }
-
-    private static void HandOver(
-        ReplicaSpread spread, BrokerId from, BrokerId to, SortedDictionary<BrokerId, MovablePartition> cameBy)
-    {
-        for (BrokerId next = to; next != from;)
-        {
-            MovablePartition partition = cameBy[next];
-            BrokerId previous = spread.LeaderOf(partition)!.Value;
-            spread.Lead(partition, next);
-            next = previous;
-        }
+        PlannedPartition? largest =
+            (broker.Bytes > bytes.Mean ? broker.Partitions : layout.Partitions).MaxBy(partition => partition.Bytes);
+        return largest?.Bytes > bytes.Tolerance
+            ? new UnevenBroker(broker.Id, broker.Bytes, bytes.Mean, largest.Spec.Name, largest.Bytes)
+            : new UnevenBroker(broker.Id, broker.Bytes, bytes.Mean, null, 0);
     }
 }

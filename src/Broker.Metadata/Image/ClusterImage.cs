@@ -17,6 +17,7 @@ namespace Broker.Metadata;
 //   ProducerIdsAllocated  directly behind the last block
 //   PartitionsReassigned  of partitions that are there; see ReplicaMoves
 //   ReassignmentsFinished of the target that is under way; anything else in it is passed over
+//   PartitionsPinned      of partitions that are there
 //   BrokerDraining        of a broker that is registered; outlives its processes and incarnations
 //   TopicConfigsChanged   of a topic that is there
 //   BrokerConfigsChanged  of a broker that is registered, or of all; outlives their processes and incarnations
@@ -31,6 +32,9 @@ public sealed record ClusterImage
 {
     public static readonly ClusterImage Empty = new();
 
+    /// <summary>The broker config that is "true" in maintenance mode.</summary>
+    internal const string MaintenanceConfig = "broker.maintenance";
+
     private const int MaxDeletedTopics = 20_000;
 
     private static readonly ImmutableSortedDictionary<string, string> NothingSet =
@@ -43,6 +47,9 @@ public sealed record ClusterImage
     public ClusterId ClusterId { get; init; }
 
     public int Level { get; init; }
+
+    /// <summary>The cluster was created at a level that has the balancer, and not upgraded to it.</summary>
+    internal bool BalancesByDefault { get; init; }
 
     public ImmutableSortedDictionary<BrokerId, BrokerRegistration> Brokers { get; init; } =
         ImmutableSortedDictionary<BrokerId, BrokerRegistration>.Empty;
@@ -96,6 +103,9 @@ public sealed record ClusterImage
     public bool IsDraining(BrokerId broker) =>
         Brokers.TryGetValue(broker, out BrokerRegistration? found) && found.IsDraining;
 
+    /// <summary>Whether a broker is to lead nothing, and to keep its replicas and its vote while it is down.</summary>
+    public bool IsInMaintenance(BrokerId broker) => ConfigsOf(broker).GetValueOrDefault(MaintenanceConfig) == "true";
+
     /// <summary>What is set on that broker itself; for <see cref="BrokerId.None"/>, on all together.</summary>
     public ImmutableSortedDictionary<string, string> ConfigsOf(BrokerId broker) =>
         BrokerConfigs.GetValueOrDefault(broker, NothingSet);
@@ -103,12 +113,12 @@ public sealed record ClusterImage
     public ImmutableSortedDictionary<string, string> ConfigsOfGroup(string group) =>
         GroupConfigs.GetValueOrDefault(group, NothingSet);
 
-    /// <summary>Who is to lead: the first replica, but for those on brokers that are to leave.</summary>
+    /// <summary>Who is to lead: the first replica whose broker is neither draining nor in maintenance.</summary>
     public BrokerId PreferredLeader(PartitionImage partition)
     {
         foreach (BrokerId replica in partition.Replicas)
         {
-            if (!IsDraining(replica))
+            if (!IsDraining(replica) && !IsInMaintenance(replica))
             {
                 return replica;
             }
@@ -180,6 +190,7 @@ public sealed record ClusterImage
             ProducerIdsAllocated allocated => Allocate(allocated),
             PartitionsReassigned reassigned => Reassign(reassigned, index),
             ReassignmentsFinished finished => Finish(finished),
+            PartitionsPinned pinned => Pin(pinned),
             FeatureLevelRaised raised => Raise(raised),
             BrokerDraining draining => Drain(draining),
             TopicConfigsChanged changed => Configure(changed),
@@ -194,7 +205,12 @@ public sealed record ClusterImage
     {
         Require(ClusterId.IsEmpty, record, $"cluster {ClusterId} exists");
         Require(!record.Cluster.IsEmpty, record, "its id is empty");
-        return this with { ClusterId = record.Cluster, Level = Known(record.Level) };
+        return this with
+        {
+            ClusterId = record.Cluster,
+            Level = Known(record.Level),
+            BalancesByDefault = record.Level >= FeatureLevel.Balancer,
+        };
     }
 
     private ClusterImage Raise(FeatureLevelRaised record)
@@ -349,6 +365,16 @@ public sealed record ClusterImage
         }
 
         return image;
+    }
+
+    private ClusterImage Pin(PartitionsPinned record)
+    {
+        TopicImage? topic = FindTopic(record.Topic);
+        Require(topic is not null, record, $"topic id {record.Topic} is unknown");
+        PartitionTable partitions = topic!.Partitions;
+        Require(record.Partitions.All(i => (uint)i < (uint)partitions.Count), record, "a partition is unknown");
+        return WithTopic(topic.With(partitions.With([.. record.Partitions.Select(
+            i => KeyValuePair.Create(i, partitions[i] with { IsPinned = record.IsPinned }))])));
     }
 
     private ClusterImage With(TopicId id, int partition, PartitionImage changed)

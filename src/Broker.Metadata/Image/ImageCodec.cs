@@ -24,7 +24,10 @@ public static class ImageCodec
             image.NextProducerId,
             image.BrokerConfigs,
             image.GroupConfigs,
-            image.Access.ToChange());
+            image.Access.ToChange())
+        {
+            BalancesByDefault = image.BalancesByDefault,
+        };
         return MessagePackSerializer.Serialize(snapshot, MetadataEncoding.Options);
     }
 
@@ -62,6 +65,7 @@ public static class ImageCodec
             NextProducerId = snapshot.NextProducerId,
 
             // Older versions wrote none.
+            BalancesByDefault = snapshot.BalancesByDefault,
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,
             GroupConfigs = snapshot.GroupConfigs?.WithComparers(StringComparer.Ordinal)
                 ?? ClusterImage.Empty.GroupConfigs,

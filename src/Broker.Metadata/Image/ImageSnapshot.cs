@@ -17,4 +17,8 @@ public sealed record ImageSnapshot(
     [property: Key(7)] long NextProducerId,
     [property: Key(8)] ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>>? BrokerConfigs,
     [property: Key(9)] ImmutableSortedDictionary<string, ImmutableSortedDictionary<string, string>>? GroupConfigs,
-    [property: Key(10)] AccessChanged? Access);
+    [property: Key(10)] AccessChanged? Access)
+{
+    [Key(11)]
+    public bool BalancesByDefault { get; init; }
+}

@@ -32,6 +32,10 @@ public sealed record PartitionImage(
     [Key(7)]
     public ImmutableArray<BrokerId> Removed { get; init => field = value.IsDefault ? [] : value; } = [];
 
+    /// <summary>It was placed manually, so the balancer moves it only off a broker that is being drained.</summary>
+    [Key(8)]
+    public bool IsPinned { get; init; }
+
     /// <summary>Where the replicas are to be in the end, the preferred leader first.</summary>
     [IgnoreMember]
     public ImmutableArray<BrokerId> Target => Reassignment?.Target ?? Replicas;

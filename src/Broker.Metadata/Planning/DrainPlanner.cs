@@ -1,5 +1,5 @@
-using System.Collections.Immutable;
 using Broker.Model;
+using Broker.Model.Balancing;
 
 namespace Broker.Metadata;
 
@@ -48,53 +48,30 @@ public static class DrainPlanner
     private static Refusal? CheckRoom(
         ClusterImage image, BrokerId leaving, IReadOnlyDictionary<BrokerId, RoomReport> disks)
     {
-        BrokerId[] takers =
-        [
-            .. image.Brokers.Values.Where(broker => broker.IsAlive && !broker.IsDraining && broker.Id != leaving)
-                .Select(broker => broker.Id),
-        ];
-        if (takers.Length == 0)
+        ReplicaLayout layout = new ImageLayout(image, disks).Build(broker => broker.Id == leaving);
+        if (layout.Active.Count == 0)
         {
             return NoRoom($"Broker {leaving} is the last live broker that accepts replicas");
         }
 
-        (string Name, PartitionId Id, ImmutableArray<BrokerId> Replicas)[] there =
-        [
-            .. from topic in image.Topics.Values
-            from i in Enumerable.Range(0, topic.Partitions.Count)
-            where topic.Partitions[i].Target.Contains(leaving)
-            select ($"{topic.Name}/{i}", new PartitionId(topic.Id, i), topic.Partitions[i].Target),
-        ];
-        foreach ((string name, _, ImmutableArray<BrokerId> replicas) in there)
+        List<PlannedPartition> stuck = Evacuation.Run(layout, layout.Find(leaving));
+        if (stuck.Find(partition => Evacuation.IsEverywhere(layout, partition))?.Spec is { } everywhere)
         {
-            if (takers.All(replicas.Contains))
-            {
-                return NoRoom(
-                    $"{name} has replicas on {string.Join(", ", replicas)}, and no other live broker can replace "
-                    + $"broker {leaving}",
-                    ", or reassign that partition to fewer replicas");
-            }
+            return NoRoom(
+                $"{NameOf(everywhere)} has replicas on {string.Join(", ", everywhere.Replicas)}, and no other live "
+                + $"broker can replace broker {leaving}",
+                ", or reassign that partition to fewer replicas");
         }
 
-        // The largest first, each to the roomiest disk: what does not fit so would not fit well in any other way.
-        var room = new RoomLeft(image, disks);
-        foreach ((string name, PartitionId id, ImmutableArray<BrokerId> replicas) in
-            there.OrderByDescending(each => room.SizeOf(each.Id)))
-        {
-            BrokerId roomiest = takers.Where(taker => !replicas.Contains(taker)).MaxBy(room.Of);
-            if (!room.Has(roomiest, id))
-            {
-                return NoRoom(
-                    $"{name} needs {room.SizeOf(id)} bytes, and no other broker has enough disk space after the other "
-                    + "planned moves",
-                    ", or delete records");
-            }
-
-            room.Take(roomiest, id);
-        }
-
-        return null;
+        return stuck is [{ Spec: var large }, ..]
+            ? NoRoom(
+                $"{NameOf(large)} needs {large.Bytes} bytes, and no other broker has enough disk space after the other "
+                + "planned moves",
+                ", or delete records")
+            : null;
     }
+
+    private static string NameOf(PartitionSpec partition) => $"{partition.Name.Topic}/{partition.Name.Partition}";
 
     private static Refusal NoRoom(string why, string or = "") => new(
         RefusalReason.NoRoom, $"{why}: start another broker first, or cancel another broker's drain{or}.");

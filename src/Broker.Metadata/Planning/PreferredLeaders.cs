@@ -69,8 +69,10 @@ public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
     private bool IsUp(BrokerId broker, TimeSpan now) =>
         _up.TryGetValue(broker, out var found) && now - found.Since >= patience;
 
+    // The leaderships of a broker in maintenance have been spread, and must not gather on the second replicas.
     private BrokerId? PreferredElsewhere(ClusterImage image, PartitionId id) =>
         image.FindPartition(id) is { } partition && image.PreferredLeader(partition) is var first && first != self
+            && !image.IsInMaintenance(partition.Replicas[0])
             ? first
             : null;
 

@@ -35,6 +35,11 @@ public static class ReassignmentPlanner
                 + "does not exist.");
         }
 
+        if (wish.Pin == PinChange.Unpin)
+        {
+            return null;
+        }
+
         PartitionImage partition = topic.Partitions[wish.Partition];
         Refusal? refusal = wish.Replicas is { } replicas
             ? CheckReplicas(image, topic, partition, replicas, defaults)

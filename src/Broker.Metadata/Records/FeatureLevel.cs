@@ -73,6 +73,9 @@ public static class FeatureLevel
     /// <summary>Queue topics, backlog limits, and the partition counts with which share groups started.</summary>
     public const int Queues = 9;
 
+    /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
+    public const int Balancer = 9;
+
     /// <summary>The peer lane over which the HTTP API reaches other brokers.</summary>
     public const int ClientTunnels = 8;
 

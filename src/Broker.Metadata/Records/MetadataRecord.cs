@@ -24,6 +24,7 @@ namespace Broker.Metadata;
 [Union(24, typeof(GroupConfigsChanged))]
 [Union(25, typeof(BrokerUnregistered))]
 [Union(26, typeof(AccessChanged))]
+[Union(27, typeof(PartitionsPinned))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
@@ -8,7 +9,11 @@ namespace Broker.Replication;
 /// </summary>
 /// <param name="lookAgain">How long those are left alone that nobody could take.</param>
 internal sealed class LeadershipDrain(
-    Func<IEnumerable<Replica>> replicas, TimeSpan lookAgain, TimeProvider time, ILogger log)
+    Func<IEnumerable<Replica>> replicas,
+    Func<IEnumerable<BrokerId>, BrokerId?>? choose,
+    TimeSpan lookAgain,
+    TimeProvider time,
+    ILogger log)
 {
     private const int AtOnce = 8;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
@@ -38,11 +43,19 @@ internal sealed class LeadershipDrain(
     private List<Replica> Led(Func<Replica, bool> isMeant) => [.. replicas().Where(replica =>
         replica.Status.IsLeader && replica.Owner.Core.Configuration.Voters.Voters.Length > 1 && isMeant(replica))];
 
+    // Left to itself, every group with equal logs would pick the same broker.
+    private async Task TransferAsync(Replica replica, CancellationToken token)
+    {
+        BrokerId? next = choose?.Invoke(replica.Status.InSync);
+        if (next is null || !await replica.TransferLeadershipAsync(next, token))
+            await replica.TransferLeadershipAsync(null, token);
+    }
+
     private async Task HandOverAsync(List<Replica> led, CancellationToken token)
     {
         foreach (Replica[] some in led.Chunk(AtOnce))
         {
-            await Waiting.AllAsync(some.Select(replica => replica.TransferLeadershipAsync(null, token)));
+            await Waiting.AllAsync(some.Select(replica => TransferAsync(replica, token)));
             if (some.Length == AtOnce)
                 await Task.Delay(Pause, time, token);
         }

@@ -215,6 +215,12 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     }
 
     /// <summary>
+    /// Called at the start of a drain. The function that it returns picks each group's next leader from the in-sync
+    /// replicas. Without a pick, or if that replica cannot lead at once, the one with the longest log does.
+    /// </summary>
+    public Func<Func<IEnumerable<BrokerId>, BrokerId?>>? ChooseSuccessors { get; set; }
+
+    /// <summary>
     /// <see cref="DrainAsync"/> for groups that are awake alone. Clients wait for none that sleeps, and to elect a
     /// leader for each of those takes processors and disks from others that clients do wait for.
     /// </summary>
@@ -283,7 +289,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         return new OwnerLoop(name, _environment.Scheduler, parts, Fail);
     }
 
-    private LeadershipDrain Drain() => new(() => Replicas, _options.Tick, _environment.Time, _log);
+    private LeadershipDrain Drain() =>
+        new(() => Replicas, ChooseSuccessors?.Invoke(), _options.Tick, _environment.Time, _log);
 
     private FlushPlanner NewPlanner() => new(_environment.Storage.FileSystem, _environment.DataRoot);
 

@@ -58,6 +58,8 @@ public sealed record BrokerOptions
 
     public required RebuildOptions Rebuilds { get; init; }
 
+    internal BalancerOptions Balancer { get; init; } = new();
+
     public required LeadershipOptions Leadership { get; init; }
 
     public required ScrubOptions Scrub { get; init; }

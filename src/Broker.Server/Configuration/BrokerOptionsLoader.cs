@@ -105,6 +105,7 @@ public static class BrokerOptionsLoader
             Raft = Raft(values),
             Moves = Moves(values),
             Rebuilds = Rebuilds(values),
+            Balancer = BalancerSettings.Read(values),
             Leadership = Leadership(values),
             Scrub = Scrub(values),
             Compaction = Compaction(values),

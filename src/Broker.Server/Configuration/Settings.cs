@@ -361,7 +361,7 @@ public static class Settings
         Tick, Heartbeat, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
         BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,
-        ReplicaRebuildDelay, RebuildReplicas, ConcurrentRebuilds,
+        ReplicaRebuildDelay, RebuildReplicas, ConcurrentRebuilds, .. BalancerSettings.All,
         OffsetsPartitions, OffsetsReplicas, OffsetMetadataLength, OffsetsRetention, OffsetCommitTimeout,
         GroupInitialRebalanceDelay, GroupMinSession, GroupMaxSession, GroupMaxSize,
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Controller.Balancing;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Timing;
@@ -52,6 +53,10 @@ internal sealed class ControllerService
         _clock = new RunningClock(time, timings.Session / 4);
     }
 
+    public DiskLevels Disks { get; init; } = new(_ => 80);
+
+    public Balancer? Balancer { get; init; }
+
     private TimeSpan Now => _clock.Read();
 
     public async Task<ControllerReply> HandleAsync(ControllerRequest request, CancellationToken cancellation)
@@ -65,11 +70,11 @@ internal sealed class ControllerService
             UnregisterBroker remove => await _decisions.DecideAsync(image => Unregister(image, remove), cancellation),
             BrokerHeartbeat heartbeat => Hear(heartbeat),
             CreateTopics create => await _decisions.DecideAsync(
-                image => TopicDecisions.Create(image, create, _defaults(image), Doubted(image), _budget), cancellation),
+                image => TopicDecisions.Create(image, create, _defaults(image), Avoided(image), _budget), cancellation),
             DeleteTopics delete => await _decisions.DecideAsync(
                 image => TopicDecisions.Delete(image, delete), cancellation),
             CreatePartitions grow => await _decisions.DecideAsync(
-                image => TopicDecisions.Grow(image, grow, _defaults(image), Doubted(image), _budget), cancellation),
+                image => TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image), _budget), cancellation),
             AllocateProducerIds allocate => await AllocateAsync(allocate, cancellation),
             ReassignPartitions reassign => await _decisions.DecideAsync(
                 image => ReassignmentDecisions.Reassign(image, reassign, _defaults(image)), cancellation),
@@ -90,6 +95,10 @@ internal sealed class ControllerService
                 new BrokerConfigWish(mark.Broker, ReplacesAll: false, [], mark.IsDraining),
                 mark.ValidateOnly,
                 cancellation),
+            DescribeBalancer describe when Balancer is not null => new ControllerReply(ControllerStatus.Done)
+            {
+                Balancer = await Balancer.DescribeAsync(describe.IsPreview, cancellation),
+            },
             _ => new ControllerReply(ControllerStatus.Refused),
         };
     }
@@ -139,8 +148,11 @@ internal sealed class ControllerService
     }
 
     // A process that was killed has no connection any more, and is fenced by one of the next ticks only.
-    private ImmutableSortedSet<BrokerId> Doubted(ClusterImage image) =>
-        [.. image.Brokers.Keys.Where(broker => _sight.Seen(broker) is null)];
+    private ImmutableSortedSet<BrokerId> Avoided(ClusterImage image) =>
+    [
+        .. image.Brokers.Keys.Where(broker => _sight.Seen(broker) is null || image.IsInMaintenance(broker)),
+        .. Disks.Crowded(image),
+    ];
 
     private async Task<ControllerReply> AlterAsync(
         BrokerConfigWish wish, bool validateOnly, CancellationToken cancellation)
@@ -205,6 +217,7 @@ internal sealed class ControllerService
         }
 
         _reports.Add(heartbeat.Reports);
+        Disks.Report(heartbeat.Broker, heartbeat.DiskPercent);
         return new ControllerReply(ControllerStatus.Done) { Index = image.Index };
     }
 

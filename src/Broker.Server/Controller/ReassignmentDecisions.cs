@@ -15,17 +15,21 @@ internal static class ReassignmentDecisions
     {
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();
         var answers = ImmutableArray.CreateBuilder<TopicAnswer>(request.Wishes.Length);
+        List<ReassignmentWish> granted = [];
         foreach (ReassignmentWish wish in request.Wishes)
         {
             Refusal? refusal = ReassignmentPlanner.Reassign(image, wish, defaults, out PartitionTarget? target);
             if (target is not null)
                 targets.Add(target);
+            if (refusal is null)
+                granted.Add(wish);
             bool isDone = request.MayBeDone && refusal?.Reason == RefusalReason.NoReassignmentInProgress;
             answers.Add(AnswerOf(image.FindTopic(wish.Topic), wish, isDone ? null : refusal));
         }
 
+        MetadataRecord[] moves = targets.Count == 0 ? [] : [new PartitionsReassigned(targets.ToImmutable())];
         return new Decision(
-            targets.Count == 0 ? [] : [new PartitionsReassigned(targets.ToImmutable())],
+            [.. moves, .. PinPlanner.Change(image, granted)],
             new ControllerReply(ControllerStatus.Done) { Topics = answers.MoveToImmutable() });
     }
 

@@ -50,7 +50,8 @@ internal sealed class ReplicaRebuilder(
     {
         ClusterImage image = log.Image;
         Follow(log.Leadership.Term);
-        IReadOnlySet<BrokerId> overdue = _absence.Overdue(image, Now);
+        IReadOnlySet<BrokerId> overdue = _absence.Overdue(image, Now)
+            .Where(broker => !image.IsInMaintenance(broker)).ToImmutableSortedSet();
         Rebuild found = PlanOn(image, overdue, DiskSurvey.Nothing);
         if (!found.Targets.IsEmpty)
         {
@@ -98,7 +99,8 @@ internal sealed class ReplicaRebuilder(
         RebuildPlanner.Make(
             image,
             overdue.Where(broker => !image.IsAlive(broker)).ToImmutableSortedSet(),
-            image.Brokers.Keys.Where(broker => sight.Seen(broker) is null || disks.Silent.Contains(broker))
+            image.Brokers.Keys
+                .Where(each => sight.Seen(each) is null || disks.Silent.Contains(each) || image.IsInMaintenance(each))
                 .ToImmutableSortedSet(),
             disks.Reports,
             options().ConcurrentPartitions);

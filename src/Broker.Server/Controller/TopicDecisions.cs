@@ -27,6 +27,8 @@ internal static class TopicDecisions
             }
 
             Plan plan = TopicPlanner.Create(draft.Image, wish, defaults, doubted);
+            if (!wish.Assignments.IsDefaultOrEmpty)
+                plan = PinPlanner.PinCreated(image, plan);
             draft.Take(budget.Admit(draft.Image, plan), wish.Name, next => next.FindTopic(wish.Name)!);
         }
 
@@ -65,6 +67,8 @@ internal static class TopicDecisions
 
             Plan plan = TopicPlanner.AddPartitions(
                 draft.Image, wish.Topic, wish.Total, wish.Assignments, defaults, doubted);
+            if (!wish.Assignments.IsDefaultOrEmpty)
+                plan = PinPlanner.PinCreated(image, plan);
             draft.Take(budget.Admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Topic)!);
         }
 

@@ -26,7 +26,10 @@ internal sealed class AlterPartitionReassignmentsHandler(ReassignmentService rea
         AlterPartitionReassignmentsResponse response = exchange.Response;
         response.AllowReplicationFactorChange = request.AllowReplicationFactorChange;
         ReassignmentWish[] targets = [.. request.Topics.SelectMany(topic => topic.Partitions.Select(
-            each => new ReassignmentWish(topic.Name, each.PartitionIndex, each.Replicas?.ToImmutableArray())))];
+            each => new ReassignmentWish(topic.Name, each.PartitionIndex, each.Replicas?.ToImmutableArray())
+            {
+                Pin = (PinChange)request.Pin,
+            }))];
         ((response.ErrorCode, response.ErrorMessage), ChangeResult[] results) = await reassignments.AlterAsync(
             context.CallWithin(request.TimeoutMs), targets, request.AllowReplicationFactorChange);
 

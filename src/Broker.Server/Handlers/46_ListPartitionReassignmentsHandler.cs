@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Security;
 using Broker.Server.Services;
 using Listing = Broker.Server.Handlers.Dispatch.Exchange<
     Broker.Protocol.Messages.ListPartitionReassignmentsRequest,
@@ -13,20 +14,22 @@ namespace Broker.Server.Handlers;
 /// ListPartitionReassignments, version 0: what is under way, by an image that has all that was decided before the
 /// request. Topics and partitions that are not there, or do not move, are left out, as Kafka does.
 /// </summary>
-internal sealed class ListPartitionReassignmentsHandler(ReassignmentService reassignments)
+internal sealed class ListPartitionReassignmentsHandler(ReassignmentService reassignments, BalancerFields balancer)
     : MessageHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
         ApiKey.ListPartitionReassignments)
 {
     protected override async ValueTask<bool> AnswerAsync(Listing exchange, RequestContext context)
     {
         ListPartitionReassignmentsResponse response = exchange.Response;
+        CallContext call = context.Call with { Timeout = Patience.AtLeastDefault(exchange.Request.TimeoutMs) };
         ((response.ErrorCode, response.ErrorMessage), List<(TopicImage, int[])> moving) = await reassignments.ListAsync(
-            context.Call with { Timeout = Patience.AtLeastDefault(exchange.Request.TimeoutMs) },
-            exchange.Request.Topics?.Select(topic => (topic.Name, topic.PartitionIndexes.AsEnumerable())));
+            call, exchange.Request.Topics?.Select(topic => (topic.Name, topic.PartitionIndexes.AsEnumerable())));
         foreach ((TopicImage topic, int[] partitions) in moving)
             Fill(response, topic, partitions);
         if (response.ErrorCode != ErrorCode.None)
             Echo(exchange.Request, response);
+        else
+            await balancer.FillAsync(exchange.Request, response, call);
         return true;
     }
 

@@ -137,7 +137,8 @@ internal static class HandlerTable
         new ElectLeadersHandler(services.ElectionService),
         new IncrementalAlterConfigsHandler(services.ConfigAlteration),
         new AlterPartitionReassignmentsHandler(services.ReassignmentService),
-        new ListPartitionReassignmentsHandler(services.ReassignmentService),
+        new ListPartitionReassignmentsHandler(
+            services.ReassignmentService, new BalancerFields(services.BalancerService, services.Cluster)),
         new DescribeQuorumHandler(services.ClusterService, services.PartitionService, services.Cluster),
         new UpdateFeaturesHandler(services.ClusterService),
         new DescribeClusterHandler(services.Cluster, services.HealthService, services.Authorizer),

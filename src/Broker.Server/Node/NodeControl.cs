@@ -5,6 +5,7 @@ using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Controller.Balancing;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Monitoring;
@@ -16,8 +17,13 @@ namespace Broker.Server.Node;
 /// <summary>A broker's part in controlling the cluster: all of Controller, wired together.</summary>
 internal sealed class NodeControl
 {
+    /// <summary>Short, so that a status request is served although a broker hangs.</summary>
+    private static readonly TimeSpan SurveyTimeout = TimeSpan.FromSeconds(2);
+
     private readonly ControllerService _service;
     private readonly ReplicaRebuilder _rebuilder;
+    private readonly Balancer _balancer;
+    private readonly VoterRepair? _voterRepair;
 
     public NodeControl(
         NodeParts parts,
@@ -38,8 +44,18 @@ internal sealed class NodeControl
         Watch.Changed += () => Elections.Observe(log.Leadership);
         var decisions = new DecisionQueue(identity.Broker, log);
         Budgets = new StateBudgets(options.Resources.HeapBytes, options.BudgetBytes);
+        Func<ClusterImage, BalancerOptions> balancing = image => LiveOptions.At(image).Balancer;
+        var disks = new DiskLevels(image => balancing(image).DiskThresholdPercent);
+        if (log is IMetadataVoters voters)
+            _voterRepair = new VoterRepair(decisions, log, voters, disks, balancing, time, logger);
+        _balancer = new Balancer(
+            decisions, log, sight.Within(SurveyTimeout), disks, _voterRepair, balancing, time, logger);
         _service = new ControllerService(
-            decisions, log, image => LiveOptions.At(image).Topics.Defaults, sight, timings, time, logger, new(Budgets));
+            decisions, log, image => LiveOptions.At(image).Topics.Defaults, sight, timings, time, logger, new(Budgets))
+        {
+            Disks = disks,
+            Balancer = _balancer,
+        };
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
         Route = new ControllerRoute(
@@ -62,7 +78,12 @@ internal sealed class NodeControl
         Reporter = new LeadershipReporter(id => ReportOf(hosted()?.Find(id))) { Led = () => hosted()?.Led() ?? [] };
         Watch.LeaderTold += (partition, leader) => Reporter.Told(partition, leader == identity.Broker);
         Lifecycle = new BrokerLifecycle(
-            () => identity.Wish(Watch.Image.ClusterId), Route, Watch, Reporter, timings, time, logger);
+            () => identity.Wish(Watch.Image.ClusterId), Route, Watch, Reporter, timings, time, logger)
+        {
+            DiskPercent = () =>
+                parts.Storage.Resources.Reserve.IsShort ? 100 : (int)(100 * parts.Storage.Usage.Fullest.Used),
+        };
+        BalancerMonitor.Register(_balancer, View, parts.Metrics.Meter, parts.Health);
         MeshControllerTransport.Serve(peers.Mesh, _service);
         sight.Serve();
         peers.Gone.Went += _service.PeerGone;
@@ -110,8 +131,22 @@ internal sealed class NodeControl
     /// <summary>Like <see cref="LeadAsync"/>.</summary>
     public Task RebuildAsync(CancellationToken cancellation) => _rebuilder.RunAsync(cancellation);
 
-    private static RoomReport DiskOf(NodeParts parts, HostedPartitions? hosted) => new(
-        parts.Storage.Resources.Reserve.RoomForRecords,
-        hosted?.All().ToDictionary(partition => partition.Id, partition => partition.SizeInBytes)
-            ?? []);
+    public void StartBalancer(NodeWork work)
+    {
+        work.Add(_balancer.RunAsync);
+        if (_voterRepair is not null)
+            work.Add(_voterRepair.RunAsync);
+    }
+
+    private static RoomReport DiskOf(NodeParts parts, HostedPartitions? hosted)
+    {
+        IReadOnlyList<Partition> partitions = hosted?.All() ?? [];
+        return new RoomReport(
+            parts.Storage.Resources.Reserve.RoomForRecords,
+            partitions.ToDictionary(partition => partition.Id, partition => partition.SizeInBytes))
+        {
+            Capacity = parts.Storage.Usage.LogCapacity,
+            Traffic = partitions.ToDictionary(partition => partition.Id, partition => partition.ClientBytes),
+        };
+    }
 }

@@ -93,6 +93,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         PaceAs(control);
         EnableJournalAtItsLevel(control);
         Leaders = NewLeaders(control, logger);
+        _host.ChooseSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
         Elections = NewElections(parts.Peers.Mesh, control);
         Health.StorageConditions.Register(parts.Health, _host, parts.Storage.Resources.Reserve);
     }

@@ -33,6 +33,8 @@ internal sealed class NodeServices
 
     public required IController Controller { get; init; }
 
+    public ControllerRoute? Route { get; init; }
+
     public required IElections Elections { get; init; }
 
     public required IMetadataVoters? Voters { get; init; }
@@ -92,6 +94,8 @@ internal sealed class NodeServices
     public ElectionService ElectionService => field ??= new(Cluster, Elections, Authorizer, Audit);
 
     public ReassignmentService ReassignmentService => field ??= new(Cluster, Controller, Authorizer, Audit);
+
+    public BalancerService BalancerService => field ??= new(Cluster, Route, LiveOptions, Authorizer);
 
     public ClusterService ClusterService => field ??= new(Cluster, Controller, Voters, Authorizer, Audit);
 

@@ -28,6 +28,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     private volatile TopicSettings _settings;
     private volatile IPartitionReplica? _replica;
     private volatile ReplicaStatus? _status;
+    private long _clientBytes;
     private long _highWatermark;
     private long _lastStable;
     private long _backlogStart;
@@ -54,6 +55,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     public TopicSettings Settings => _settings;
 
     public long SizeInBytes => _replica?.SizeInBytes ?? 0;
+
+    /// <summary>The bytes that clients have written and fetched here, which the balancer spreads.</summary>
+    public long ClientBytes => Volatile.Read(ref _clientBytes);
 
     public LeaderView Leader => _status is { } status
         ? new LeaderView(status.Leader, status.Term)
@@ -161,8 +165,11 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         if (_replica is null || _status is not { IsLeader: true })
             return ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader));
 
+        CountClientBytes(batch.Length);
         return _intake.ProduceAsync(batch, new ProduceTerms(acks, deadline));
     }
+
+    public void CountClientBytes(long bytes) => Interlocked.Add(ref _clientBytes, bytes);
 
     /// <summary>A batch that was judged, and let in if it is of a transaction.</summary>
     internal ValueTask<ProduceOutcome> Begin(

@@ -10,6 +10,7 @@ namespace Broker.Server.Reconciliation;
 /// <summary>
 /// Gives leaderships back to preferred replicas, one after another, at a bounded rate. Whoever leads decides, so nobody
 /// has to be asked: what another broker thinks meanwhile costs a refusal by the group and no more.
+/// In maintenance mode it gives away every leadership instead.
 /// </summary>
 /// <param name="reportOf">What there is to report of a partition; null if this broker does not lead it.</param>
 internal sealed class PreferredLeaderKeeper(
@@ -21,6 +22,7 @@ internal sealed class PreferredLeaderKeeper(
     TimeProvider time,
     ILogger logger)
 {
+    private const int AtOnce = 8;
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
     private readonly PreferredLeaders _preferred = new(self, options.Own.Leadership.RebalanceDelay);
@@ -34,8 +36,16 @@ internal sealed class PreferredLeaderKeeper(
         while (true)
         {
             await watch.UntilAsync(
-                image => options.At(image).Leadership.IsRebalanced, Timeout.InfiniteTimeSpan, cancellation);
+                image => options.At(image).Leadership.IsRebalanced || image.IsInMaintenance(self),
+                Timeout.InfiniteTimeSpan,
+                cancellation);
             await Task.Delay(Look, time, cancellation);
+            if (watch.Image.IsInMaintenance(self))
+            {
+                await LeaveAsync(cancellation);
+                continue;
+            }
+
             foreach (Handover handover in Due())
             {
                 // Votes that take this long to flush would leave the partition without a leader for several elections.
@@ -44,6 +54,21 @@ internal sealed class PreferredLeaderKeeper(
                 await GiveAsync(handover, cancellation);
                 await Task.Delay(Look / Rate, time, cancellation);
             }
+        }
+    }
+
+    // In maintenance, without the delay and the rate limit: an operator is waiting.
+    private async Task LeaveAsync(CancellationToken cancellation)
+    {
+        LeaderSuccessors? successors = null;
+        foreach (Replica[] some in host.Replicas.Where(replica => replica.Status.IsLeader).ToList().Chunk(AtOnce))
+        {
+            successors ??= new LeaderSuccessors(watch.Image, self);
+            await Waiting.AllAsync(
+                from replica in some
+                let next = successors.Take(replica.Status.InSync)
+                where next is not null
+                select replica.TransferLeadershipAsync(next, cancellation));
         }
     }
 

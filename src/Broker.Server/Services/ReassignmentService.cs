@@ -24,7 +24,8 @@ internal sealed class ReassignmentService(
             targets, Validate, valid => controller.ReassignAsync(valid, call.Timeout, AuditLog.Uncancelled));
         foreach ((ReassignmentWish target, ChangeResult result) in targets.Zip(results))
         {
-            string change = target.Replicas is { } replicas ? $"replicas={string.Join(',', replicas)}" : "cancel";
+            string change = target.Pin == PinChange.Unpin ? "unpin"
+                : target.Replicas is { } replicas ? $"replicas={string.Join(',', replicas)}" : "cancel";
             audit.Changed(
                 call, "Reassign", Resource.Topic(target.Topic), result.Code, $"partition={target.Partition} {change}");
         }
@@ -35,6 +36,8 @@ internal sealed class ReassignmentService(
         {
             if (twice.Contains((target.Topic, target.Partition)))
                 return (ErrorCode.InvalidRequest, $"{target.Topic}/{target.Partition} is named twice in the request.");
+            if (!Enum.IsDefined(target.Pin))
+                return (ErrorCode.InvalidRequest, $"Unknown pin operation {target.Pin}; use 0, 1 or 2.");
 
             return !allowFactorChange && FactorChange(target) is { } change
                 ? (ErrorCode.InvalidReplicationFactor, change)

@@ -114,6 +114,21 @@ public sealed class ByteBalanceTests
             share.Replicas, Math.Min(Math.Floor(replicas), 0.9 * replicas), 1.1 * replicas + 1));
     }
 
+    [Fact]
+    public void Racks_come_before_even_counts_where_no_placement_has_both()
+    {
+        // Rack r0 has two brokers, and may hold only one replica of each of the three partitions. The other five
+        // replicas cannot be spread two and two over the remaining brokers.
+        ClusterLayout layout = Layout(["r0", "r1", "r2", "r0"], [[2, 3, 4], [3, 4, 1], [1, 2]], [0, 0, 0]);
+        RebalancePlan plan = RebalancePlan.Make(layout);
+        Assert.Equal([2, 2, 2, 2], plan.Before.Select(share => share.Replicas));
+        Assert.Equal([1, 2, 2, 3], plan.After.Select(share => share.Replicas).Order());
+        Assert.False(SharesRacks(Layouts.After(layout, plan)));
+        Assert.Single(plan.Moves, move => !IsTheSameSet(move, layout));
+        A_plan_never_costs_racks_or_evenness_and_a_second_one_finds_nothing(
+            224, 63, [(1, 83, 0), (2, 131, 0), (0, 1, 0)]);
+    }
+
     [Property(MaxTest = 300)]
     public void A_plan_never_costs_racks_or_evenness_and_a_second_one_finds_nothing(
         byte size, byte racks, (byte First, byte Step, ushort Size)[] given)
@@ -126,6 +141,11 @@ public sealed class ByteBalanceTests
 
         Assert.All(plan.Moves, move => AssertSound(move, layout));
         Assert.Empty(RebalancePlan.Make(Layouts.After(layout, plan)).Moves);
+        Assert.False(SharesRacks(Layouts.After(layout, plan)));
+
+        // Only the repair of a partition's rack spread may cost evenness.
+        if (SharesRacks(layout))
+            return;
         Assert.True(Spread(plan.After, share => share.Replicas) <= Spread(plan.Before, share => share.Replicas));
         if (CountsAreEven(plan.Before))
         {
@@ -143,6 +163,10 @@ public sealed class ByteBalanceTests
         Assert.False(before.SequenceEqual(move.Replicas));
         Assert.True(Layouts.RacksOf(move.Replicas, layout.Brokers) >= Layouts.RacksOf(before, layout.Brokers));
     }
+
+    private static bool SharesRacks(ClusterLayout layout) => layout.Topics.Single().Partitions.Any(
+        partition => Layouts.RacksOf(partition.Replicas, layout.Brokers)
+            < Math.Min(partition.Replicas.Count, layout.Brokers.DistinctBy(broker => broker.Rack).Count()));
 
     private static bool IsTheSameSet(ReplicaMove move, ClusterLayout layout) =>
         move.Replicas.Order().SequenceEqual(layout.Topics.Single().Partitions[move.Partition].Replicas.Order());

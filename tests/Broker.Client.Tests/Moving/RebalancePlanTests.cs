@@ -53,6 +53,19 @@ public sealed class RebalancePlanTests
         Assert.Equal([1, 2, 3, 4], plan.After.Select(share => share.Broker.Value));
     }
 
+    [Fact]
+    public void Pinned_partitions_and_brokers_in_maintenance_are_left_alone()
+    {
+        RebalancePlan plan = RebalancePlan.Make(Layouts.Of(Layouts.Brokers("", "", ""), [1], [1], [1], [1]) with
+        {
+            Pinned = new HashSet<TopicPartition> { new("t", 0), new("t", 1), new("t", 3) },
+            InMaintenance = new HashSet<BrokerId> { new(2) },
+        });
+        ReplicaMove move = Assert.Single(plan.Moves);
+        Assert.Equal((2, new BrokerId(3)), (move.Partition, move.Replicas.Single()));
+        Assert.Equal("Broker 1 has 4 replicas and broker 3 has 0.", plan.Explanations[new TopicPartition("t", 2)]);
+    }
+
     [Property(MaxTest = 300)]
     public void A_plan_keeps_every_replica_set_and_its_racks_and_leaves_nothing_that_a_move_would_better(
         byte size, byte racks, (byte First, byte Step, byte Count)[] partitions, byte leaving)

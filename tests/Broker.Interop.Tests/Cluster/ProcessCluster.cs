@@ -39,7 +39,9 @@ internal sealed class ProcessCluster : IAsyncDisposable
     public static async Task<ProcessCluster> StartAsync(
         int count = 3, string? executable = null, Action<JsonObject>? configure = null, int more = 0)
     {
-        var cluster = new ProcessCluster(count + more, configure);
+        // Replicas stay where a test put them. An older release lacks the key, and its clusters do not balance anyway.
+        Action<JsonObject>? defaults = executable is null ? settings => settings["balancer.enable"] = false : null;
+        var cluster = new ProcessCluster(count + more, defaults + configure);
         try
         {
             foreach (BrokerProcess broker in cluster._brokers.Take(count))

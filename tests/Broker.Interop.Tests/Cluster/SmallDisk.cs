@@ -24,8 +24,8 @@ internal static class SmallDisk
         return script;
     }
 
-    /// <summary>Takes every block that is left.</summary>
-    public static void Fill(BrokerProcess broker, string data)
+    /// <summary>Takes every block that is left, and then gives some bytes back.</summary>
+    public static void Fill(BrokerProcess broker, string data, long leaving = 0)
     {
         using var ballast = new FileStream(Ballast(broker, data), FileMode.Create, FileAccess.Write, FileShare.None, 0);
         byte[] bytes = new byte[1 << 20];
@@ -40,6 +40,9 @@ internal static class SmallDisk
                 piece /= 16;
             }
         }
+
+        if (leaving > 0)
+            ballast.SetLength(ballast.Length - leaving);
     }
 
     public static void Empty(BrokerProcess broker, string data) => File.Delete(Ballast(broker, data));

@@ -28,6 +28,18 @@ public sealed class ImageCodecTests
         Assert.Empty(partition.Removing);
         Assert.DoesNotContain(read.Brokers.Values, broker => broker.IsDraining);
         Assert.Empty(read.BrokerConfigs);
+        Assert.False(partition.IsPinned || read.BalancesByDefault);
+    }
+
+    [Fact]
+    public void Pins_and_the_default_of_the_balancer_are_in_a_snapshot()
+    {
+        ClusterImage image = Cluster.OfSize(3);
+        image = image.Then(Cluster.Create(image, Cluster.Wish("t", 2, 3)))
+            .Then(new PartitionsPinned(Cluster.Topic(1), [1], true));
+        ClusterImage read = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image)));
+        Assert.Equal([false, true], read.Topics["t"].Partitions.Select(partition => partition.IsPinned));
+        Assert.True(read.BalancesByDefault);
     }
 
     [Fact]
@@ -48,7 +60,7 @@ public sealed class ImageCodecTests
     private static byte[] AsFirstLevelWrote(byte[] bytes)
     {
         object?[] snapshot = MessagePackSerializer.Deserialize<object?[]>(bytes);
-        Assert.Equal(11, snapshot.Length);
+        Assert.Equal(12, snapshot.Length);
         snapshot = snapshot[..8];
         object?[] brokers = (object?[])snapshot[4]!;
         for (int i = 0; i < brokers.Length; i++)
@@ -64,7 +76,7 @@ public sealed class ImageCodecTests
             for (int i = 0; i < partitions.Length; i++)
             {
                 object?[] members = (object?[])partitions[i]!;
-                Assert.Equal(8, members.Length);
+                Assert.Equal(9, members.Length);
                 partitions[i] = members[..5];
             }
         }

@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
+using Broker.Server.Controller.Balancing;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Tests.Node;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -106,6 +107,9 @@ internal sealed class ControllerBench : IControllerTransport, IBrokerSight
 
     public ReplicaRebuilder RebuilderOf(BrokerId broker, RebuildOptions options) => new(
         _decisions[broker], _logs[broker], this, () => options, Time, Logger);
+
+    public Balancer BalancerOf(BrokerId broker, Func<BalancerOptions> options) => new(
+        _decisions[broker], _logs[broker], this, _services[broker].Disks, null, _ => options(), Time, Logger);
 
     public async Task RegisterAllAsync()
     {

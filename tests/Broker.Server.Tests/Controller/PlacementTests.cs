@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication.Tests.Scheduling;
 using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
 using Xunit;
 
 namespace Broker.Server.Tests.Controller;
@@ -25,6 +26,51 @@ public sealed class PlacementTests
         TopicImage topic = await CreateAsync();
         Assert.True(Bench.Group.Image.IsAlive(new BrokerId(2)));
         Assert.All(topic.Partitions, partition => Assert.DoesNotContain(new BrokerId(2), partition.Replicas));
+    });
+
+    [Theory]
+    [InlineData(10, 81, false)]
+    [InlineData(10, 80, true)]
+    [InlineData(90, 92, true)]
+    [InlineData(98, 100, false)]
+    public void A_disk_that_is_nearly_full_gets_nothing_unless_all_are(int others, int percent, bool isUsed) =>
+        OneThread.Run(async () =>
+        {
+            await StartAsync();
+            foreach (BrokerId broker in ControllerBench.Brokers)
+            {
+                var heartbeat = new BrokerHeartbeat(broker, Bench.Details[broker].Process, [], Leaving: false)
+                {
+                    DiskPercent = broker.Value == 2 ? percent : others,
+                };
+                await Bench.Routes[broker].AskAsync(heartbeat, Patience, Token);
+            }
+
+            TopicImage topic = await CreateAsync();
+            Assert.Equal(isUsed, topic.Partitions.Any(partition => partition.Replicas.Contains(new BrokerId(2))));
+        });
+
+    [Fact]
+    public void Only_explicit_assignments_are_pinned() => OneThread.Run(async () =>
+    {
+        await StartAsync();
+        TopicWish manual = ControllerBench.Wish("manual") with
+        {
+            Partitions = -1,
+            ReplicationFactor = -1,
+            Assignments = [new(0, [new(1)])],
+            Configs = [],
+        };
+        ControllerRequest[] requests =
+        [
+            new CreateTopics([manual], ValidateOnly: false),
+            new CreatePartitions([new PartitionsWish("manual", 2, [])], ValidateOnly: false),
+            new CreatePartitions([new PartitionsWish("manual", 3, [[new(1)]])], ValidateOnly: false),
+            new ReassignPartitions([new ReassignmentWish("manual", 1, [new(1)]) { Pin = PinChange.Keep }]),
+        ];
+        foreach (ControllerRequest request in requests)
+            await Bench.Routes[new BrokerId(2)].AskAsync(request, Patience, Token);
+        Assert.Equal([true, false, true], Bench.Group.Image.Topics["manual"].Partitions.Select(each => each.IsPinned));
     });
 
     [Fact]

@@ -78,7 +78,7 @@ internal sealed class DecommissionCommand : ClientCommand
         for (int told = -1; left > 0; left = await CountAsync(client, leaving, token))
         {
             foreach (ReplicaMove move in await PlanAsync(client, leaving, token))
-                await client.Admin.ReassignAsync(move.Topic, move.Partition, move.Replicas, token);
+                await client.Balancer.MoveAsync(move, token);
             if (told != left)
                 Tell(leaving, told = left, format);
             await Task.Delay(Pause, token);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Moving;
+using Broker.Model;
 using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Cluster;
@@ -25,6 +26,11 @@ internal sealed class RebalanceCommand : ClientCommand
         DefaultValueFactory = _ => 8,
     };
 
+    private readonly Option<bool> _includePinned = new("--include-pinned")
+    {
+        Description = "Also move the partitions that were placed manually; they stay pinned",
+    };
+
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
     public RebalanceCommand()
@@ -33,6 +39,7 @@ internal sealed class RebalanceCommand : ClientCommand
         Options.Add(_plan);
         Options.Add(_watch);
         Options.Add(_concurrent);
+        Options.Add(_includePinned);
         Options.Add(_format);
     }
 
@@ -44,21 +51,23 @@ internal sealed class RebalanceCommand : ClientCommand
             throw new UsageException($"--concurrent {concurrent}: must be at least 1");
 
         if (parsed.GetValue(_plan))
-            await Watching.ShowAsync(() => ShowPlanAsync(client, format, token), parsed.GetValue(_watch), token);
+            await Watching.ShowAsync(() => ShowPlanAsync(client, parsed, token), parsed.GetValue(_watch), token);
         else
-            await CarryOutAsync(client, await PlanAsync(client, token), concurrent, format, token);
+            await CarryOutAsync(client, await PlanAsync(client, parsed, token), concurrent, format, token);
     }
 
-    private static async Task<bool> ShowPlanAsync(BrokerClient client, OutputFormat format, CancellationToken token)
+    private async Task<bool> ShowPlanAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        RebalanceReport report = await PlanAsync(client, token);
-        report.Print(format);
+        RebalanceReport report = await PlanAsync(client, parsed, token);
+        report.Print(parsed.GetValue(_format));
         return report.Plan.Moves.Count == 0;
     }
 
-    private static async Task<RebalanceReport> PlanAsync(BrokerClient client, CancellationToken token)
+    private async Task<RebalanceReport> PlanAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         ClusterLayout layout = await ReadAsync(client, token);
+        if (parsed.GetValue(_includePinned))
+            layout = layout with { Pinned = new HashSet<TopicPartition>() };
         return new RebalanceReport(RebalancePlan.Make(layout), layout);
     }
 
@@ -101,7 +110,7 @@ internal sealed class RebalanceCommand : ClientCommand
     {
         try
         {
-            await client.Admin.ReassignAsync(move.Topic, move.Partition, move.Replicas, token);
+            await client.Balancer.MoveAsync(move, token);
             return true;
         }
         catch (RequestException refusal) when (refusal.Code == ErrorCode.UnknownTopicOrPartition)

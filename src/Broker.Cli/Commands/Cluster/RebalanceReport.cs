@@ -17,8 +17,15 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
         ? "replicas, bytes and preferred leaders"
         : "replicas and preferred leaders";
 
+    private JsonArray Skipped => layout.Draining.Union(layout.InMaintenance).Order().Select(id => id.Value).ToJson();
+
     private IEnumerable<string> Notes =>
     [
+        .. layout.Draining.Order().Select(broker => $"skipped broker {broker} because it is draining: finish that with "
+            + $"broker cluster decommission {broker}, or add --cancel to use it again"),
+        .. layout.InMaintenance.Order().Select(broker => $"skipped broker {broker} because it is in maintenance: end "
+            + $"that with broker cluster maintenance {broker} --off"),
+        .. layout.Pinned.Take(1).Select(_ => BalancerOutput.PinNote(layout.Pinned.Count)),
         .. plan.Uneven.Select(Explain),
         .. layout.Disks.Silent.OrderBy(broker => broker.Key).Select(
             broker => $"sizes are ignored because broker {broker.Key} did not report them: {broker.Value}"),
@@ -35,7 +42,11 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
         if (plan.Moves.Count == 0)
             Console.WriteLine($"nothing to do: {What} are as balanced as possible");
         foreach (ReplicaMove move in plan.Moves)
-            Console.WriteLine($"{move.Topic}/{move.Partition} would be on {string.Join(',', move.Replicas)}");
+        {
+            Console.WriteLine(
+                $"{move.Topic}/{move.Partition} would be on {string.Join(',', move.Replicas)}  {ExplanationOf(move)}");
+        }
+
         TextTable.Print(
             ["BROKER", "REPLICAS", "AFTER", "BYTES", "AFTER", "LEADERS", "AFTER"],
             plan.Before.Zip(plan.After, (before, after) => new[]
@@ -60,6 +71,7 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
             {
                 ["partitions"] = plan.Moves.Count,
                 ["partitionsLeft"] = left,
+                ["skippedBrokers"] = Skipped is { Count: > 0 } skipped ? skipped : null,
             }));
             return;
         }
@@ -93,6 +105,7 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
             ["topic"] = move.Topic,
             ["partition"] = move.Partition,
             ["replicas"] = move.Replicas.Select(replica => replica.Value).ToJson(),
+            ["explanation"] = ExplanationOf(move),
         }).ToJson(),
         ["before"] = plan.Before.Select(ForMachines).ToJson(),
         ["after"] = plan.After.Select(ForMachines).ToJson(),
@@ -105,6 +118,8 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
             ["partition"] = uneven.Largest?.Partition,
             ["partitionBytes"] = uneven.Largest is null ? (long?)null : uneven.LargestBytes,
         }).ToJson(),
+        ["skippedBrokers"] = Skipped,
+        ["pinnedPartitions"] = layout.Pinned.Count,
         ["silentOnBytes"] = layout.Disks.Silent.Keys.Order().Select(broker => broker.Value).ToJson(),
     };
 
@@ -115,6 +130,8 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
         ["leads"] = share.Leads,
         ["bytes"] = layout.AreSizesKnown ? share.Bytes : (long?)null,
     };
+
+    private string ExplanationOf(ReplicaMove move) => plan.Explanations[new TopicPartition(move.Topic, move.Partition)];
 
     private string Size(BrokerShare share) => layout.AreSizesKnown ? ByteText.Of(share.Bytes) : "-";
 

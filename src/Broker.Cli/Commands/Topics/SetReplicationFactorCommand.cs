@@ -45,7 +45,7 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
         foreach (ReplicaMove move in moves)
         {
             if (!isPlan)
-                await client.Admin.ReassignAsync(name, move.Partition, move.Replicas, token);
+                await client.Balancer.MoveAsync(move, token);
             string verb = isPlan ? "would be" : "is being";
             if (isText)
                 Console.WriteLine($"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.Replicas)}");

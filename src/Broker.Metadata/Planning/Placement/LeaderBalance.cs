@@ -10,9 +10,10 @@ internal static class LeaderBalance
     {
         foreach (BrokerLoad[] replicas in partitions)
         {
-            Lead(replicas, replicas.Aggregate((left, right) => Compare(left, right) <= 0 ? left : right));
+            Lead(replicas, replicas.Aggregate((left, right) => Compare(left, right, replicas) <= 0 ? left : right));
             replicas[0].LeadsInTopic++;
             replicas[0].LeadsInAll++;
+            replicas[0].CountFollowers(replicas);
         }
 
         while (brokers.Any(broker => TryRelieve(broker, partitions)))
@@ -20,11 +21,12 @@ internal static class LeaderBalance
         }
     }
 
-    private static int Compare(BrokerLoad left, BrokerLoad right)
+    private static int Compare(BrokerLoad left, BrokerLoad right, BrokerLoad[] replicas)
     {
         int order = left.Standing.CompareTo(right.Standing);
         order = order != 0 ? order : left.LeadsInTopic.CompareTo(right.LeadsInTopic);
         order = order != 0 ? order : left.LeadsInAll.CompareTo(right.LeadsInAll);
+        order = order != 0 ? order : replicas.Sum(other => left.Followers[other.Index] - right.Followers[other.Index]);
         return order != 0 ? order : left.Id.CompareTo(right.Id);
     }
 

@@ -22,7 +22,8 @@ internal sealed class PlacementLoads
             }
 
             rack.Brokers++;
-            _byId.Add(broker.Id, new BrokerLoad(broker, rack, doubted.Contains(broker.Id)));
+            _byId.Add(
+                broker.Id, new BrokerLoad(broker, rack, doubted.Contains(broker.Id), _byId.Count, image.Brokers.Count));
         }
 
         _brokers = [.. _byId.Values];
@@ -35,17 +36,21 @@ internal sealed class PlacementLoads
     public IReadOnlyList<BrokerLoad> Brokers => _brokers;
 
     /// <summary>Picks the brokers of the next partition.</summary>
-    public BrokerLoad[] TakeReplicas(int factor)
+    /// <param name="left">The partitions that are still to be placed, this one included.</param>
+    public BrokerLoad[] TakeReplicas(int factor, int left)
     {
-        var taken = new BrokerLoad[factor];
+        List<BrokerLoad> taken = [];
         for (int i = 0; i < factor; i++)
         {
-            BrokerLoad next = _brokers.Where(broker => !taken.Contains(broker)).Aggregate(Lighter);
+            // The last replicas decide which brokers get one more than the others.
+            bool isLastRound = ((long)left * factor) - i < _brokers.Length;
+            BrokerLoad next = _brokers.Where(broker => !taken.Contains(broker))
+                .Aggregate((one, other) => Compare(one, other, taken, isLastRound) <= 0 ? one : other);
             next.InTopic++;
             next.InAll++;
             next.Rack.InTopic++;
             next.Rack.InPartition++;
-            taken[i] = next;
+            Share(next, taken);
         }
 
         foreach (BrokerLoad broker in taken)
@@ -53,17 +58,28 @@ internal sealed class PlacementLoads
             broker.Rack.InPartition = 0;
         }
 
-        return taken;
+        return [.. taken];
     }
 
-    private static BrokerLoad Lighter(BrokerLoad left, BrokerLoad right) => Compare(left, right) <= 0 ? left : right;
+    private static void Share(BrokerLoad next, List<BrokerLoad> replicas)
+    {
+        foreach (BrokerLoad other in replicas)
+        {
+            next.Shared[other.Index]++;
+            other.Shared[next.Index]++;
+        }
 
-    private static int Compare(BrokerLoad left, BrokerLoad right)
+        replicas.Add(next);
+    }
+
+    private static int Compare(BrokerLoad left, BrokerLoad right, List<BrokerLoad> taken, bool isLastRound)
     {
         int order = left.Standing.CompareTo(right.Standing);
         order = order != 0 ? order : left.Rack.InPartition.CompareTo(right.Rack.InPartition);
         order = order != 0 ? order : left.InTopic.CompareTo(right.InTopic);
         order = order != 0 ? order : PerBroker(left, right).CompareTo(PerBroker(right, left));
+        order = order != 0 || !isLastRound ? order : left.InAll.CompareTo(right.InAll);
+        order = order != 0 ? order : taken.Sum(other => other.Shared[left.Index] - other.Shared[right.Index]);
         order = order != 0 ? order : left.InAll.CompareTo(right.InAll);
         return order != 0 ? order : left.Id.CompareTo(right.Id);
     }
@@ -73,14 +89,23 @@ internal sealed class PlacementLoads
 
     private void Count(TopicImage topic, bool same)
     {
+        List<BrokerLoad> replicas = [];
         foreach (PartitionImage partition in topic.Partitions)
         {
+            replicas.Clear();
             for (int i = 0; i < partition.Replicas.Length; i++)
             {
                 if (_byId.TryGetValue(partition.Replicas[i], out BrokerLoad? broker))
                 {
                     Add(broker, same, leads: i == 0);
+                    Share(broker, replicas);
                 }
+            }
+
+            if (replicas is [var first, var second, ..])
+            {
+                first.Seconds[second.Index]++;
+                first.CountFollowers(replicas);
             }
         }
     }

@@ -7,7 +7,8 @@ namespace Broker.Metadata;
 //   1. sound before doubted before fenced; draining ones are not looked at
 //   2. the rack that has the fewest of this partition's replicas
 //   3. the fewest replicas of this topic on the broker, then on its rack (per broker of it)
-//   4. the fewest replicas of all topics, then the lowest id
+//   4. the fewest partitions shared with the brokers already chosen, so that a stopped broker's load is spread widely
+//   5. the fewest replicas of all topics (before 4 for the topic's last replicas), then the lowest id
 // Taking the least loaded ones keeps brokers within one of each other wherever racks are equally large; where they are
 // not, spread over racks wins over balance. Which replica leads is chosen afterwards (LeaderBalance).
 
@@ -20,7 +21,7 @@ public static class ReplicaPlacer
     /// or more: a new partition must be able to elect a leader. One that is being drained is never taken.
     /// </summary>
     /// <param name="doubted">
-    /// Those that the caller can't reach though they are not fenced: taken after the others, before fenced ones.
+    /// Live brokers to avoid, such as unreachable ones or those with a full disk: taken last, but before fenced ones.
     /// </param>
     public static Refusal? Place(
         ClusterImage image,
@@ -55,10 +56,11 @@ public static class ReplicaPlacer
         var placed = new List<BrokerLoad[]>(count);
         for (int i = 0; i < count; i++)
         {
-            placed.Add(loads.TakeReplicas(factor));
+            placed.Add(loads.TakeReplicas(factor, count - i));
         }
 
         LeaderBalance.Arrange(placed, loads.Brokers);
+        FollowerOrder.Arrange(placed);
         partitions = [.. placed.Select(replicas => replicas.Select(load => load.Id).ToImmutableArray())];
         return null;
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Model;
+using Broker.Model.Balancing;
 
 namespace Broker.Metadata;
 
@@ -36,16 +37,19 @@ public static class RebuildPlanner
             return Rebuild.Nothing;
         }
 
-        var loads = new RebuildLoads(image, doubted, disks);
+        ReplicaLayout layout = new ImageLayout(image, disks).Build(broker => overdue.Contains(broker.Id));
+        Dictionary<TopicPartition, PlannedPartition> planned = layout.Partitions.ToDictionary(each => each.Spec.Name);
+        PlannedBroker[] reachable = [.. layout.Active.Where(broker => !doubted.Contains(broker.Id))];
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();
         var stuck = ImmutableArray.CreateBuilder<StuckPartition>();
         foreach (Loss loss in losses.OrderBy(each => each.Spare))
         {
-            if (ObstacleTo(loss, image, loads) is { } obstacle)
+            PlannedPartition partition = planned[new TopicPartition(loss.Topic.Name, loss.Index)];
+            if (ObstacleTo(loss, image, layout, partition) is { } obstacle)
             {
                 stuck.Add(new StuckPartition(loss.Topic.Name, loss.Index, obstacle));
             }
-            else if (underWay < most && Replace(loss, overdue, loads) is { } target)
+            else if (underWay < most && Replace(layout, partition, reachable) is { } target)
             {
                 targets.Add(new PartitionTarget(loss.Topic.Id, loss.Index, target));
                 underWay++;
@@ -85,7 +89,8 @@ public static class RebuildPlanner
         return (losses, underWay);
     }
 
-    private static RebuildObstacle? ObstacleTo(Loss loss, ClusterImage image, RebuildLoads loads)
+    private static RebuildObstacle? ObstacleTo(
+        Loss loss, ClusterImage image, ReplicaLayout layout, PlannedPartition partition)
     {
         // While replicas move, the group may be on either side.
         if (!HasMajority(image, loss.Partition.Original) || !HasMajority(image, loss.Partition.Target))
@@ -93,38 +98,29 @@ public static class RebuildPlanner
             return RebuildObstacle.NoMajority;
         }
 
-        return loads.ObstacleTo(loss.Partition, loss.Id);
+        return Evacuation.IsEverywhere(layout, partition) ? RebuildObstacle.NoRoom
+            : layout.Active.Any(broker => !partition.IsOn(broker) && partition.Fits(broker)) ? null
+            : RebuildObstacle.DisksFull;
     }
 
     private static bool HasMajority(ClusterImage image, ImmutableArray<BrokerId> voters) =>
         voters.Count(image.IsAlive) > voters.Length / 2;
 
     // As many of those who are gone as there are brokers to take their place; null where there is none just now.
-    private static ImmutableArray<BrokerId>? Replace(Loss loss, IReadOnlySet<BrokerId> overdue, RebuildLoads loads)
+    private static ImmutableArray<BrokerId>? Replace(
+        ReplicaLayout layout, PlannedPartition partition, PlannedBroker[] reachable)
     {
-        BrokerId[] target = [.. loss.Partition.Target];
-        bool isChanged = false;
-        for (int i = 0; i < target.Length; i++)
+        foreach (PlannedBroker lost in partition.Replicas.Where(replica => replica.IsLeaving).ToList())
         {
-            if (!overdue.Contains(target[i]))
+            if (Evacuation.Destination(layout, partition, lost, reachable) is { } destination)
             {
-                continue;
-            }
-
-            BrokerId[] remaining = [.. target.Where(replica => !overdue.Contains(replica))];
-            if (loads.Take(loss.Partition, loss.Id, remaining) is { } successor)
-            {
-                target[i] = successor;
-                isChanged = true;
+                layout.Move(partition, lost, destination, MoveReason.Drain, $"Broker {lost.Id} is lost.");
             }
         }
 
-        return isChanged ? [.. target] : null;
+        return partition.Cause is null ? null : [.. partition.Replicas.Select(replica => replica.Id)];
     }
 
     /// <param name="Spare">How many more may die before nothing can be written any more: 1 is the last chance.</param>
-    private readonly record struct Loss(TopicImage Topic, int Index, PartitionImage Partition, int Spare)
-    {
-        public PartitionId Id => new(Topic.Id, Index);
-    }
+    private readonly record struct Loss(TopicImage Topic, int Index, PartitionImage Partition, int Spare);
 }

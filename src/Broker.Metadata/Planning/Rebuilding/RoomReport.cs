@@ -5,4 +5,14 @@ namespace Broker.Metadata;
 /// <summary>What a broker tells of the room on its disk.</summary>
 /// <param name="Room">How many bytes of records it may still take; 0 while it refuses them.</param>
 /// <param name="Replicas">How many each replica takes that it has.</param>
-public sealed record RoomReport(long Room, IReadOnlyDictionary<PartitionId, long> Replicas);
+public sealed record RoomReport(long Room, IReadOnlyDictionary<PartitionId, long> Replicas)
+{
+    /// <summary>The size of the disk; 0 if unknown.</summary>
+    internal long Capacity { get; init; }
+
+    /// <summary>The bytes that clients have written to and read from each replica since it was opened.</summary>
+    internal IReadOnlyDictionary<PartitionId, long>? Traffic { get; init; }
+
+    /// <summary>The fraction of the disk that records cannot use; 0 if unknown.</summary>
+    internal double Usage => Capacity > 0 ? Math.Max(0, 1 - ((double)Room / Capacity)) : 0;
+}

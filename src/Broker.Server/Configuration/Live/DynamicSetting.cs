@@ -29,6 +29,10 @@ public sealed class DynamicSetting
     /// <summary>The options with that value; null if it is none that is allowed.</summary>
     public BrokerOptions? Set(BrokerOptions options, string value) => _with(options, value);
 
+    /// <summary>The same setting, which can be changed only from a feature level on.</summary>
+    internal DynamicSetting From(int level) =>
+        new(Definition, _with) { IsOfCluster = IsOfCluster, RequiredLevel = level };
+
     /// <summary>A setting that brokers below <see cref="FeatureLevel.ExtendedConfigs"/> ignore.</summary>
     internal static DynamicSetting Extended(
         SettingDefinition setting, Func<BrokerOptions, string, BrokerOptions?> with) =>

@@ -31,6 +31,7 @@ public static class DynamicSettings
             Settings.RebuildReplicas,
             (options, value) => options with { Rebuilds = options.Rebuilds with { IsOn = value } },
             isOfCluster: true),
+        .. BalancerSettings.Dynamic,
         DynamicSetting.Extended(SettingAlias.RollMs, (options, text) => SettingAlias.RollMs.Read(text) is TimeSpan age
             ? options with { Topics = options.Topics with { SegmentTime = age } }
             : null),
@@ -50,12 +51,15 @@ public static class DynamicSettings
 
     /// <summary>Null if there is none of that name, or it is read at the start only.</summary>
     public static DynamicSetting? Find(string key) =>
-        All.Concat(Throttles).FirstOrDefault(setting => setting.Key == key)
+        All.Concat(Throttles).Append(BalancerSettings.Maintenance).FirstOrDefault(setting => setting.Key == key)
         ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
 
     /// <summary>Null if a setting of that name can be changed there, or why not.</summary>
     internal static string? CheckName(string key, bool ofAllBrokers)
     {
+        if (key == BalancerSettings.Maintenance.Key && ofAllBrokers)
+            return $"{key} is a per-broker config: specify a broker id.";
+
         if (Find(key) is { } setting)
         {
             return setting.IsOfCluster && !ofAllBrokers

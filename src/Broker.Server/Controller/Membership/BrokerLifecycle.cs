@@ -22,6 +22,9 @@ internal sealed class BrokerLifecycle(
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _leaving;
 
+    /// <summary>Must not touch the disk.</summary>
+    public Func<int> DiskPercent { get; init; } = () => 0;
+
     /// <summary>Completes when the cluster has taken this process in.</summary>
     public Task Registered => _registered.Task;
 
@@ -76,7 +79,10 @@ internal sealed class BrokerLifecycle(
     private async Task<bool> BeatAsync(CancellationToken cancellation)
     {
         BrokerRegistered self = wish().Details;
-        var beat = new BrokerHeartbeat(self.Broker, self.Process, reporter.Take(watch.Image), Leaving: false);
+        var beat = new BrokerHeartbeat(self.Broker, self.Process, reporter.Take(watch.Image), Leaving: false)
+        {
+            DiskPercent = DiskPercent(),
+        };
         ControllerReply? reply = await route.AskAsync(beat, timings.Heartbeat, cancellation);
         return reply?.Status != ControllerStatus.RegisterFirst;
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Server.Controller.Balancing;
 
 namespace Broker.Server.Controller.Messages;
 
@@ -34,4 +35,6 @@ internal sealed record ControllerReply(ControllerStatus Status)
     public long FirstProducerId { get; init; }
 
     public int ProducerIds { get; init; }
+
+    public BalancerReport? Balancer { get; init; }
 }

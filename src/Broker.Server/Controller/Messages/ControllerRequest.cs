@@ -23,6 +23,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(AlterGroupConfigs), "alter-group-configs")]
 [JsonDerivedType(typeof(AlterAccess), "alter-access")]
 [JsonDerivedType(typeof(UnregisterBroker), "unregister")]
+[JsonDerivedType(typeof(DescribeBalancer), "describe-balancer")]
 internal abstract record ControllerRequest
 {
     /// <summary>The same, after a try whose outcome is not known.</summary>
@@ -42,7 +43,13 @@ internal sealed record UnregisterBroker(BrokerId Broker) : ControllerRequest
 /// <summary>I am alive, and this is new of the partitions that I lead.</summary>
 internal sealed record BrokerHeartbeat(
     BrokerId Broker, ProcessIncarnation Process, ImmutableArray<LeadershipReport> Reports, bool Leaving)
-    : ControllerRequest;
+    : ControllerRequest
+{
+    /// <summary>How full the broker's disk is; 0 from an older release.</summary>
+    public int DiskPercent { get; init; }
+}
+
+internal sealed record DescribeBalancer(bool IsPreview) : ControllerRequest;
 
 internal sealed record CreateTopics(ImmutableArray<TopicWish> Wishes, bool ValidateOnly) : ControllerRequest;
 

@@ -17,6 +17,8 @@ internal sealed class MeshBrokerSight(
     public void Serve() => mesh.Handle(
         Method, (_, _, _) => ValueTask.FromResult<ReadOnlyMemory<byte>>(RoomReportJson.Encode(own())));
 
+    public MeshBrokerSight Within(TimeSpan timeout) => new(mesh, self, process, own, timeout);
+
     public ProcessIncarnation? Seen(BrokerId broker) => broker == self ? process : mesh.SessionWith(broker)?.Process;
 
     public async Task<DiskSurvey> AskDisksAsync(IEnumerable<BrokerId> brokers, CancellationToken cancellation)

@@ -1,7 +1,8 @@
 namespace Broker.Server.Controller.Messages;
 
 /// <summary>A room report as JSON.</summary>
-internal sealed record RoomMessage(long Room, RoomMessageTopic[] Topics);
+internal sealed record RoomMessage(long Room, RoomMessageTopic[] Topics, long Capacity = 0);
 
 /// <summary>A topic's partitions, and beside each how many bytes its replica takes.</summary>
-internal sealed record RoomMessageTopic(Guid Id, int[] Partitions, long[] Bytes);
+/// <param name="Traffic">Null from an older release.</param>
+internal sealed record RoomMessageTopic(Guid Id, int[] Partitions, long[] Bytes, long[]? Traffic = null);

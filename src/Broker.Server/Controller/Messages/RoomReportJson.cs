@@ -17,8 +17,10 @@ internal sealed partial class RoomReportJson : JsonSerializerContext
                     topic => new RoomMessageTopic(
                         topic.Key.Value,
                         [.. topic.Select(replica => replica.Key.Index)],
-                        [.. topic.Select(replica => replica.Value)])),
-            ]),
+                        [.. topic.Select(replica => replica.Value)],
+                        [.. topic.Select(replica => report.Traffic?.GetValueOrDefault(replica.Key) ?? 0)])),
+            ],
+            report.Capacity),
         Default.RoomMessage);
 
     /// <exception cref="JsonException">The bytes are no report.</exception>
@@ -28,14 +30,20 @@ internal sealed partial class RoomReportJson : JsonSerializerContext
             throw new JsonException("The disk report is empty.");
 
         Dictionary<PartitionId, long> replicas = [];
+        Dictionary<PartitionId, long> traffic = [];
         foreach (RoomMessageTopic? topic in topics)
         {
             if (topic is not { Partitions: { } partitions, Bytes: { } bytesOf } || partitions.Length != bytesOf.Length)
                 throw new JsonException("The disk report lacks a topic's partition sizes.");
             for (int i = 0; i < partitions.Length; i++)
-                replicas[new PartitionId(new TopicId(topic.Id), partitions[i])] = bytesOf[i];
+            {
+                var id = new PartitionId(new TopicId(topic.Id), partitions[i]);
+                replicas[id] = bytesOf[i];
+                if (topic.Traffic?.ElementAtOrDefault(i) is > 0 and long served)
+                    traffic[id] = served;
+            }
         }
 
-        return new RoomReport(told.Room, replicas);
+        return new RoomReport(told.Room, replicas) { Capacity = told.Capacity, Traffic = traffic };
     }
 }

@@ -10,7 +10,10 @@ namespace Broker.Server.Services.Configs;
 internal static class BrokerConfigEntries
 {
     private static readonly SettingDefinition[] Definitions =
-        [.. Settings.All, .. DynamicSettings.Throttles.Select(throttle => throttle.Definition)];
+    [
+        .. Settings.All, .. DynamicSettings.Throttles.Select(throttle => throttle.Definition),
+        BalancerSettings.Maintenance.Definition,
+    ];
 
     /// <summary>Only the configs that are set for all brokers.</summary>
     public static IEnumerable<ConfigEntry> OfCluster(ClusterImage image)

@@ -102,7 +102,11 @@ internal sealed class FetchService(
         for (int i = 0; i < round.Count; i++)
         {
             if (round[i] is { Slices.Bytes: > 0, Topic: { } topic } part)
+            {
                 Fetched?.Invoke(topic.Name, part.Slices.Bytes);
+                (part.Partition as Partition)?.CountClientBytes(part.Slices.Bytes);
+            }
+
             bytes += round[i].Slices.Bytes;
         }
 

@@ -43,6 +43,29 @@ public sealed class ReplicaPlacerTests
         AssertSpread(image, Place(image, 1 + count % 60, 1 + factor % image.Brokers.Count));
     }
 
+    [Theory]
+    [InlineData(3, 60, 1)]
+    [InlineData(6, 120, 1)]
+    [InlineData(9, 216, 1)]
+    [InlineData(6, 1, 120)]
+    [InlineData(6, 6, 20)]
+    public void The_partitions_of_each_leader_have_varied_second_replicas(int brokers, int partitions, int topics)
+    {
+        ClusterImage image = Cluster.OfSize(brokers);
+        for (int i = 0; i < topics; i++)
+        {
+            image = image.Then(Cluster.Create(image, Cluster.Wish($"t{i}", partitions, 3, i)));
+        }
+
+        PartitionImage[] all = [.. image.Topics.Values.SelectMany(topic => topic.Partitions)];
+        AssertBalanced(brokers, all.SelectMany(partition => partition.Replicas));
+        Assert.All(all.GroupBy(partition => partition.Replicas[0]), led =>
+        {
+            int even = led.Count() / (brokers - 1);
+            Assert.All(led.CountBy(each => each.Replicas[1]), second => Assert.InRange(second.Value, 1, even + 3));
+        });
+    }
+
     [Fact]
     public void Topics_of_one_partition_are_spread_over_brokers()
     {

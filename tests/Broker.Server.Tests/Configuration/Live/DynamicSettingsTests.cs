@@ -28,7 +28,8 @@ public sealed class DynamicSettingsTests
             string value = setting.Definition.Default switch
             {
                 "true" => "false",
-                "false" => "true",
+                "false" or "auto" => "true",
+                "80" => "90",
                 "delete" => "compact",
                 "CreateTime" => "LogAppendTime",
                 "producer" => "zstd",
@@ -49,7 +50,7 @@ public sealed class DynamicSettingsTests
         [
             options.Topics with { OtherDefaults = options.Topics.OtherDefaults.Clear() },
             string.Join(',', options.Topics.OtherDefaults),
-            options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds,
+            options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds, options.Balancer,
         ];
     }
 }

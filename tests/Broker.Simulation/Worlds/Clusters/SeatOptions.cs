@@ -24,7 +24,7 @@ internal static class SeatOptions
             CultureInfo.InvariantCulture,
             $$"""
             {
-              "broker.id": {{id.Value}}, "data.dir": "/data",
+              "broker.id": {{id.Value}}, "data.dir": "/data", "balancer.enable": false,
               "listeners.client.bind": "{{ClientNetwork.AddressOf(id)}}",
               "peer.bind": "{{SimulatedNetwork.AddressOf(id)}}", "metadata.voters": "{{voters}}"
             }

@@ -1,0 +1,132 @@
+using Broker.Client.Configs;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Report = Broker.Protocol.Messages.ListPartitionReassignmentsResponse.BalancerReport;
+
+namespace Broker.Client.Moving;
+
+/// <summary>
+/// Observes and controls the cluster's balancer, and maintenance mode. Thread-safe. A method throws
+/// <see cref="RequestException"/> if the cluster refuses, with <see cref="ErrorCode.UnsupportedVersion"/> if it has no
+/// balancer yet, and <see cref="UnreachableException"/> if no broker responds.
+/// </summary>
+public sealed class BalancerClient : IBalancerClient
+{
+    private const sbyte KeepPin = 1;
+    private const sbyte Unpin = 2;
+
+    private readonly AdminClient _admin;
+    private readonly BrokerConfigClient _configs;
+
+    internal BalancerClient(AdminClient admin, BrokerConfigClient configs) => (_admin, _configs) = (admin, configs);
+
+    /// <summary>Returns the state, the brokers' loads and the moves. Needs Describe on the cluster.</summary>
+    public Task<BalancerStatus> DescribeAsync(CancellationToken token = default) => QueryAsync(false, token);
+
+    /// <summary>
+    /// Like <see cref="DescribeAsync"/>, but with the moves of a new plan, even while the balancer is disabled or
+    /// paused. Changes nothing.
+    /// </summary>
+    public Task<BalancerStatus> PreviewAsync(CancellationToken token = default) => QueryAsync(true, token);
+
+    /// <summary>No move starts after this returns; running ones finish. Needs AlterConfigs on the cluster.</summary>
+    public Task PauseAsync(CancellationToken token = default) => SetAsync(null, "balancer.paused", true, token);
+
+    /// <summary>Ends a pause.</summary>
+    public Task ResumeAsync(CancellationToken token = default) => SetAsync(null, "balancer.paused", false, token);
+
+    /// <summary>Switches the balancer on or off, whatever the brokers' files say.</summary>
+    public Task SetEnabledAsync(bool isEnabled, CancellationToken token = default) =>
+        SetAsync(null, "balancer.enable", isEnabled, token);
+
+    /// <summary>
+    /// Starts or ends maintenance mode, and returns when that is committed. The broker then transfers its leaderships,
+    /// and keeps its replicas and its metadata vote however long it is down.
+    /// </summary>
+    public Task SetMaintenanceAsync(BrokerId broker, bool isInMaintenance, CancellationToken token = default) =>
+        isInMaintenance
+            ? SetAsync(broker, "broker.maintenance", true, token)
+            : _configs.AlterAsync(broker, new Dictionary<string, string?>(), ["broker.maintenance"], token);
+
+    /// <summary>
+    /// Starts a move of a computed plan. Unlike <see cref="AdminClient.ReassignAsync"/>, it does not pin the partition.
+    /// </summary>
+    public Task MoveAsync(ReplicaMove move, CancellationToken token = default) =>
+        _admin.ReassignAsync(move.Topic, [move.Partition], move.Replicas, KeepPin, token);
+
+    /// <summary>Lets the balancer move a topic's manually placed partitions. Needs Alter on the cluster.</summary>
+    public async Task UnpinAsync(string topic, CancellationToken token = default)
+    {
+        await _admin.DescribeTopicAsync(topic, token).ConfigureAwait(false);
+        ListPartitionReassignmentsResponse limits = await ReadLimitsAsync(token).ConfigureAwait(false);
+        int[] partitions =
+            [.. limits.Pinned.Where(each => each.Name == topic).SelectMany(each => each.PartitionIndexes)];
+
+        // A broker that ignores the tagged field refuses the empty list, whereas null would cancel a reassignment.
+        if (partitions.Length > 0)
+            await _admin.ReassignAsync(topic, partitions, [], Unpin, token).ConfigureAwait(false);
+    }
+
+    /// <summary>The pins, maintenance marks and disk threshold; all empty in a cluster that has no balancer.</summary>
+    internal Task<ListPartitionReassignmentsResponse> ReadLimitsAsync(CancellationToken token) =>
+        SendAsync(new() { IncludePins = true }, token);
+
+    private static BalancerStatus Describe(Report report)
+    {
+        return new BalancerStatus
+        {
+            // A later release may have more states.
+            State = Enum.TryParse(report.State, out BalancerState state) ? state : BalancerState.Waiting,
+            Message = report.Message,
+            Brokers =
+            [
+                .. report.Brokers.Select(broker => new BalancerBroker
+                {
+                    Id = broker.BrokerId,
+                    Rack = broker.Rack,
+                    IsAlive = broker.IsAlive,
+                    IsDraining = broker.IsDraining,
+                    IsInMaintenance = broker.IsInMaintenance,
+                    Replicas = broker.Replicas,
+                    Leaders = broker.Leaders,
+                    Bytes = broker.Bytes,
+                    BytesPerSecond = broker.BytesPerSecond,
+                    DiskUsed = broker.DiskUsed,
+                }),
+            ],
+            Running = MovesAt(0),
+            Planned = MovesAt(1),
+            Recent = MovesAt(2),
+            PlannedMoves = report.PlannedMoves,
+            PlannedBytes = report.PlannedBytes,
+            PinnedPartitions = report.PinnedPartitions,
+        };
+
+        BalancerMove[] MovesAt(int stage) =>
+        [
+            .. report.Moves.Where(move => move.Stage == stage).Select(move => new BalancerMove(
+                move.Topic, move.Partition, [.. move.From], [.. move.To], move.Bytes, move.Reason, move.Explanation)),
+        ];
+    }
+
+    private Task SetAsync(BrokerId? broker, string key, bool value, CancellationToken token) =>
+        _configs.AlterAsync(broker, new Dictionary<string, string?> { [key] = value ? "true" : "false" }, [], token);
+
+    private async Task<BalancerStatus> QueryAsync(bool isPreview, CancellationToken token)
+    {
+        ListPartitionReassignmentsResponse response =
+            await SendAsync(new() { IncludeBalancer = true, PreviewBalancer = isPreview }, token).ConfigureAwait(false);
+        return Describe(response.Balancer ?? throw new RequestException(
+            ErrorCode.UnsupportedVersion, "cannot describe the balancer", "the broker has none; upgrade the cluster"));
+    }
+
+    private async Task<ListPartitionReassignmentsResponse> SendAsync(
+        ListPartitionReassignmentsRequest request, CancellationToken token)
+    {
+        (request.TimeoutMs, request.Topics) = (_admin.TimeoutMs, []);
+        ListPartitionReassignmentsResponse response = await _admin.AskAnyAsync(request, token).ConfigureAwait(false);
+        AdminClient.ThrowIfFailed(response.ErrorCode, "cannot describe the balancer", response.ErrorMessage);
+        return response;
+    }
+}

@@ -1,0 +1,31 @@
+using Broker.Model;
+
+namespace Broker.Client.Moving;
+
+/// <inheritdoc cref="BalancerClient"/>
+public interface IBalancerClient
+{
+    /// <inheritdoc cref="BalancerClient.DescribeAsync"/>
+    Task<BalancerStatus> DescribeAsync(CancellationToken token = default);
+
+    /// <inheritdoc cref="BalancerClient.PreviewAsync"/>
+    Task<BalancerStatus> PreviewAsync(CancellationToken token = default);
+
+    /// <inheritdoc cref="BalancerClient.PauseAsync"/>
+    Task PauseAsync(CancellationToken token = default);
+
+    /// <inheritdoc cref="BalancerClient.ResumeAsync"/>
+    Task ResumeAsync(CancellationToken token = default);
+
+    /// <inheritdoc cref="BalancerClient.SetEnabledAsync"/>
+    Task SetEnabledAsync(bool isEnabled, CancellationToken token = default);
+
+    /// <inheritdoc cref="BalancerClient.SetMaintenanceAsync"/>
+    Task SetMaintenanceAsync(BrokerId broker, bool isInMaintenance, CancellationToken token = default);
+
+    /// <inheritdoc cref="BalancerClient.MoveAsync"/>
+    Task MoveAsync(ReplicaMove move, CancellationToken token = default);
+
+    /// <inheritdoc cref="BalancerClient.UnpinAsync"/>
+    Task UnpinAsync(string topic, CancellationToken token = default);
+}

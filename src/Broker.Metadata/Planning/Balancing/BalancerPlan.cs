@@ -1,0 +1,55 @@
+using Broker.Model;
+using Broker.Model.Balancing;
+
+namespace Broker.Metadata;
+
+/// <summary>What the balancer would do now. Pure.</summary>
+/// <param name="Moves">The urgent ones first.</param>
+/// <param name="Hold">Why only urgent moves are planned; null if the plan is complete.</param>
+/// <param name="Obstacle">An urgent problem that the moves do not solve, with its remedy. Names no topic.</param>
+internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Hold, string? Obstacle)
+{
+    public static readonly BalancerPlan Empty = new([], null, null);
+
+    /// <param name="disks">A live broker without a report is unreachable.</param>
+    public static BalancerPlan Make(
+        ClusterImage image,
+        IReadOnlyDictionary<BrokerId, RoomReport> disks,
+        IReadOnlyDictionary<PartitionId, long> traffic,
+        BalanceLimits limits)
+    {
+        ReplicaLayout layout = new ImageLayout(image, disks) { Limits = limits, Traffic = traffic }.Build(
+            broker => broker.IsDraining, broker => image.IsInMaintenance(broker) || !disks.ContainsKey(broker));
+        foreach (PlannedBroker leaving in layout.Brokers.Where(broker => broker.IsLeaving))
+            Evacuation.Run(layout, leaving);
+
+        // Balancing around a broker that is away would be undone when it returns.
+        PlannedBroker? absent = layout.Brokers.FirstOrDefault(
+            broker => broker is { IsActive: false, IsLeaving: false, Replicas: > 0 });
+        if (absent is null)
+            BalancePlanner.Balance(layout);
+        else
+            DiskRelief.Run(layout);
+        return new BalancerPlan(layout.Moves(), absent is null ? null : HoldOf(image, absent.Id), ObstacleOf(layout));
+    }
+
+    private static string HoldOf(ClusterImage image, BrokerId broker) =>
+        image.IsInMaintenance(broker) ? $"Broker {broker} is in maintenance."
+        : image.IsAlive(broker) ? $"Broker {broker} did not report its disk usage."
+        : $"Broker {broker} is down and still has replicas.";
+
+    private static string? ObstacleOf(ReplicaLayout layout)
+    {
+        if (DiskRelief.Overfull(layout).MaxBy(broker => broker.Usage) is { } full)
+        {
+            return $"The disk of broker {full.Id} stays {Math.Round(100 * full.Usage)}% full, because its replicas are "
+                + "pinned or no other broker can take them. Add a broker, grow the disk, lower retention or unpin "
+                + "topics.";
+        }
+
+        return layout.Brokers.FirstOrDefault(broker => broker is { IsLeaving: true, Replicas: > 0 }) is { } leaving
+            ? $"No broker can take {leaving.Replicas} replica(s) of draining broker {leaving.Id}. Add a broker, free "
+                + "disk space or cancel the drain."
+            : null;
+    }
+}

@@ -1,0 +1,45 @@
+using Broker.Model;
+
+namespace Broker.Metadata;
+
+// A replacement adds the new voter first, so the quorum never tolerates fewer failures than before. A new metadata
+// leader may find it half done. An even number of voters tolerates no more failures than one fewer, so in that case the
+// old voter is only removed.
+
+/// <summary>Chooses the next change of the metadata voters. Pure.</summary>
+internal static class VoterPlanner
+{
+    /// <param name="lost">The voters that have been down for too long.</param>
+    /// <param name="candidates">The healthy observers, the most suitable first.</param>
+    /// <param name="repairsRacks">Whether to break up a rack whose loss would end the quorum.</param>
+    public static VoterReplacement? Next(
+        ClusterImage image,
+        IReadOnlyCollection<BrokerId> voters,
+        IReadOnlyCollection<BrokerId> lost,
+        IReadOnlyCollection<BrokerId> candidates,
+        bool repairsRacks)
+    {
+        RackMap racks = image.Racks;
+        BrokerId[] staying = [.. voters.Except(lost).Order()];
+        int VotersNear(BrokerId broker) => staying.Count(voter => racks.AreTogether(voter, broker));
+
+        bool isOdd = voters.Count % 2 == 1;
+        BrokerId? best = candidates.OrderBy(VotersNear).Cast<BrokerId?>().FirstOrDefault();
+        if (lost.Count > 0)
+            return new VoterReplacement(lost.Min(), isOdd ? best : null, isOdd && best is null, "is down");
+
+        if (!repairsRacks || !voters.All(image.IsAlive) || racks.Count([.. voters, .. candidates]) < 3)
+            return null;
+
+        BrokerId crowded = staying.Reverse().MaxBy(VotersNear);
+        bool isDecisive = VotersNear(crowded) >= 2 && 2 * VotersNear(crowded) >= voters.Count;
+        return isDecisive && (!isOdd || (best is { } next && VotersNear(next) + 1 < VotersNear(crowded)))
+            ? new VoterReplacement(crowded, isOdd ? best : null, false, "is in a rack whose loss would end the quorum")
+            : null;
+    }
+}
+
+/// <param name="New">Null if the old voter is only removed.</param>
+/// <param name="IsStuck">A new voter is needed and there is no candidate, so nothing changes.</param>
+/// <param name="Cause">Completes "the old voter …".</param>
+internal sealed record VoterReplacement(BrokerId Old, BrokerId? New, bool IsStuck, string Cause);

@@ -1,0 +1,114 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Controller.Balancing;
+
+/// <summary>
+/// On the metadata leader, replaces a voter that has been down for too long, and later restores the voters' rack
+/// spread. A new leader starts the delays again.
+/// </summary>
+internal sealed class VoterRepair(
+    DecisionQueue decisions,
+    IMetadataLog log,
+    IMetadataVoters quorum,
+    DiskLevels disks,
+    Func<ClusterImage, BalancerOptions> options,
+    TimeProvider time,
+    ILogger logger)
+{
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+
+    private readonly long _epoch = time.GetTimestamp();
+    private readonly HashSet<BrokerId> _refused = [];
+    private Dictionary<BrokerId, (Presence Presence, TimeSpan Since)> _seen = [];
+    private volatile string? _obstacle;
+    private long _term = -1;
+    private long _changes;
+
+    /// <summary>Why a voter cannot be replaced, with the remedy. Any thread.</summary>
+    public string? Obstacle => _obstacle;
+
+    /// <summary>The voters that this broker has removed. Any thread.</summary>
+    public long Changes => Interlocked.Read(ref _changes);
+
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await Task.Delay(_obstacle is null ? Tick : RetryDelay, time, cancellation);
+            _obstacle = decisions.Leads && Next() is { } replacement
+                ? await ReplaceAsync(replacement, cancellation)
+                : null;
+        }
+    }
+
+    private VoterReplacement? Next()
+    {
+        ClusterImage image = log.Image;
+        BalancerOptions settings = options(image);
+        BrokerId[] voters = [.. quorum.Voters];
+        TimeSpan now = time.GetElapsedTime(_epoch);
+        Observe(image, voters, now);
+        if (!settings.IsActive(image))
+            return null;
+
+        bool IsSettled(BrokerId broker) => now - _seen[broker].Since >= settings.VoterDelay;
+
+        IReadOnlySet<BrokerId> crowded = disks.Crowded(image);
+        BrokerId[] lost =
+            [.. voters.Where(each => !image.IsAlive(each) && !image.IsInMaintenance(each) && IsSettled(each))];
+        BrokerId[] observers = [.. image.Brokers.Keys.Except(voters)
+            .Where(broker => image.IsAlive(broker) && !image.IsDraining(broker) && !image.IsInMaintenance(broker))];
+        if (observers.All(_refused.Contains))
+            _refused.Clear();
+        BrokerId[] candidates = [.. observers.Except(_refused).OrderBy(crowded.Contains)];
+        return VoterPlanner.Next(image, voters, lost, candidates, voters.Concat(observers).All(IsSettled));
+    }
+
+    // A voter that has never registered is down too.
+    private void Observe(ClusterImage image, BrokerId[] voters, TimeSpan now)
+    {
+        if (log.Leadership.Term != _term)
+            (_term, _seen) = (log.Leadership.Term, []);
+        _seen = image.Brokers.Keys.Union(voters).ToDictionary(broker => broker, broker =>
+        {
+            var presence = new Presence(
+                image.Brokers.GetValueOrDefault(broker)?.Process, image.IsAlive(broker), voters.Contains(broker));
+            return _seen.TryGetValue(broker, out var last) && last.Presence == presence ? last : (presence, now);
+        });
+    }
+
+    /// <summary>Returns the obstacle, if any.</summary>
+    private async Task<string?> ReplaceAsync(VoterReplacement replacement, CancellationToken cancellation)
+    {
+        (BrokerId old, BrokerId? next, bool isStuck, string cause) = replacement;
+        if (isStuck)
+            return $"Metadata voter {old} {cause}, and no observer can replace it. Restart it or add a broker.";
+
+        if (next is { } added)
+        {
+            VoterOutcome addition = await quorum.AddAsync(added, ChangeTimeout, cancellation);
+            if (addition.Status is not (VoterStatus.Done or VoterStatus.AlreadyVotes))
+            {
+                _refused.Add(added);
+                return $"Metadata voter {old} {cause}, and broker {added} could not replace it: {addition.Message}.";
+            }
+
+            BalancerLog.VoterAdded(logger, added, old);
+        }
+
+        VoterOutcome removal = await quorum.RemoveAsync(old, ChangeTimeout, cancellation);
+        if (removal.Status is not (VoterStatus.Done or VoterStatus.NoVoter))
+            return $"Metadata voter {old} {cause}, and could not be removed: {removal.Message}.";
+
+        Interlocked.Increment(ref _changes);
+        BalancerLog.VoterRemoved(logger, old, cause);
+        return null;
+    }
+
+    private readonly record struct Presence(ProcessIncarnation? Process, bool IsAlive, bool IsVoter);
+}

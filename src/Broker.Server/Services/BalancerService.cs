@@ -1,0 +1,55 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Balancing;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services;
+
+/// <summary>Describes the balancer and what constrains its plans, on any broker. Thread-safe.</summary>
+/// <param name="route">Null where no metadata leader can be reached, as in a handler test.</param>
+internal sealed class BalancerService(
+    IClusterView cluster, ControllerRoute? route, LiveOptions options, Authorizer authorizer)
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
+
+    public double DiskThreshold => options.At(cluster.Image).Balancer.Limits.DiskThreshold;
+
+    /// <summary>Lists only the moves of topics that the caller may describe.</summary>
+    public async Task<((ErrorCode Code, string? Message) Error, BalancerReport? Report)> DescribeAsync(
+        CallContext call, bool isPreview)
+    {
+        if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
+            return (denial, null);
+
+        // Below the level, the leader may be of a release that cannot decode the request.
+        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.Balancer, "The balancer") is { } tooOld)
+            return (RefusalCode.Of(ControllerFault.Refused, tooOld), null);
+
+        TimeSpan timeout = call.Timeout < MaxWait ? call.Timeout : MaxWait;
+        if (route is null || await route.AskAsync(new DescribeBalancer(isPreview), timeout, call.Cancellation)
+            is not { Balancer: { } report })
+        {
+            return (RefusalCode.Of(ControllerFault.NoController, null), null);
+        }
+
+        MoveReport[] Visible(MoveReport[] moves) => [.. moves.Where(move => authorizer.CanSeeTopic(call, move.Topic))];
+
+        return (default, report with
+        {
+            Running = Visible(report.Running),
+            Planned = Visible(report.Planned),
+            Recent = Visible(report.Recent),
+        });
+    }
+
+    /// <summary>The pinned partitions of the topics that the caller may describe.</summary>
+    public IEnumerable<(string Topic, int[] Partitions)> Pinned(CallContext call) =>
+        from topic in cluster.Image.Topics.Values
+        let pinned = Enumerable.Range(0, topic.Partitions.Count).Where(i => topic.Partitions[i].IsPinned).ToArray()
+        where pinned.Length > 0 && authorizer.CanSeeTopic(call, topic.Name)
+        select (topic.Name, pinned);
+}

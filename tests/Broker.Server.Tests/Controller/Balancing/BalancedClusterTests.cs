@@ -1,0 +1,214 @@
+using Broker.Client;
+using Broker.Client.Health;
+using Broker.Client.Moving;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Testing;
+using Xunit;
+using FeatureLevel = Broker.Metadata.FeatureLevel;
+
+namespace Broker.Server.Tests.Controller.Balancing;
+
+/// <summary>The balancer and maintenance mode on whole brokers, through the SDK.</summary>
+public sealed class BalancedClusterTests
+{
+    private static readonly BrokerId One = new(1);
+    private static readonly BrokerId Four = new(4);
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task An_empty_broker_gets_its_share_after_a_pause_and_manual_placements_stay()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(Options(4, ("balancer.paused", "true")), Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Balancer.SetMaintenanceAsync(Four, true, Token);
+        await cluster.CreateTopicAsync("t", 8, Token);
+        await client.Balancer.SetMaintenanceAsync(Four, false, Token);
+        BrokerId[] manual = [new(3), new(2), One];
+        await client.Admin.ReassignAsync("t", 0, manual, Token);
+
+        BalancerStatus preview = null!;
+        await UntilAsync(async () => (preview = await client.Balancer.PreviewAsync(Token)).Planned
+            .Count(move => move.To.Contains(Four)) == 6);
+        Assert.Equal((BalancerState.Paused, 1), (preview.State, preview.PinnedPartitions));
+        Assert.Equal([8, 8, 8, 0], preview.Brokers.Select(broker => broker.Replicas));
+        Assert.EndsWith("has 8 replicas and broker 4 has 0.", preview.Planned[0].Explanation, StringComparison.Ordinal);
+        Assert.Equal(new TopicPartition("t", 0), Assert.Single((await ClusterLayout.ReadAsync(client, Token)).Pinned));
+
+        await client.Balancer.ResumeAsync(Token);
+        await UntilAsync(async () => await client.Balancer.DescribeAsync(Token) is { State: BalancerState.Balanced } now
+            && now.Brokers.All(broker => broker is { Replicas: 6, Leaders: 2 }));
+        Assert.Equal(manual, (await client.Admin.DescribePartitionAsync(new("t", 0), Token)).Replicas);
+
+        await client.Balancer.UnpinAsync("t", Token);
+        Assert.Equal(0, (await client.Balancer.DescribeAsync(Token)).PinnedPartitions);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_leaderships_of_a_broker_that_leaves_are_split_evenly(bool isMaintenance)
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(Options(3), Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await cluster.CreateTopicAsync("t", 30, Token);
+        await UntilAsync(async () => (await PartitionsAsync(client)).All(
+            partition => partition.InSync.Count == 3 && partition.Leader == partition.Replicas[0]));
+
+        await (isMaintenance ? client.Balancer.SetMaintenanceAsync(One, true, Token) : cluster[1].StopAsync());
+        IReadOnlyList<PartitionDescription> partitions = [];
+        await UntilAsync(async () => (partitions = await PartitionsAsync(client)).All(each => each.Leader > One));
+        Assert.InRange(partitions.Count(partition => partition.Leader.Value == 2), 12, 18);
+    }
+
+    [Fact]
+    public async Task An_upgraded_cluster_balances_only_once_it_is_enabled()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            Options(1, ("metadata.founding.level", $"{FeatureLevel.Balancer - 1}")), Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await RefusedAsync(ErrorCode.UnsupportedVersion, () => client.Balancer.DescribeAsync(Token));
+        await RefusedAsync(ErrorCode.UnsupportedVersion, () => client.Balancer.SetEnabledAsync(true, Token));
+        await RefusedAsync(ErrorCode.UnsupportedVersion, () => client.Balancer.SetMaintenanceAsync(One, true, Token));
+        Assert.Empty(RebalancePlan.Make(await ClusterLayout.ReadAsync(client, Token)).Moves);
+
+        await client.Features.RaiseAsync(FeatureLevel.Balancer, Token);
+        Assert.Equal(BalancerState.Disabled, (await client.Balancer.DescribeAsync(Token)).State);
+        await client.Balancer.SetEnabledAsync(true, Token);
+        Assert.Equal(BalancerState.Balanced, (await client.Balancer.DescribeAsync(Token)).State);
+
+        await RefusedAsync(ErrorCode.InvalidRequest, () => client.Balancer.SetMaintenanceAsync(Four, true, Token));
+        await RefusedAsync(ErrorCode.UnknownTopicOrPartition, () => client.Balancer.UnpinAsync("missing", Token));
+        await RefusedAsync(ErrorCode.InvalidRequest, () => client.BrokerConfigs.AlterAsync(
+            null, new Dictionary<string, string?> { ["broker.maintenance"] = "true" }, [], Token));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_dead_voter_is_replaced_once_its_maintenance_ends_and_an_observer_exists()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            Options(4, ("balancer.voter.delay.ms", "1000"), ("broker.replica.rebuild.delay.ms", "1000")), Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Quorum.RemoveVoterAsync(Four, Token);
+        await cluster.CreateTopicAsync("t", 4, Token);
+        await client.Balancer.SetMaintenanceAsync(One, true, Token);
+        await cluster[1].KillAsync();
+        await UntilWarnedAsync(client, "maintenance");
+
+        // Several times both delays.
+        await Task.Delay(TimeSpan.FromSeconds(5), Token);
+        Assert.Equal([1, 2, 3], await VotersAsync(client));
+        Assert.Equal(3, (await PartitionsAsync(client)).Count(partition => partition.Replicas.Contains(One)));
+
+        await cluster[4].StopAsync();
+        await client.Balancer.SetMaintenanceAsync(One, false, Token);
+        await UntilWarnedAsync(client, "balancer_stuck");
+        cluster[4].Start();
+        await UntilAsync(async () => await VotersAsync(client) is [2, 3, 4]);
+
+        // The quorum now survives another failure, and the old voter returns as an observer.
+        await cluster[2].KillAsync();
+        await cluster.WaitForMetadataLeaderAsync(Token);
+        await cluster.HealAsync(Token);
+        await UntilAsync(async () => (await ClusterHealthCheck.RunAsync(client, Token)).Severity
+            == HealthSeverity.Note);
+        Assert.Equal([2, 3, 4], await VotersAsync(client));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task Hot_partitions_that_share_a_leader_are_separated()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(Options(3), Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await cluster.CreateTopicAsync("t", 9, Token);
+        int[] hot = [.. (await PartitionsAsync(client)).Where(each => each.Replicas[0] == One).Select(p => p.Index)];
+        await using Producer producer = client.CreateProducer();
+
+        await UntilAsync(async () =>
+        {
+            await Task.WhenAll(hot.Select(partition => producer.SendAsync(
+                new ProducerRecord { Topic = "t", Partition = partition, Value = new byte[200_000] }, Token)));
+            IReadOnlyList<PartitionDescription> partitions = await PartitionsAsync(client);
+            return hot.Select(index => partitions[index].Leader).Where(id => id >= One).Distinct().Count() == 3;
+        });
+        BalancerStatus status = await client.Balancer.DescribeAsync(Token);
+        Assert.NotEmpty(status.Recent);
+        Assert.All(status.Recent, move => Assert.Equal(("traffic", 0), (move.Reason, move.Bytes)));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_user_sees_only_the_moves_and_pins_of_its_topics_and_cannot_pause()
+    {
+        await using TestCluster cluster =
+            await TestCluster.StartSecureAsync(Options(2, ("balancer.paused", "true")), Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await admin.Balancer.SetMaintenanceAsync(new(2), true, Token);
+        await cluster.CreateTopicAsync("secret", new TopicSettings { Partitions = 4, ReplicationFactor = 1 }, Token);
+        await admin.Balancer.SetMaintenanceAsync(new(2), false, Token);
+        await admin.Admin.ReassignAsync("secret", 0, [One], Token);
+        await admin.Users.SetPasswordAsync("alice", "a long password", token: Token);
+        await UntilAppliedAsync(cluster);
+        await using BrokerClient alice = BrokerClient.Create(cluster.ClientOptions with
+        {
+            Sasl = cluster.ClientOptions.Sasl! with { Username = "alice", Password = "a long password" },
+        });
+        await RefusedAsync(ErrorCode.ClusterAuthorizationFailed, () => alice.Balancer.PreviewAsync(Token));
+
+        await admin.Acls.CreateAsync(
+            [new AclBinding("User:alice", AclOperation.Describe, AclResourceType.Cluster, AclBinding.ClusterName)],
+            Token);
+        await UntilAppliedAsync(cluster);
+        BalancerStatus preview = await alice.Balancer.PreviewAsync(Token);
+        Assert.Equal((2, 0), (preview.PlannedMoves, preview.Planned.Count));
+        Assert.Empty((await ClusterLayout.ReadAsync(alice, Token)).Pinned);
+        await RefusedAsync(ErrorCode.ClusterAuthorizationFailed, () => alice.Balancer.ResumeAsync(Token));
+    }
+
+    private static TestClusterOptions Options(int brokers, params (string Key, string Value)[] settings)
+    {
+        var options = new TestClusterOptions
+        {
+            Brokers = brokers,
+            Settings =
+            {
+                ["balancer.enable"] = "auto",
+                ["balancer.delay.ms"] = "0",
+                ["balancer.disk.threshold.percent"] = "99",
+                ["leader.rebalance.delay.ms"] = "0",
+            },
+        };
+        foreach ((string key, string value) in settings)
+            options.Settings[key] = value;
+        return options;
+    }
+
+    private static async Task<IReadOnlyList<PartitionDescription>> PartitionsAsync(BrokerClient client) =>
+        (await client.Admin.DescribeTopicAsync("t", Token)).Partitions;
+
+    private static async Task<List<int>> VotersAsync(BrokerClient client) =>
+        [.. (await client.Quorum.DescribeAsync(Token)).Voters.Select(voter => voter.Broker.Value).Order()];
+
+    private static Task UntilAppliedAsync(TestCluster cluster) => Eventually.HoldsAsync(
+        () => cluster.Brokers.DistinctBy(broker => broker.Node.Cluster!.Image.Index).Count() == 1);
+
+    private static async Task RefusedAsync(ErrorCode code, Func<Task> request) =>
+        Assert.Equal(code, (await Assert.ThrowsAsync<RequestException>(request)).Code);
+
+    private static Task UntilWarnedAsync(BrokerClient client, string condition) => UntilAsync(async () =>
+        (await ClusterHealthCheck.RunAsync(client, Token)).Warnings.Any(warning => warning.Condition == condition));
+
+    private static async Task UntilAsync(Func<Task<bool>> holds)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        while (!await holds())
+        {
+            Assert.False(limit.IsCancellationRequested, "the condition never held");
+            await Task.Delay(100, Token);
+        }
+    }
+}
