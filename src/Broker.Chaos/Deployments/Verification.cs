@@ -132,7 +132,7 @@ internal sealed class Verification
         if (_options.Scenario is { HasCommands: true } scenario)
         {
             _checks.Add(commands.Check);
-            _monitor.ReportUnfired(scenario.FaultNames.Except(commands.Fired));
+            _monitor.ReportUnfired(scenario.FaultNames.Except(commands.Attempted));
             await commands.FinishAsync(abort);
         }
 

@@ -18,7 +18,7 @@ internal sealed class RecordFeed(Pipeline pipeline, int partitions) : IWorkload
     private readonly KnownOffsets _known = new();
     private readonly long[] _positions = new long[partitions];
 
-    public string Name => "exec";
+    public string Name => "the input feed";
 
     public RecordLedger Ledger { get; } = new(partitions);
 

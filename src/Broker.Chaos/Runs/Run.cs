@@ -29,7 +29,7 @@ internal sealed class Run(
     {
         DateTimeOffset started = DateTimeOffset.Now;
         string folder = options.Report is null
-            ? ReportFolder.Prepare(null, options.Workload)
+            ? ReportFolder.Prepare(null, program is null ? options.Workload : "exec")
             : Path.GetFullPath(options.Report);
         string brokers = Path.Combine(folder, ReportFolder.Brokers);
         using IDisposable claim = BrokerFolder.Claim(brokers);
@@ -112,7 +112,7 @@ internal sealed class Run(
             probes is null ? null : probes.RunAsync,
             token);
         token.ThrowIfCancellationRequested();
-        _monitor.ReportUnfired(names.Concat(options.Throughout).Except(nemesis.Fired).Except(commands.Fired));
+        _monitor.ReportUnfired(names.Concat(options.Throughout).Except(nemesis.Fired).Except(commands.Attempted));
         if (options.Scenario is { HasCommands: true })
             _checks.Add(commands.Check);
     }

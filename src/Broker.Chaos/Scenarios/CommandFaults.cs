@@ -19,7 +19,8 @@ internal sealed class CommandFaults(
     private readonly List<string> _failures = [];
     private bool _isRecovering;
 
-    public HashSet<string> Fired { get; } = [];
+    /// <summary>The faults whose inject command was started.</summary>
+    public HashSet<string> Attempted { get; } = [];
 
     public RunCheck Check =>
         new("fault-failed", "A scenario's fault could not be injected or healed", _failures.Count, _failures)
@@ -38,16 +39,14 @@ internal sealed class CommandFaults(
         FaultDefinition fault = step.Commands!;
         BrokerDescription?[] targets = brokers.Length == 0 ? [null] : [.. brokers];
         monitor.Record(Operation.Nemesis, OperationType.Info, Functions.Start + step.Name, new Told(text));
+        Attempted.Add(step.Name);
         _isRecovering = true;
         try
         {
             bool[] injected = await Task.WhenAll(
                 targets.Select(broker => RunAsync(step, "inject", fault.Inject, broker, until)));
             if (injected.All(each => each))
-            {
-                Fired.Add(step.Name);
                 await Deadline.SleepAsync(step.Duration, until);
-            }
         }
         finally
         {
