@@ -1,17 +1,16 @@
-using System.Diagnostics;
 using System.Net;
-using System.Runtime.InteropServices;
-using System.Text;
+using Broker.Chaos.Clusters;
 
 namespace Broker.Interop.Tests.Cluster;
 
 /// <summary>One "broker serve" process: its configuration file, its addresses and what it has printed.</summary>
-internal sealed partial class BrokerProcess(int id, string? configuration, string client, string http) : IDisposable
+internal sealed class BrokerProcess(int id, string? configuration, string client, string http) : IDisposable
 {
-    private const int Term = 15;
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(30);
-    private readonly StringBuilder _printed = new();
-    private Process? _process;
+
+    private readonly string _log = Path.Combine(Path.GetTempPath(), $"broker-{id}-{Guid.NewGuid():N}.log");
+    private LaunchedProcess? _process;
+    private string _printedBeforeDisposal = "";
 
     public int Id => id;
 
@@ -24,36 +23,15 @@ internal sealed partial class BrokerProcess(int id, string? configuration, strin
 
     public int ProcessId => _process!.Id;
 
-    public bool IsRunning => _process is { HasExited: false };
+    public bool IsRunning => _process is { IsRunning: true };
 
-    public string Printed
-    {
-        get
-        {
-            lock (_printed)
-            {
-                return _printed.ToString();
-            }
-        }
-    }
+    public string Printed => _printedBeforeDisposal + (File.Exists(_log) ? File.ReadAllText(_log) : "");
 
     /// <param name="executable">Of which version; this one if not said.</param>
     public void Start(string? executable = null)
     {
         string[] config = configuration is null ? [] : ["--config", configuration];
-        string[] command = [.. Launcher, executable ?? Tree.Executable, "serve", .. config];
-        var start = new ProcessStartInfo(command[0], command[1..])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-        };
-        _process = Process.Start(start) ?? throw new InvalidOperationException("the broker did not start");
-        _process.StandardInput.Close();
-        _process.OutputDataReceived += Note;
-        _process.ErrorDataReceived += Note;
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = new LaunchedProcess([.. Launcher, executable ?? Tree.Executable, "serve", .. config], _log);
     }
 
     public async Task<bool> IsReadyAsync(HttpClient requests)
@@ -77,42 +55,16 @@ internal sealed partial class BrokerProcess(int id, string? configuration, strin
 
     public async Task StopAsync()
     {
-        if (IsRunning)
-        {
-            Signal(_process!.Id, Term);
-            using var limit = new CancellationTokenSource(StopLimit);
-            await _process.WaitForExitAsync(limit.Token);
-        }
+        if (_process is not null && !await _process.StopAsync(StopLimit))
+            throw new TimeoutException($"broker {id} did not exit after SIGTERM:\n{Printed}");
     }
 
-    public async Task KillAsync()
-    {
-        if (IsRunning)
-        {
-            _process!.Kill();
-            await _process.WaitForExitAsync();
-        }
-    }
+    public Task KillAsync() => _process?.KillAsync() ?? Task.CompletedTask;
 
     public void Dispose()
     {
-        if (IsRunning)
-        {
-            _process!.Kill();
-            _process.WaitForExit();
-        }
-
         _process?.Dispose();
+        _printedBeforeDisposal = Printed;
+        File.Delete(_log);
     }
-
-    private void Note(object sender, DataReceivedEventArgs line)
-    {
-        lock (_printed)
-        {
-            _printed.AppendLine(line.Data);
-        }
-    }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Signal(int process, int signal);
 }

@@ -16,6 +16,48 @@ public sealed class DeploymentSampleTests
 
     [Fact]
     [Trait("Tier", "Full")]
+    public async Task Chaos_verify_passes_on_three_hosts_with_access_to_its_prefix_only()
+    {
+        using HostNetwork network = await HostNetwork.CreateAsync();
+        using var deployment = new SampleDeployment(network);
+        await StartHostsAsync(deployment, "three-hosts.json", 3);
+        string admin = await deployment.WaitUntilReadyAsync();
+        await File.WriteAllTextAsync(Path.Combine(network.Folder, "unplug.yaml"), """
+            workload: bank
+            rate: 50
+            faults:
+              unplug:
+                inject: ip link set "port$CHAOS_BROKER_ID" down
+                heal: ip link set "port$CHAOS_BROKER_ID" up
+            steps:
+              - { fault: unplug, target: leader, for: 4s }
+              - { fault: unplug, target: coordinator, for: 4s }
+            """);
+        await network.Client.ShellAsync(
+            """
+            export BROKER_BOOTSTRAP=broker-1:9092 BROKER_PROFILE=$2
+            echo chaos-password | "$1" user set chaos
+            "$1" acl add --principal User:chaos --operation All --prefixed \
+                --topic chaos- --group chaos- --transactional-id chaos-
+            sed 's/username=.*/username=chaos/; s/password=.*/password=chaos-password/' "$2" >"$3/chaos.properties"
+            """,
+            [Tree.Executable, admin, network.Folder]);
+
+        string[] verify =
+        [
+            .. network.Client.Launcher, "env", "-C", network.Folder, $"PATH={Chaos.Clusters.Tool.SystemPath}",
+            Tree.Executable, "chaos", "verify", "-b", "broker-1:9092,broker-2:9092,broker-3:9092",
+            "--profile", "chaos.properties", "--scenario", "unplug.yaml", "--format", "json",
+        ];
+        string output = await ChildProcess.RunAsync(verify[0], verify[1..], "", TimeSpan.FromMinutes(10));
+
+        JsonNode verdict = JsonNode.Parse(output)!;
+        Assert.True((bool)verdict["valid"]!, output);
+        Assert.Equal(2, (int)verdict["failover"]![0]!["times"]!);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
     public async Task The_Compose_services_form_a_cluster()
     {
         using HostNetwork network = await HostNetwork.CreateAsync();
@@ -83,6 +125,12 @@ public sealed class DeploymentSampleTests
     {
         using HostNetwork network = await HostNetwork.CreateAsync();
         using var deployment = new SampleDeployment(network);
+        await StartHostsAsync(deployment, sample, count);
+        await deployment.VerifyAsync(failures: count / 2);
+    }
+
+    private static async Task StartHostsAsync(SampleDeployment deployment, string sample, int count)
+    {
         string config = await File.ReadAllTextAsync(Path.Combine(Tree.Root, "cluster-configs", sample));
         await deployment.CreateSecretsAsync(Enumerable.Range(1, count).Select(id => $"broker-{id}"));
         for (int id = 1; id <= count; id++)
@@ -95,8 +143,6 @@ public sealed class DeploymentSampleTests
                 ["admin.password"] = Read(deployment, "admin.password"),
             });
         }
-
-        await deployment.VerifyAsync(failures: count / 2);
     }
 
     private static string Read(SampleDeployment deployment, string name) => File.ReadAllText(deployment.Secret(name));

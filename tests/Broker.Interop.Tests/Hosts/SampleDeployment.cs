@@ -41,8 +41,8 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
         _brokers[^1].Start();
     }
 
-    /// <summary>Only the administrator gets in, and its record survives the loss of some brokers.</summary>
-    public async Task VerifyAsync(int failures)
+    /// <returns>The administrator's connection profile.</returns>
+    public async Task<string> WaitUntilReadyAsync()
     {
         foreach (BrokerProcess broker in _brokers)
             await Deadline.UntilAsync($"{broker.Http} to be ready", ChildProcess.Limit, () => IsReadyAsync(broker));
@@ -57,6 +57,13 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
             sasl.username=admin
             sasl.password={Password}
             """);
+        return profile;
+    }
+
+    /// <summary>Only the administrator gets in, and its record survives the loss of some brokers.</summary>
+    public async Task VerifyAsync(int failures)
+    {
+        string profile = await WaitUntilReadyAsync();
         Task<string> RunAsync(string script) =>
             network.Client.ShellAsync(script, Tree.Executable, _brokers[^1].Client, profile);
 

@@ -29,6 +29,7 @@ public sealed class PackageTests : IDisposable
     {
         File.Copy(Path.Combine(await Dist.Value, "broker"), Path.Combine(_folder, "broker"));
         await MoveMessageAsync();
+        await RunChaosWithoutRootAsync();
     }
 
     [Fact]
@@ -36,6 +37,7 @@ public sealed class PackageTests : IDisposable
     {
         await InstallToolAsync(await Dist.Value);
         await MoveMessageAsync();
+        await RunChaosWithoutRootAsync();
     }
 
     [Fact]
@@ -108,6 +110,19 @@ public sealed class PackageTests : IDisposable
 
     private Task<string> RunAsync(params string[] command) =>
         ChildProcess.RunAsync("env", ["-C", _folder, .. command], "", BuildLimit);
+
+    private async Task RunChaosWithoutRootAsync()
+    {
+        await RunAsync("chmod", "-R", "a+rwX", ".");
+        string[] user = Environment.IsPrivilegedProcess
+            ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+            : [];
+
+        string output = await RunAsync([.. user, "env", $"HOME={_folder}", "./broker", "chaos", "run"]);
+
+        Assert.Matches(@"(?s)kill +2 .*pause +2 .*isolate +2 .*restart +2 .*No anomaly", output);
+        Assert.True(File.Exists(output.Split("report: ")[1].Trim()), output);
+    }
 
     private async Task MoveMessageAsync()
     {
