@@ -80,7 +80,7 @@ internal sealed partial class GroupCoordinator
         }
     }
 
-    /// <summary>Deletes empty share groups whose topics were all deleted, and with them the delivery state.</summary>
+    /// <summary>Deletes empty share groups that use no existing topic, and so have no delivery state.</summary>
     public void ExpireShareGroups()
     {
         lock (_gate)
@@ -94,7 +94,7 @@ internal sealed partial class GroupCoordinator
             }
         }
 
-        bool IsOrphan(ShareGroup? share) => share is { Members.IsEmpty: true, Topics.IsEmpty: false }
+        bool IsOrphan(ShareGroup? share) => share is { Members.IsEmpty: true }
             && !share.Topics.Append(share.Id).Any(_topics.Current.Shapes.ContainsKey);
     }
 

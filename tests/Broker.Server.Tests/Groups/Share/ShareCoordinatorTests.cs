@@ -101,6 +101,20 @@ public sealed class ShareCoordinatorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_group_whose_topic_never_existed_expires_an_hour_after_its_last_member()
+    {
+        await BeatAsync("a", 0);
+        await BeatAsync("a", -1);
+        foreach ((int seconds, bool exists) in new[] { (0, true), (3599, true), (1, false) })
+        {
+            Advance(seconds);
+            _bench.Coordinator.ExpireShareGroups();
+            Advance(0);
+            Assert.Equal(exists, Group.Exists);
+        }
+    }
+
+    [Fact]
     public async Task Nobody_joins_while_the_delivery_state_is_being_changed()
     {
         await BeatAsync("a", 0);
