@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
@@ -65,6 +66,9 @@ public sealed class BrokerNode
     internal NodeSecurity Security { get; }
 
     internal DiskMonitor Disk { get; }
+
+    /// <summary>Null until the broker has joined the metadata group.</summary>
+    internal StateBudgets? Budgets => _control?.Budgets;
 
     /// <summary>Set before the broker becomes ready.</summary>
     internal BrokerReports? Reports { get; private set; }

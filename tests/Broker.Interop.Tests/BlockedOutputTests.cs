@@ -39,7 +39,10 @@ public sealed class BlockedOutputTests
 
         await Deadline.UntilAsync(
             "the queued lines", ChildProcess.Limit, () => Task.FromResult(broker.Printed.Count('\n') >= 10_000));
+
+        // The report precedes the next line that is logged.
         await broker.StopAsync();
-        Assert.Contains("message(s) dropped", broker.Printed);
+        await Deadline.UntilAsync(
+            "the report", ChildProcess.Limit, () => Task.FromResult(broker.Printed.Contains("message(s) dropped")));
     }
 }

@@ -11,7 +11,7 @@ public sealed class ExportTests
     private const string Name = "broker.topic.churn";
 
     [Fact]
-    public void Only_current_series_are_exported_up_to_the_documented_capacity()
+    public void Only_current_series_are_exported_however_many_have_come_and_gone()
     {
         const int PerRound = 500;
         int first = 0;
@@ -22,7 +22,7 @@ public sealed class ExportTests
         using MeterProvider provider = Sdk.CreateMeterProviderBuilder().AddBrokerMeters().AddMeter(meter.Name)
             .AddReader(new BaseExportingMetricReader(exporter)).Build();
 
-        for (; first < 10_000; first += PerRound)
+        for (; first < 30_000; first += PerRound)
         {
             provider.ForceFlush();
             Assert.Equal((first, PerRound), (first, exporter.Series));
