@@ -25,6 +25,9 @@ public sealed partial record BrokerEnvironment
     /// <summary>Listens for clients. Throws <see cref="ListenerException"/> where it can't.</summary>
     public required Func<ListenerOptions, IClientListener> Listen { get; init; }
 
+    /// <summary>Wraps the handlers of client requests, so that a test can delay or lose responses.</summary>
+    public Func<IRequestDispatcher, IRequestDispatcher> WrapDispatcher { get; init; } = dispatcher => dispatcher;
+
     public required OpenMetadataLog OpenMetadataLog { get; init; }
 
     /// <summary>Used by one caller at a time, at the start: whoever goes on drawing gets one of its own from

@@ -18,22 +18,30 @@ internal sealed class BrokerRun
     private readonly PeerLinks _links;
     private readonly HostAndPort _peer;
 
-    public BrokerRun(BrokerOptions options, TestClusterOptions cluster, PeerLinks links)
+    /// <summary>Changes with every power loss. A file, because the data directory may outlive the cluster.</summary>
+    private readonly string _bootFile;
+
+    public BrokerRun(BrokerOptions options, TestCluster cluster, ActiveFaults faults)
     {
-        _links = links;
+        _links = cluster.Links;
         _peer = options.PeerAdvertised;
-        var loggers = new LoggerLevels(new KillableLoggers(cluster.Loggers, _killed.Token), cluster.LogLevel);
+        _bootFile = Path.Combine(cluster.Root, $"broker-{options.Id.Value}.boot");
+        CancellationToken killed = _killed.Token;
+        var loggers = new LoggerLevels(new KillableLoggers(cluster.Options.Loggers, killed), cluster.Options.LogLevel);
         var real = BrokerEnvironment.Real(TimeProvider.System, new Random(), loggers);
         _resources.Enqueue(real.Files as IDisposable);
-        _files = new FencedFileSystem(real.Files);
-        BrokerEnvironment environment = real.WithFiles(_files) with
+        _files = new FencedFileSystem(real.Files, new DiskFaults(faults, killed), options.DataDirectory);
+        BrokerEnvironment environment = (real with { Time = new PausableTime(faults, killed) }).WithFiles(_files) with
         {
-            PeerNetwork = links.Attach(_peer, real.PeerNetwork),
-            Listen = listener => new KillableListener(real.Listen(listener), _killed.Token),
+            BootId = real.BootId + (real.BootId != "" && File.Exists(_bootFile) ? File.ReadAllText(_bootFile) : ""),
+            PeerNetwork = _links.Attach(_peer, new PausablePeerNetwork(real.PeerNetwork, faults, killed)),
+            Listen = listener => new KillableListener(real.Listen(listener), faults, killed),
+            WrapDispatcher = inner => new FaultyDispatcher(
+                inner, faults, cluster.LostResponses, () => Node!.Cluster!.Image),
             NewMeter = NewMeter,
         };
         Node = new BrokerNode(
-            options, cluster.ConfigureEnvironment?.Invoke(options.Id.Value, environment) ?? environment);
+            options, cluster.Options.ConfigureEnvironment?.Invoke(options.Id.Value, environment) ?? environment);
         Exited = Task.Run(RunAsync);
     }
 
@@ -51,6 +59,13 @@ internal sealed class BrokerRun
         await _files.FenceAsync().ConfigureAwait(false);
         Node.Abort(new InvalidOperationException("The broker was killed."));
         await StopAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Leaves the files as a power loss would. Only after <see cref="Exited"/> has completed.</summary>
+    public void DiscardUnflushedWrites()
+    {
+        File.WriteAllText(_bootFile, $"-{Random.Shared.NextInt64():x16}");
+        _files.Unflushed.Discard();
     }
 
     // The runtime keeps a meter, and the broker that its gauges observe, until it is disposed.

@@ -7,22 +7,25 @@ using Broker.Testing.Faults;
 namespace Broker.Testing;
 
 /// <summary>A broker of a <see cref="TestCluster"/>. Its ports and data survive restarts. Thread-safe.</summary>
+/// <remarks>
+/// A fault that returns an <see cref="IDisposable"/> begins at once, and lasts until that is disposed or
+/// <see cref="TestCluster.HealAsync"/> is called. Faults may overlap. Disk and network faults survive restarts.
+/// </remarks>
 public sealed class TestBroker
 {
     private readonly TestCluster _cluster;
-    private readonly PeerLinks _links;
     private readonly Lock _gate = new();
     private volatile BrokerRun _run;
     private KeyValuePair<string, string>[] _settings;
     private bool _closed;
+    private bool _hasLostPower;
 
-    internal TestBroker(TestCluster cluster, KeyValuePair<string, string>[] settings, PeerLinks links)
+    internal TestBroker(TestCluster cluster, KeyValuePair<string, string>[] settings)
     {
         _cluster = cluster;
-        _links = links;
         _settings = settings;
         Options = ClusterConfigs.Load(settings);
-        _run = new BrokerRun(Options, cluster.Options, links);
+        _run = new BrokerRun(Options, cluster, Faults);
     }
 
     /// <summary>The broker id, from 1.</summary>
@@ -41,18 +44,44 @@ public sealed class TestBroker
     public bool IsRunning => !Exited.IsCompleted;
 
     /// <summary>Whether the broker is cut off from the other brokers.</summary>
-    public bool IsIsolated => _links.IsIsolated(Options.PeerAdvertised);
+    public bool IsIsolated => _cluster.Links.IsIsolated(Options.PeerAdvertised);
+
+    /// <summary>Whether the broker is running, but paused by <see cref="Pause"/>.</summary>
+    public bool IsPaused => IsRunning && Faults.HasAny(FaultKinds.Pause);
 
     /// <summary>Completes when the latest run ends: with its fatal error, or null after a stop or a kill.</summary>
     public Task<Exception?> Exited => _run.Exited;
+
+    internal ActiveFaults Faults { get; } = new();
 
     /// <summary>
     /// Ends the broker like <c>kill -9</c>: its connections close at once, and no leadership is transferred.
     /// </summary>
     public Task KillAsync() => _run.KillAsync();
 
-    /// <summary>Performs a controlled shutdown, like SIGTERM.</summary>
-    public Task StopAsync() => _run.StopAsync();
+    /// <summary>
+    /// Kills the broker, and discards what it has written to its files but not flushed. Also works after a kill.
+    /// </summary>
+    /// <exception cref="ObjectDisposedException">The cluster was disposed.</exception>
+    public async Task CutPowerAsync()
+    {
+        BrokerRun run;
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_closed, _cluster);
+            (run, _hasLostPower) = (_run, true);
+        }
+
+        await run.KillAsync().ConfigureAwait(false);
+        CompletePowerLoss();
+    }
+
+    /// <summary>Performs a controlled shutdown, like SIGTERM. A paused broker is resumed first.</summary>
+    public Task StopAsync()
+    {
+        Faults.Clear(FaultKinds.Pause);
+        return _run.StopAsync();
+    }
 
     /// <summary>Starts the broker unless it is running, without waiting for it to be ready.</summary>
     /// <exception cref="ObjectDisposedException">The cluster was disposed.</exception>
@@ -64,8 +93,10 @@ public sealed class TestBroker
             if (IsRunning)
                 return;
 
+            CompletePowerLoss();
+            Faults.Clear(FaultKinds.Pause);
             Options = ClusterConfigs.Load(_settings);
-            _run = new BrokerRun(Options, _cluster.Options, _links);
+            _run = new BrokerRun(Options, _cluster, Faults);
         }
     }
 
@@ -97,10 +128,51 @@ public sealed class TestBroker
     /// Cuts the broker off from all other brokers until <see cref="Reconnect"/> or
     /// <see cref="TestCluster.HealAsync"/>. Clients can still reach it, as in a network partition.
     /// </summary>
-    public Task IsolateAsync() => _links.IsolateAsync(Options.PeerAdvertised);
+    public Task IsolateAsync() => _cluster.Links.IsolateAsync(Options.PeerAdvertised);
 
     /// <summary>Ends the broker's isolation.</summary>
-    public void Reconnect() => _links.Heal(Options.PeerAdvertised);
+    public void Reconnect() => _cluster.Links.Heal(Options.PeerAdvertised);
+
+    /// <summary>
+    /// Freezes the broker like SIGSTOP or a long garbage collection: its connections stay open, but it responds to
+    /// neither clients nor brokers, and its timers do not fire. Afterwards it continues with its outdated state.
+    /// </summary>
+    /// <returns>Resumes the broker when it is disposed.</returns>
+    /// <exception cref="InvalidOperationException">The broker is not running.</exception>
+    public IDisposable Pause() => IsRunning
+        ? Faults.Add(FaultKinds.Pause)
+        : throw new InvalidOperationException($"Broker {Id} is not running. Start it before pausing it.");
+
+    /// <summary>
+    /// Cuts clients off from this broker, while the other brokers still reach it, so it keeps its leaderships.
+    /// Connections open but carry nothing. What was sent on them arrives when the partition ends.
+    /// </summary>
+    /// <returns>Ends the partition when it is disposed.</returns>
+    public IDisposable PartitionClients() => Faults.Add(FaultKinds.ClientPartition);
+
+    /// <summary>Delays the response to every client request that arrives from now on.</summary>
+    /// <param name="latency">What is added to each round trip, from 1 ms to 1 day.</param>
+    /// <returns>Ends the latency, also of waiting responses, when it is disposed.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The latency is out of range.</exception>
+    public IDisposable DelayClients(TimeSpan latency) =>
+        Faults.Add(FaultKinds.ClientLatency, ActiveFaults.Validate(latency, nameof(latency)));
+
+    /// <summary>Makes every flush of the broker's disk take longer.</summary>
+    /// <param name="delay">What is added to each flush, from 1 ms to 1 day.</param>
+    /// <returns>Ends the delay, also of waiting flushes, when it is disposed.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The delay is out of range.</exception>
+    public IDisposable SlowDisk(TimeSpan delay) =>
+        Faults.Add(FaultKinds.SlowDisk, ActiveFaults.Validate(delay, nameof(delay)));
+
+    /// <summary>
+    /// Blocks every write and flush. The broker gives up its leaderships within <c>disk.stall.timeout.ms</c>.
+    /// </summary>
+    /// <returns>Lets the blocked operations complete when it is disposed.</returns>
+    public IDisposable HangDisk() => Faults.Add(FaultKinds.HungDisk);
+
+    /// <summary>Leaves the broker no free disk space, so that its logs cannot grow. No real space is used.</summary>
+    /// <returns>Frees the space when it is disposed.</returns>
+    public IDisposable FillDisk() => Faults.Add(FaultKinds.FullDisk);
 
     /// <inheritdoc/>
     public override string ToString() => $"broker {Id} ({Address})";
@@ -115,6 +187,23 @@ public sealed class TestBroker
     {
         lock (_gate)
             _closed = true;
-        return keepsData ? StopAsync() : KillAsync();
+        if (!keepsData)
+            return KillAsync();
+
+        Faults.Clear(FaultKinds.All);
+        return StopAsync();
+    }
+
+    // Under the lock, so that a concurrent start cannot open the files first.
+    private void CompletePowerLoss()
+    {
+        lock (_gate)
+        {
+            if (!_hasLostPower || IsRunning)
+                return;
+
+            _run.DiscardUnflushedWrites();
+            _hasLostPower = false;
+        }
     }
 }

@@ -45,8 +45,15 @@ public sealed class TestCluster : IAsyncDisposable
     public ClientOptions ClientOptions =>
         ClientOptions.For(BootstrapServers) with { Tls = Security?.Tls, Sasl = Security?.Admin };
 
-    private IEnumerable<TestBroker> Connected =>
-        _brokers.Where(broker => broker.IsRunning && (!broker.IsIsolated || _brokers.Count == 1));
+    internal string Root => _root.FullName;
+
+    internal PeerLinks Links { get; } = new();
+
+    internal LostResponses LostResponses { get; } = new();
+
+    // A broker with a hung disk cannot follow the metadata log, so its view is as outdated as a paused one's.
+    private IEnumerable<TestBroker> Connected => _brokers.Where(broker => broker.IsRunning && (_brokers.Count == 1
+        || !(broker.IsIsolated || broker.Faults.HasAny(FaultKinds.Pause | FaultKinds.HungDisk))));
 
     /// <summary>The broker with an id, from 1.</summary>
     public TestBroker this[int id] => _brokers.Find(broker => broker.Id == id)
@@ -74,10 +81,8 @@ public sealed class TestCluster : IAsyncDisposable
         var cluster = new TestCluster(options, isSecure);
         try
         {
-            var links = new PeerLinks();
-            string root = cluster._root.FullName;
-            foreach (var config in ClusterConfigs.Create(options, root, cluster._ports, cluster.Security))
-                cluster._brokers.Add(new TestBroker(cluster, config, links));
+            foreach (var config in ClusterConfigs.Create(options, cluster.Root, cluster._ports, cluster.Security))
+                cluster._brokers.Add(new TestBroker(cluster, config));
             await cluster.WaitUntilReadyAsync(token).ConfigureAwait(false);
             return cluster;
         }
@@ -139,21 +144,92 @@ public sealed class TestCluster : IAsyncDisposable
         return leader;
     }
 
-    /// <summary>Ends every isolation, starts every stopped broker, and waits until all serve clients.</summary>
+    /// <summary>
+    /// Cuts the power of all brokers at once. Topics with <c>broker.durability=relaxed</c> lose their unflushed
+    /// records; other topics lose no acknowledged record. <see cref="HealAsync"/> starts the brokers again.
+    /// </summary>
+    public async Task CutPowerAsync()
+    {
+        // No broker may react to the loss of another, for example by flushing for an election.
+        _brokers.ForEach(broker => broker.Faults.Add(FaultKinds.Pause));
+        await Task.WhenAll(_brokers.Select(broker => broker.CutPowerAsync())).ConfigureAwait(false);
+    }
+
+    /// <summary><see cref="TestBroker.PartitionClients"/> on all brokers: clients cannot reach the cluster.</summary>
+    /// <returns>Ends the partition when it is disposed.</returns>
+    public IDisposable PartitionClients() => new FaultGroup(_brokers.ConvertAll(broker => broker.PartitionClients()));
+
+    /// <summary><see cref="TestBroker.DelayClients"/> on all brokers.</summary>
+    /// <returns>Ends the latency when it is disposed.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The latency is not from 1 ms to 1 day.</exception>
+    public IDisposable DelayClients(TimeSpan latency) =>
+        new FaultGroup(_brokers.ConvertAll(broker => broker.DelayClients(latency)));
+
+    /// <summary>
+    /// Lets the next produce request succeed, and closes its connection instead of responding. A client that retries
+    /// without idempotence then writes the records twice. Requests that fail or have <c>acks=0</c> do not count.
+    /// Call this before the write, and await the result after it. Each call loses one response.
+    /// </summary>
+    /// <param name="topic">Only a write to this topic counts. Default: any topic.</param>
+    /// <returns>
+    /// Completes when the records are stored and the response is lost. Cancelled by the token, by
+    /// <see cref="HealAsync"/> and by disposal.
+    /// </returns>
+    /// <exception cref="TimeoutException">Nothing was written within <see cref="TestClusterOptions.Timeout"/>.
+    /// </exception>
+    public async Task LoseProduceResponseAsync(string? topic = null, CancellationToken token = default)
+    {
+        ObjectDisposedException.ThrowIf(_disposed, this);
+        using LostResponses.Trap trap = LostResponses.Arm(topic);
+        try
+        {
+            await trap.Fired.WaitAsync(Options.Timeout, token).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new TimeoutException(
+                $"No write to {topic ?? "any topic"} was acknowledged within {Options.Timeout}, so no response was "
+                + "lost. Check the topic and acks, and await this call only after the write has started.");
+        }
+    }
+
+    /// <summary>
+    /// Runs a test body while random faults hit one broker at a time, beginning before the body does. However the body
+    /// ends, the cluster is healed afterwards. A seed replays the faults, but not the timing of threads.
+    /// </summary>
+    /// <param name="body">Its token is cancelled with <paramref name="token"/>, or if a broker fails.</param>
+    /// <returns>The faults that were injected, in order.</returns>
+    /// <exception cref="FaultScheduleException">The body failed, or a broker did not recover.</exception>
+    /// <exception cref="OperationCanceledException">The token was cancelled. The message has the seed.</exception>
+    /// <exception cref="ArgumentException">An option or <c>BROKER_FAULT_SEED</c> is invalid.</exception>
+    public Task<IReadOnlyList<ScheduledFault>> RunWithFaultsAsync(
+        Func<CancellationToken, Task> body, FaultScheduleOptions? options = null, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        ObjectDisposedException.ThrowIf(_disposed, this);
+        return new FaultSchedule(this, options ?? new FaultScheduleOptions()).RunAsync(body, token);
+    }
+
+    /// <summary>Ends every fault, starts every stopped broker, and waits until all serve clients.</summary>
     /// <exception cref="TimeoutException">The brokers did not become ready.</exception>
     public Task HealAsync(CancellationToken token = default)
     {
+        LostResponses.Clear();
+        _brokers.ForEach(broker => broker.Faults.Clear(FaultKinds.All));
         _brokers.ForEach(broker => broker.Reconnect());
         _brokers.ForEach(broker => broker.Start());
         return WaitUntilReadyAsync(token);
     }
 
-    /// <summary>Ends all brokers, and deletes their data unless the options named a directory.</summary>
+    /// <summary>
+    /// Ends all brokers, whatever faults are active, and deletes their data unless the options named a directory.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, true))
             return;
 
+        LostResponses.Clear();
         bool keepsData = Options.DataDirectory is not null;
         await Task.WhenAll(_brokers.Select(broker => broker.CloseAsync(keepsData))).ConfigureAwait(false);
         _ports.Dispose();
@@ -165,6 +241,7 @@ public sealed class TestCluster : IAsyncDisposable
         () =>
         {
             TestBroker[] connected = [.. Connected];
+            ObjectDisposedException.ThrowIf(_disposed, this);
             _brokers.ForEach(broker => broker.ThrowIfFailed());
             return connected.Length <= _brokers.Count / 2 || connected.All(broker =>
                 broker.Node is { IsReady: true, Cluster: { } view }

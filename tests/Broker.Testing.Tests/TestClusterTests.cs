@@ -1,19 +1,13 @@
 using System.Net.Sockets;
-using System.Text;
-using Broker.Client;
-using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Xunit;
+using static Broker.Testing.Tests.Orders;
 
 namespace Broker.Testing.Tests;
 
 public sealed class TestClusterTests
 {
-    private const string Topic = "orders";
-
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -27,7 +21,7 @@ public sealed class TestClusterTests
         await Task.WhenAll(cluster.Brokers.Select(broker => broker.KillAsync()));
         foreach (TestBroker broker in cluster.Brokers)
             await broker.RestartAsync(Token);
-        Assert.Equal(["a"], await ReadAsync(cluster, 1));
+        Assert.Equal(["a"], await ReadAsync(cluster));
 
         await cluster.DisposeAsync();
         Assert.False(Directory.Exists(cluster[1].Options.DataDirectory));
@@ -58,7 +52,7 @@ public sealed class TestClusterTests
         await controller.IsolateAsync();
         Assert.NotSame(controller, await cluster.WaitForMetadataLeaderAsync(Token));
         await cluster.HealAsync(Token);
-        Assert.Equal(["a", "b", "c"], await ReadAsync(cluster, 3));
+        Assert.Equal(["a", "b", "c"], await ReadAsync(cluster));
     }
 
     [Fact]
@@ -79,22 +73,5 @@ public sealed class TestClusterTests
     {
         using var socket = new TcpClient();
         await socket.ConnectAsync(broker.Address.Host, broker.Address.Port, Token);
-    }
-
-    private static async Task WriteAsync(TestCluster cluster, string value)
-    {
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await using Producer producer = client.CreateProducer();
-        await producer.SendAsync(new ProducerRecord { Topic = Topic, Value = Encoding.UTF8.GetBytes(value) }, Token);
-    }
-
-    private static async Task<List<string>> ReadAsync(TestCluster cluster, int count)
-    {
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
-        await using Consumer consumer = client.CreateConsumer();
-        await consumer.AssignAsync(
-            new Dictionary<TopicPartition, StartPosition> { [new(Topic, 0)] = StartPosition.Earliest }, Token);
-        return await consumer.ReadAsync(Token).Take(count)
-            .Select(record => Encoding.UTF8.GetString(record.Value!)).ToListAsync(Token);
     }
 }

@@ -30,6 +30,7 @@ internal static class ProjectTable
         ["Broker.Testing"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
+            "Broker.Protocol",
         ],
         ["Broker.HttpApi"] =
         [

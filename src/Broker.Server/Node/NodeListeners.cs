@@ -56,7 +56,7 @@ internal sealed class NodeListeners : IDisposable
     {
         ClientResources resources = Clients = new ClientResources(
             _options,
-            dispatcher,
+            _environment.WrapDispatcher(dispatcher),
             _environment.Time,
             Deadlines,
             _environment.Loggers.CreateLogger("Broker.Network"))

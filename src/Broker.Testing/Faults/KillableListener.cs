@@ -8,12 +8,14 @@ namespace Broker.Testing.Faults;
 internal sealed class KillableListener : IClientListener
 {
     private readonly IClientListener _inner;
+    private readonly ActiveFaults _faults;
     private readonly CancellationToken _killed;
     private readonly ConditionalWeakTable<IClientTransport, object?> _accepted = [];
 
-    public KillableListener(IClientListener inner, CancellationToken killed)
+    public KillableListener(IClientListener inner, ActiveFaults faults, CancellationToken killed)
     {
         _inner = inner;
+        _faults = faults;
         _killed = killed;
         killed.Register(Kill);
     }
@@ -22,9 +24,10 @@ internal sealed class KillableListener : IClientListener
 
     public async ValueTask<IClientTransport?> AcceptAsync()
     {
-        if (await _inner.AcceptAsync().ConfigureAwait(false) is not { } transport)
+        if (await _inner.AcceptAsync().ConfigureAwait(false) is not { } accepted)
             return null;
 
+        var transport = new FaultyTransport(accepted, _faults);
         _accepted.Add(transport, null);
         if (_killed.IsCancellationRequested)
             transport.Abort();

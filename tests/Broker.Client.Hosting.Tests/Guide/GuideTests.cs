@@ -9,6 +9,7 @@ public sealed class GuideTests
     [Theory]
     [InlineData("sdk-hosting.md", "HostingGuideTests.cs", typeof(HandlerOptions))]
     [InlineData("sdk-testing.md", "TestingGuideTests.cs", typeof(TestClusterOptions))]
+    [InlineData("sdk-testing.md", "TestingGuideTests.cs", typeof(FaultScheduleOptions))]
     [InlineData("queues.md", "QueueGuideTests.cs", typeof(QueueConsumerOptions))]
     [InlineData("queues.md", "QueueGuideTests.cs", typeof(QueueHandlerOptions))]
     public void A_page_shows_its_compiled_snippets_and_names_every_option(string page, string source, Type options)

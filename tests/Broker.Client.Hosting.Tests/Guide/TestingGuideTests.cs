@@ -30,5 +30,25 @@ public sealed class TestingGuideTests
 
         Assert.NotSame(leader, await cluster.WaitForLeaderAsync("orders", partition: 0, token));
         // </snippet>
+
+        // <snippet>
+        await cluster.HealAsync(token);
+        Task lost = cluster.LoseProduceResponseAsync("orders", token);
+        position = await producer.SendAsync("orders", "a", "stored once", token);
+        await lost;
+
+        Assert.Equal(2, position.Offset.Value);
+        // </snippet>
+
+        // <snippet>
+        await cluster.RunWithFaultsAsync(
+            async cancellation =>
+            {
+                for (int order = 0; order < 100; order++)
+                    await producer.SendAsync("orders", "b", $"order {order}", cancellation);
+            },
+            new FaultScheduleOptions { Kinds = FaultKinds.Kill | FaultKinds.Pause | FaultKinds.LostResponse },
+            token);
+        // </snippet>
     }
 }
