@@ -1,3 +1,5 @@
+using Broker.Chaos.Histories.Storage;
+
 namespace Broker.Chaos.Histories;
 
 /// <summary>One line of a history, with the fields that Jepsen gives it.</summary>
@@ -17,6 +19,51 @@ internal sealed record Operation(
     /// <summary>The prefix of the error of an operation that received an unparsable record.</summary>
     public const string CorruptRecord = "corrupt record: ";
 
+    private readonly OperationList? _list;
+    private readonly int _position;
+    private OperationValue? _value = Value;
+
+    /// <summary>An operation of a history, whose value is decoded when it is first used.</summary>
+    public Operation(OperationList list, int position, long time, int process, OperationKind kind, string? error)
+        : this(position, time, process, kind.Type, kind.Function, null!, error) =>
+        (_list, _position, Kind) = (list, position, kind);
+
+    public OperationValue Value
+    {
+        get => _value ??= ValueCodec.Read(_list!.EncodedValue(_position));
+        init => _value = value;
+    }
+
+    /// <summary>Null unless the operation was read from a history.</summary>
+    public OperationKind? Kind { get; }
+
     /// <summary><see cref="Time"/> as a duration.</summary>
     public TimeSpan At => TimeSpan.FromTicks(Time / TimeSpan.NanosecondsPerTick);
+
+    /// <summary>The steps that send; none if the operation is about something else.</summary>
+    public List<Send> Sends() => _value is not null ? StepsOf<Send>()
+        : Kind!.HasAll(Contents.Sends) ? ValueCodec.ReadSends(_list!.EncodedValue(_position))
+        : [];
+
+    /// <summary>The steps that poll; none if the operation is about something else.</summary>
+    public List<Poll> Polls() => _value is not null || Kind!.HasAll(Contents.Polls) ? StepsOf<Poll>() : [];
+
+    /// <summary>Each read from a history returns a new object. Values are not compared: they may be excerpts.</summary>
+    public bool Equals(Operation? other) => other is not null
+        && (Index, Time, Process, Type) == (other.Index, other.Time, other.Process, other.Type);
+
+    public override int GetHashCode() => Index.GetHashCode();
+
+    private List<T> StepsOf<T>()
+        where T : Step
+    {
+        List<T> found = [];
+        foreach (Step step in Value is Steps steps ? steps.All : [])
+        {
+            if (step is T wanted)
+                found.Add(wanted);
+        }
+
+        return found;
+    }
 }

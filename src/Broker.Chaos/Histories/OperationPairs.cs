@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using Broker.Chaos.Histories.Storage;
 
 namespace Broker.Chaos.Histories;
 
@@ -8,37 +8,31 @@ namespace Broker.Chaos.Histories;
 /// </summary>
 internal sealed class OperationPairs
 {
-    private const int None = -1;
-
-    private readonly ImmutableArray<Operation> _operations;
-    private readonly int[] _partners;
+    private readonly OperationList _operations;
+    private readonly PackedLongs _partners = new();
 
     /// <exception cref="InvalidDataException">The operations are no history: nothing can be proved by them.</exception>
-    public OperationPairs(ImmutableArray<Operation> operations)
+    public OperationPairs(OperationList operations)
     {
-        _operations = operations;
-        _partners = new int[operations.Length];
-        Array.Fill(_partners, None);
-        Dictionary<int, int> open = [];
-        for (int at = 0; at < operations.Length; at++)
+        if (operations.Disorder is { } disorder)
         {
-            Operation operation = operations[at];
-            if (operation.Index != at)
-            {
-                throw new InvalidDataException(
-                    $"operation {at} has the index {operation.Index}: something is missing or out of order");
-            }
+            throw new InvalidDataException(disorder);
+        }
 
-            if (operation.Process != Operation.Nemesis)
-            {
-                Pair(operation, at, open);
-            }
+        _operations = operations;
+        Dictionary<int, int> open = [];
+        foreach (Operation operation in operations.OfKind(kind => !kind.IsNemesis))
+        {
+            Pair(operation, (int)operation.Index, open);
         }
     }
 
     /// <summary>The other half; null for the nemesis, and where the run ended before the operation did.</summary>
     public Operation? PartnerOf(Operation operation) =>
-        _partners[operation.Index] is var partner and not None ? _operations[partner] : null;
+        PartnerOf((int)operation.Index) is >= 0 and var partner ? _operations[partner] : null;
+
+    /// <summary>The index of the other half, or -1.</summary>
+    public int PartnerOf(int index) => (int)_partners[index];
 
     private void Pair(Operation operation, int at, Dictionary<int, int> open)
     {

@@ -1,14 +1,14 @@
-using System.Collections.Immutable;
+using Broker.Chaos.Histories.Storage;
 
 namespace Broker.Chaos.Histories;
 
-/// <summary>The history while it is made, in memory.</summary>
+/// <summary>The history while it is made. Beyond its first megabytes, it goes to a temporary file.</summary>
 internal sealed class Recorder : IRecorder
 {
     private readonly Lock _order = new();
     private readonly TimeProvider _clock;
     private readonly long _started;
-    private readonly List<Operation> _operations = [];
+    private readonly OperationBuffer _operations = new();
 
     public Recorder(TimeProvider clock)
     {
@@ -45,7 +45,7 @@ internal sealed class Recorder : IRecorder
     {
         lock (_order)
         {
-            return new History([.. _operations]);
+            return new History(_operations.ToList());
         }
     }
 

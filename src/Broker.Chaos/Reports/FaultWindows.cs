@@ -31,12 +31,8 @@ internal static class FaultWindows
         }
 
         found.AddRange(open.Values);
-        List<Outage> outages = [.. Outages.Of(history).OrderByDescending(outage => outage.Length)];
-        return
-        [
-            .. found.OrderBy(window => window.From)
-                .Select(window => window with { LongestOutage = Longest(window, outages) }),
-        ];
+        TimeSpan[] longest = Outages.LongestIn(history, found.ConvertAll(window => (window.From, window.To)));
+        return [.. found.Select((each, at) => each with { LongestOutage = longest[at] }).OrderBy(each => each.From)];
     }
 
     private static FaultWindow With(FaultWindow window, string deed) => deed.Length == 0
@@ -45,7 +41,4 @@ internal static class FaultWindows
 
     private static string? NameOf(Operation operation, string prefix) =>
         operation.Function.StartsWith(prefix, StringComparison.Ordinal) ? operation.Function[prefix.Length..] : null;
-
-    private static TimeSpan Longest(FaultWindow window, List<Outage> outages) =>
-        outages.Find(outage => outage.From < window.To && outage.To > window.From)?.Length ?? TimeSpan.Zero;
 }

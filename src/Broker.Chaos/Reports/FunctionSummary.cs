@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Reports;
@@ -8,18 +9,10 @@ namespace Broker.Chaos.Reports;
 internal sealed record FunctionSummary(string Function, int Ok, int Fail, int Info, ImmutableArray<TimeSpan> Latencies)
 {
     public static IEnumerable<FunctionSummary> Of(History history) => history.Completions
-        .GroupBy(operation => operation.Function)
-        .OrderByDescending(operations => operations.Count())
-        .Select(operations => new FunctionSummary(
-            operations.Key,
-            operations.Count(operation => operation.Type == OperationType.Ok),
-            operations.Count(operation => operation.Type == OperationType.Fail),
-            operations.Count(operation => operation.Type == OperationType.Info),
-            [
-                .. operations.Where(operation => operation.Type == OperationType.Ok)
-                    .Select(done => Latency(done, history))
-                    .Order(),
-            ]));
+        .Select(operation => operation.Function)
+        .Distinct()
+        .Select(function => Of(function, history))
+        .OrderByDescending(summary => summary.Ok + summary.Fail + summary.Info);
 
     /// <summary>The latency that a share of all stays within.</summary>
     public TimeSpan Percentile(double share) => Percentile(Latencies.AsSpan(), share);
@@ -29,4 +22,20 @@ internal sealed record FunctionSummary(string Function, int Ok, int Fail, int In
 
     internal static TimeSpan Latency(Operation completion, History history) => TimeSpan.FromTicks(
         (completion.Time - history.Pairs.PartnerOf(completion)!.Time) / TimeSpan.NanosecondsPerTick);
+
+    // Grouping would hold every operation in memory.
+    private static FunctionSummary Of(string function, History history)
+    {
+        IEnumerable<Operation> Ended(OperationType type) =>
+            history.CompletionsOf(kind => kind.Function == function && kind.Type == type);
+
+        TimeSpan[] latencies = [.. Ended(OperationType.Ok).Select(done => Latency(done, history))];
+        Array.Sort(latencies);
+        return new FunctionSummary(
+            function,
+            latencies.Length,
+            Ended(OperationType.Fail).Count(),
+            Ended(OperationType.Info).Count(),
+            ImmutableCollectionsMarshal.AsImmutableArray(latencies));
+    }
 }

@@ -8,7 +8,7 @@ internal sealed class BrokerEnded : IChecker
     public string Name => "broker-ended";
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from operation in history.Operations
-        where operation is { Function: Functions.Ended, Process: Operation.Nemesis, Error: not null }
+        from operation in history.With(name => name == Functions.Ended)
+        where operation is { Process: Operation.Nemesis, Error: not null }
         select new Anomaly(Name, operation.Error!, [operation]);
 }

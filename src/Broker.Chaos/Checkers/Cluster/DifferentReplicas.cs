@@ -8,7 +8,7 @@ internal sealed class DifferentReplicas : IChecker
     public string Name => "different-replicas";
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from operation in history.Operations
-        where operation is { Function: Functions.Verify, Process: Operation.Nemesis, Error: not null }
+        from operation in history.With(name => name == Functions.Verify)
+        where operation is { Process: Operation.Nemesis, Error: not null }
         select new Anomaly(Name, operation.Error!, [operation]);
 }

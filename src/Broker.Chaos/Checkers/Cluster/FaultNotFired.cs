@@ -8,7 +8,7 @@ internal sealed class FaultNotFired : IChecker
     public string Name => Functions.FaultNotFired;
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from operation in history.Operations
-        where operation is { Function: Functions.FaultNotFired, Process: Operation.Nemesis, Value: Told }
+        from operation in history.With(name => name == Functions.FaultNotFired)
+        where operation is { Process: Operation.Nemesis, Value: Told }
         select new Anomaly(Name, $"'{((Told)operation.Value).Text}' was requested and never fired", [operation]);
 }

@@ -10,14 +10,13 @@ internal sealed class LostTopic : IChecker
     public IEnumerable<Anomaly> Check(History history)
     {
         ILookup<int, long> deletions = history.Operations
-            .Where(operation => operation is { Function: Functions.Delete, Type: OperationType.Invoke })
+            .OfKind(kind => kind is { Function: Functions.Delete, Type: OperationType.Invoke })
             .SelectMany(operation => TopicLooks.KeysOf(operation).Select(key => (Key: key, operation.Index)))
             .ToLookup(each => each.Key, each => each.Index);
         return
             from found in TopicLooks.Of(history)
-            from made in history.Completions
-            where made is { Function: Functions.Create or Functions.Extend, Type: OperationType.Ok }
-                && made.Index < found.Begun.Index
+            from made in history.CompletionsOf(kind => kind.Function is Functions.Create or Functions.Extend)
+            where made.Type == OperationType.Ok && made.Index < found.Begun.Index
             from key in TopicLooks.KeysOf(made)
             where !found.Seen.Contains(key) && !deletions[key].Any(deletion => deletion < found.Look.Index)
             select new Anomaly(

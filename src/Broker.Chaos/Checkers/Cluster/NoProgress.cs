@@ -10,12 +10,13 @@ internal sealed class NoProgress : IChecker
     public IEnumerable<Anomaly> Check(History history)
     {
         // Assignments and empty polls can succeed without a cluster.
-        Operation[] writes = [.. history.Operations.Where(operation => Outages.KeysWrittenBy(operation).Any())];
-        IEnumerable<Operation> relevant = writes.Length > 0 ? writes : history.Completions;
+        IEnumerable<Operation> writes = history.Operations.OfKind(Outages.IsWrite);
+        bool hasWrites = writes.Any();
+        IEnumerable<Operation> relevant = hasWrites ? writes : history.Completions;
         if (!relevant.Any(operation => operation.Type == OperationType.Ok))
         {
             yield return new Anomaly(
-                Name, writes.Length > 0 ? "no write succeeded" : "no operation succeeded", [.. relevant.TakeLast(3)]);
+                Name, hasWrites ? "no write succeeded" : "no operation succeeded", [.. relevant.TakeLast(3)]);
         }
     }
 }

@@ -14,46 +14,71 @@ internal sealed class Nonlinearizable : IChecker
 
     public IEnumerable<Anomaly> Check(History history)
     {
-        var registers = history.Operations
-            .Where(operation => operation.Value is Register && !Jobs.IsOperation(operation.Function))
-            .GroupBy(operation => ((Register)operation.Value).Key);
-        return registers.Select(register => Check(register.Key, [.. register], history)).OfType<Anomaly>();
-    }
-
-    private Anomaly? Check(int key, List<Operation> operations, History history)
-    {
-        var read = operations
-            .Where(operation => operation is { Function: Functions.Read, Type: OperationType.Ok })
-            .Select(ValueOf)
-            .ToHashSet();
-        RegisterSearch search = new();
-        for (int at = 0; at < operations.Count; at++)
+        HashSet<Register> read = UncertainWritesThatWereRead(history);
+        Dictionary<int, Progress> registers = [];
+        foreach (Operation operation in history.Operations.OfKind(IsOfRegister))
         {
-            Operation operation = operations[at];
-            if (operation.Type == OperationType.Invoke)
+            int key = ((Register)operation.Value).Key;
+            if (!registers.TryGetValue(key, out Progress? register))
             {
-                if (!Begin(search, operation, history.Pairs.PartnerOf(operation), read))
-                {
-                    return Undecided(key, operation, "too many writes have no known outcome");
-                }
+                registers.Add(key, register = new Progress());
             }
-            else if (operation.Type == OperationType.Ok)
-            {
-                switch (search.End(history.Pairs.PartnerOf(operation)!))
-                {
-                    case null:
-                        return Undecided(key, operation, "too many orders are possible");
-                    case false:
-                        return new Anomaly(
-                            Name, Describe(key, operation), [.. operations.Take(at + 1).TakeLast(Shown)]);
-                }
-            }
+
+            register.Anomaly ??= Take(key, operation, register, history, read);
         }
 
-        return null;
+        return registers.Values.Select(register => register.Anomaly).OfType<Anomaly>();
     }
 
-    private static bool Begin(RegisterSearch search, Operation invocation, Operation? completion, HashSet<long?> read)
+    private static bool IsOfRegister(OperationKind kind) =>
+        kind.HasAll(Contents.Register) && !Jobs.IsOperation(kind.Function);
+
+    private static HashSet<Register> UncertainWritesThatWereRead(History history)
+    {
+        IEnumerable<Operation> With(string function, OperationType type) =>
+            history.Operations.OfKind(kind => IsOfRegister(kind) && kind.Function == function && kind.Type == type);
+
+        HashSet<Register> uncertain =
+        [
+            .. from write in With(Functions.Write, OperationType.Invoke)
+               where history.Pairs.PartnerOf(write)?.Type is null or OperationType.Info
+               select (Register)write.Value,
+        ];
+        uncertain.IntersectWith(With(Functions.Read, OperationType.Ok).Select(read => (Register)read.Value));
+        return uncertain;
+    }
+
+    private Anomaly? Take(int key, Operation operation, Progress register, History history, HashSet<Register> read)
+    {
+        register.Latest.Enqueue((int)operation.Index);
+        if (register.Latest.Count > Shown)
+        {
+            register.Latest.Dequeue();
+        }
+
+        if (operation.Type == OperationType.Invoke)
+        {
+            return Begin(register.Search, operation, history.Pairs.PartnerOf(operation), read)
+                ? null
+                : Undecided(key, operation, "too many writes have no known outcome");
+        }
+
+        if (operation.Type != OperationType.Ok)
+        {
+            return null;
+        }
+
+        return register.Search.End(history.Pairs.PartnerOf(operation)!) switch
+        {
+            null => Undecided(key, operation, "too many orders are possible"),
+            false => new Anomaly(
+                Name, Describe(key, operation), [.. register.Latest.Select(index => history.Operations[index])]),
+            true => null,
+        };
+    }
+
+    private static bool Begin(
+        RegisterSearch search, Operation invocation, Operation? completion, HashSet<Register> read)
     {
         if (completion?.Type == OperationType.Ok)
         {
@@ -62,7 +87,7 @@ internal sealed class Nonlinearizable : IChecker
 
         // What may never have been written, and was never read, explains nothing.
         bool matters = invocation.Function == Functions.Write && completion?.Type != OperationType.Fail &&
-                       read.Contains(ValueOf(invocation));
+                       read.Contains((Register)invocation.Value);
         return !matters || search.Begin(invocation, ValueOf(invocation));
     }
 
@@ -75,4 +100,15 @@ internal sealed class Nonlinearizable : IChecker
         "which no order of the reads and writes explains";
 
     private static long? ValueOf(Operation operation) => ((Register)operation.Value).Value;
+
+    /// <summary>The check of one register so far.</summary>
+    private sealed class Progress
+    {
+        public RegisterSearch Search { get; } = new();
+
+        /// <summary>The indexes of its last operations.</summary>
+        public Queue<int> Latest { get; } = new();
+
+        public Anomaly? Anomaly { get; set; }
+    }
 }

@@ -18,7 +18,7 @@ internal static class Outages
     public static IEnumerable<Outage> Of(History history)
     {
         Dictionary<int, Trying> keys = [];
-        foreach (Operation operation in history.Operations)
+        foreach (Operation operation in history.Operations.OfKind(IsWrite))
         {
             foreach (int key in KeysWrittenBy(operation))
             {
@@ -47,9 +47,35 @@ internal static class Outages
         }
     }
 
+    /// <summary>For each period, the length of the longest outage that overlaps it. Takes nanoseconds.</summary>
+    public static TimeSpan[] LongestIn(History history, IReadOnlyList<(long From, long To)> periods)
+    {
+        // The bounds cut time into cells: odd ones are the bounds themselves, even ones the gaps around them.
+        long[] bounds = [.. periods.SelectMany(period => new[] { period.From, period.To }).Distinct().Order()];
+        int CellOf(long time) => Array.BinarySearch(bounds, time) is var at && at >= 0 ? (2 * at) + 1 : 2 * ~at;
+
+        var longest = new TimeSpan[(2 * bounds.Length) + 1];
+        foreach (Outage outage in periods.Count == 0 ? [] : Of(history))
+        {
+            // An outage does not include its ends.
+            for (int cell = (CellOf(outage.From) + 1) & ~1, last = CellOf(outage.To) & ~1; cell <= last; cell++)
+            {
+                longest[cell] = outage.Length > longest[cell] ? outage.Length : longest[cell];
+            }
+        }
+
+        return
+        [
+            .. periods.Select(period =>
+                longest.Take(CellOf(period.From)..(CellOf(period.To) + 1)).DefaultIfEmpty().Max()),
+        ];
+    }
+
+    public static bool IsWrite(OperationKind kind) => kind.Function == Functions.Write || kind.HasAll(Contents.Sends);
+
     /// <summary>The partitions that an operation sends to, or the key of all registers.</summary>
-    internal static IEnumerable<int> KeysWrittenBy(Operation operation) =>
-        operation.Function == Functions.Write ? [AllRegisters] : operation.Sends().Select(send => send.Key);
+    private static List<int> KeysWrittenBy(Operation operation) =>
+        operation.Function == Functions.Write ? [AllRegisters] : operation.Sends().ConvertAll(send => send.Key);
 
     /// <summary>What is known of one key at the moment.</summary>
     private sealed class Trying

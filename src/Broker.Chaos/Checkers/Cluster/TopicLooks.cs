@@ -8,8 +8,7 @@ internal static class TopicLooks
 {
     /// <summary>Every look at all of them, and the operation with which it began.</summary>
     public static IEnumerable<(Operation Begun, Operation Look, ImmutableArray<int> Seen)> Of(History history) =>
-        from look in history.Completions
-        where look is { Function: Functions.List, Type: OperationType.Ok }
+        from look in history.CompletionsOf(kind => kind is { Function: Functions.List, Type: OperationType.Ok })
         select (history.Pairs.PartnerOf(look)!, look, KeysOf(look));
 
     public static ImmutableArray<int> KeysOf(Operation operation) => ((Keys)operation.Value).All;

@@ -8,9 +8,9 @@ internal sealed class Unavailable(TimeSpan? promised) : IChecker
     public string Name => "unavailable";
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from outage in Outages.Of(history)
-        where outage.Length > promised
-        orderby outage.Length descending
+        from outage in (promised is null ? [] : Outages.Of(history))
+            .Where(outage => outage.Length > promised)
+            .Smallest(Judge.CountLimit, outage => -outage.Length)
         select new Anomaly(
             Name,
             $"key {outage.Key}: nothing was acknowledged for {outage.Length.TotalSeconds:0.0} s, starting at second "

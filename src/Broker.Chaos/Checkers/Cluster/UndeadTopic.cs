@@ -9,8 +9,8 @@ internal sealed class UndeadTopic : IChecker
 
     public IEnumerable<Anomaly> Check(History history) =>
         from found in TopicLooks.Of(history)
-        from deleted in history.Completions
-        where deleted is { Function: Functions.Delete, Type: OperationType.Ok } && deleted.Index < found.Begun.Index
+        from deleted in history.CompletionsOf(kind => kind is { Function: Functions.Delete, Type: OperationType.Ok })
+        where deleted.Index < found.Begun.Index
         from key in TopicLooks.KeysOf(deleted)
         where found.Seen.Contains(key)
         select new Anomaly(Name, $"key {key}: its partition was deleted but still exists", [deleted, found.Look]);

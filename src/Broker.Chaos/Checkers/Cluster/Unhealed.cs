@@ -8,7 +8,7 @@ internal sealed class Unhealed : IChecker
     public string Name => "unhealed";
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from operation in history.Operations
-        where operation is { Function: Functions.Unhealed, Process: Operation.Nemesis, Error: not null }
+        from operation in history.With(name => name == Functions.Unhealed)
+        where operation is { Process: Operation.Nemesis, Error: not null }
         select new Anomaly(Name, operation.Error!, [operation]);
 }

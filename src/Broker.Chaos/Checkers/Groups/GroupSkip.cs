@@ -1,3 +1,4 @@
+using System.Collections;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Histories.Logs;
 
@@ -14,9 +15,13 @@ internal sealed class GroupSkip : IChecker
     public IEnumerable<Anomaly> Check(History history)
     {
         HashSet<int> members = [];
-        HashSet<(int Key, long Offset)> polled = [];
+
+        // For each key, by the index of the first place at an offset.
+        Dictionary<int, BitArray> polled = [];
         Dictionary<int, (long Offset, Operation By)> committed = [];
-        foreach (Operation operation in history.Completions)
+        foreach (Operation operation in history.CompletionsOf(kind =>
+            kind.Function is Functions.Subscribe or Functions.Assign or Functions.Commit
+            || kind.HasAll(Contents.Polls)))
         {
             if (operation.Function == Functions.Subscribe)
             {
@@ -39,8 +44,9 @@ internal sealed class GroupSkip : IChecker
         return
             from key in committed
             where history.Logs.ContainsKey(key.Key)
-            from place in history.Logs[key.Key].Between(Entry.Nowhere, key.Value.Offset).ToArray()
-            where !polled.Contains((key.Key, place.Offset))
+            let log = history.Logs[key.Key]
+            from place in log.Between(Entry.Nowhere, key.Value.Offset)
+            where polled.GetValueOrDefault(key.Key)?[log.IndexOf(place.Offset)] != true
             select new Anomaly(
                 Name,
                 $"key {key.Key}: the group resumed at offset {key.Value.Offset}, but no member polled value "
@@ -51,7 +57,7 @@ internal sealed class GroupSkip : IChecker
     private static void Poll(
         Operation operation,
         History history,
-        HashSet<(int Key, long Offset)> polled,
+        Dictionary<int, BitArray> polled,
         Dictionary<int, (long Offset, Operation By)> committed)
     {
         bool isTransaction = operation.Function == Functions.Txn;
@@ -62,8 +68,16 @@ internal sealed class GroupSkip : IChecker
 
         foreach (Poll poll in operation.Polls())
         {
-            polled.UnionWith(poll.ByKey.SelectMany(
-                each => each.Value.Select(placed => (each.Key, placed.Offset))));
+            foreach (var (key, values) in poll.ByKey)
+            {
+                KeyLog log = history.Logs[key];
+                BitArray places = polled.GetValueOrDefault(key) ?? (polled[key] = new BitArray(log.Places.Count));
+                foreach (PlacedValue placed in values)
+                {
+                    places[log.IndexOf(placed.Offset)] = true;
+                }
+            }
+
             if (isTransaction)
             {
                 var next = poll.ByKey.Select(each => KeyValuePair.Create(each.Key, each.Value[^1].Offset + 1));

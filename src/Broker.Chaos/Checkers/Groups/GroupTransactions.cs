@@ -12,7 +12,7 @@ internal static class GroupTransactions
     {
         OperationType.Ok => true,
         OperationType.Info => transaction.Sends()
-            .Exists(send => history.Logs[send.Key].Find(send.Value)!.Witness is not null),
+            .Exists(send => history.Logs[send.Key].Find(send.Value)!.HasWitness),
         _ => false,
     };
 }

@@ -1,4 +1,5 @@
 using Broker.Chaos.Histories;
+using Broker.Chaos.Histories.Storage;
 
 namespace Broker.Chaos.Checkers.Groups;
 
@@ -16,7 +17,7 @@ internal sealed class NonmonotonicCommit : IChecker
     {
         Dictionary<int, CommittedOffset> keys = [];
         Dictionary<long, Dictionary<int, Operation?>> fetches = [];
-        foreach (Operation operation in history.Operations)
+        foreach (Operation operation in history.With(name => name is Functions.Commit or Functions.Committed))
         {
             switch (operation)
             {
@@ -41,6 +42,9 @@ internal sealed class NonmonotonicCommit : IChecker
                         }
                     }
 
+                    break;
+                case { Function: Functions.Committed }:
+                    fetches.Remove(history.Pairs.PartnerOf((int)operation.Index));
                     break;
             }
         }
@@ -76,8 +80,10 @@ internal sealed class NonmonotonicCommit : IChecker
     /// <summary>What the committed offset of one key may be.</summary>
     private sealed class CommittedOffset
     {
-        /// <summary>Of each offset, until when somebody was committing it.</summary>
-        private readonly Dictionary<long, long> _ends = [];
+        private readonly ValueTable _offsets = new();
+
+        /// <summary>By the id of each offset, until when somebody was committing it.</summary>
+        private readonly PackedLongs _ends = new();
 
         /// <summary>Of all that are acknowledged, the commit that began last.</summary>
         public Operation? Last { get; private set; }
@@ -86,7 +92,8 @@ internal sealed class NonmonotonicCommit : IChecker
         {
             if (end is { } until)
             {
-                _ends[offset] = Math.Max(_ends.GetValueOrDefault(offset), until);
+                int id = _offsets.Add(offset);
+                _ends[id] = Math.Max(_ends[id], until);
             }
         }
 
@@ -100,8 +107,8 @@ internal sealed class NonmonotonicCommit : IChecker
 
         /// <summary>Whether a commit of the offset may have come after another one.</summary>
         public bool MayBe(long offset, Operation after, History history) =>
-            _ends.TryGetValue(offset, out long end) && end >= BeginOf(after, history);
+            _offsets.IdOf(offset) is >= 0 and var id && _ends[id] >= BeginOf(after, history);
 
-        private static long BeginOf(Operation commit, History history) => history.Pairs.PartnerOf(commit)!.Index;
+        private static long BeginOf(Operation commit, History history) => history.Pairs.PartnerOf((int)commit.Index);
     }
 }

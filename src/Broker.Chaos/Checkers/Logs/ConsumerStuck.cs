@@ -14,8 +14,9 @@ internal sealed class ConsumerStuck : IChecker
     public IEnumerable<Anomaly> Check(History history)
     {
         HashSet<int> readers = [];
-        Dictionary<int, (long Offset, Operation By)> reached = [];
-        foreach (Operation operation in history.Completions.Where(each => each.Type == OperationType.Ok))
+        Dictionary<int, (long Offset, int By)> reached = [];
+        foreach (Operation operation in history.CompletionsOf(kind =>
+            kind.Type == OperationType.Ok && (kind.Function == Functions.Assign || kind.HasAll(Contents.Polls))))
         {
             if (operation is { Function: Functions.Assign, Value: Keys keys })
             {
@@ -29,20 +30,21 @@ internal sealed class ConsumerStuck : IChecker
 
         return
             from key in reached
-            where history.Logs.ContainsKey(key.Key)
-            let last = history.Logs[key.Key].Places.LastOrDefault()
-            where last.Entry is not null && last.Offset > key.Value.Offset
+            where history.Logs.GetValueOrDefault(key.Key) is { Places.IsEmpty: false }
+            let last = history.Logs[key.Key].Places[^1]
+            where last.Offset > key.Value.Offset
+            let reader = history.Operations[key.Value.By]
             select new Anomaly(
                 Name,
                 $"key {key.Key}: {Describe(key.Value.Offset)}, but {last.Entry.Value} is at offset {last.Offset}",
-                [last.Teller.Around(key.Key, last.Offset), key.Value.By.Around(key.Key, key.Value.Offset)]);
+                [last.Teller.Around(key.Key, last.Offset), reader.Around(key.Key, key.Value.Offset)]);
     }
 
     private static void Begin(
         Operation operation,
         Keys keys,
         HashSet<int> readers,
-        Dictionary<int, (long Offset, Operation By)> reached)
+        Dictionary<int, (long Offset, int By)> reached)
     {
         readers.Remove(operation.Process);
         if (!keys.FromBeginning)
@@ -53,17 +55,17 @@ internal sealed class ConsumerStuck : IChecker
         readers.Add(operation.Process);
         foreach (int key in keys.All)
         {
-            reached.TryAdd(key, (Entry.Nowhere, operation));
+            reached.TryAdd(key, (Entry.Nowhere, (int)operation.Index));
         }
     }
 
-    private static void Advance(Operation operation, Dictionary<int, (long Offset, Operation By)> reached)
+    private static void Advance(Operation operation, Dictionary<int, (long Offset, int By)> reached)
     {
         foreach (var (key, values) in operation.Polls().SelectMany(poll => poll.ByKey))
         {
             if (!values.IsEmpty && reached.TryGetValue(key, out var before) && before.Offset < values[^1].Offset)
             {
-                reached[key] = (values[^1].Offset, operation);
+                reached[key] = (values[^1].Offset, (int)operation.Index);
             }
         }
     }

@@ -8,7 +8,7 @@ internal sealed class CorruptRecord : IChecker
     public string Name => "corrupt-record";
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from operation in history.Completions
+        from operation in history.CompletionsOf(kind => kind.HasAll(Contents.Error))
         where operation.Error?.StartsWith(Operation.CorruptRecord, StringComparison.Ordinal) == true
         select new Anomaly(Name, operation.Error!, [operation]);
 }

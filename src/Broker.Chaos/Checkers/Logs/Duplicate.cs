@@ -10,7 +10,7 @@ internal sealed class Duplicate : IChecker
     public IEnumerable<Anomaly> Check(History history) =>
         from log in history.Logs.Values
         from entry in log.Entries
-        where entry.Places.Length > 1
+        where entry.IsDuplicate
         select new Anomaly(
             Name,
             $"key {log.Key}: value {entry.Value} is at offsets " +

@@ -14,13 +14,13 @@ internal sealed class G0Realtime : IChecker
     public IEnumerable<Anomaly> Check(History history)
     {
         Dictionary<int, Place> acknowledged = [];
-        foreach (Operation operation in history.Operations)
+        foreach (Operation operation in history.Operations.OfKind(kind => kind.HasAll(Contents.Sends)))
         {
             foreach (Send send in operation.Sends())
             {
                 Entry entry = history.Logs[send.Key].Find(send.Value)!;
                 bool isBehind = acknowledged.TryGetValue(send.Key, out Place last) && last.Offset >= entry.Offset;
-                if (entry.Places.IsEmpty)
+                if (entry.FirstPlace is not { } place)
                 {
                     continue;
                 }
@@ -31,11 +31,11 @@ internal sealed class G0Realtime : IChecker
                         Name,
                         $"key {send.Key}: {last.Entry.Value} was acknowledged at offset {last.Offset} before "
                         + $"{entry.Value} was sent, which is at offset {entry.Offset}",
-                        [last.Entry.Writer!.Around(send.Key, last.Offset), operation, entry.Places[0].Teller]);
+                        [last.Entry.Writer!.Around(send.Key, last.Offset), operation, place.Teller]);
                 }
                 else if (operation.Type == OperationType.Ok && !isBehind)
                 {
-                    acknowledged[send.Key] = entry.Places[0];
+                    acknowledged[send.Key] = place;
                 }
             }
         }

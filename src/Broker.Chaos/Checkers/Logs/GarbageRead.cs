@@ -14,7 +14,7 @@ internal sealed class GarbageRead : IChecker
     public IEnumerable<Anomaly> Check(History history) =>
         from log in history.Logs.Values
         from entry in log.Entries
-        where entry is { IsSent: false, Witness: not null }
+        where entry is { IsSent: false, HasWitness: true }
         select new Anomaly(
             Name,
             $"key {log.Key}: value {entry.Value} was polled at offset {entry.Offset}, but was never sent to that key",

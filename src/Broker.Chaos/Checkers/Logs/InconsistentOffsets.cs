@@ -10,9 +10,9 @@ internal sealed class InconsistentOffsets : IChecker
     public IEnumerable<Anomaly> Check(History history) =>
         from log in history.Logs.Values
         from at in Enumerable.Range(1, Math.Max(0, log.Places.Length - 1))
+            .Where(next => log.OffsetAt(next - 1) == log.OffsetAt(next))
         let first = log.Places[at - 1]
         let second = log.Places[at]
-        where first.Offset == second.Offset
         select new Anomaly(
             Name,
             $"key {log.Key}: offset {first.Offset} has both values {first.Entry.Value} and {second.Entry.Value}",

@@ -12,7 +12,7 @@ internal sealed class IntSendSkip : IChecker
 
     public IEnumerable<Anomaly> Check(History history) =>
         from pair in SentPairs.Of(history)
-        let between = history.Logs[pair.Key].Between(pair.First.Offset, pair.Second.Offset).ToArray()
+        let between = history.Logs[pair.Key].Between(pair.First.Offset, pair.Second.Offset)
         where between.Length > 0
         select new Anomaly(
             Name,

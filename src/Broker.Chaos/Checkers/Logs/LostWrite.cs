@@ -15,7 +15,7 @@ internal sealed class LostWrite : IChecker
 
     private IEnumerable<Anomaly> Check(KeyLog log)
     {
-        Place last = log.Places.LastOrDefault(place => place.Entry.Reader is not null);
+        Place last = log.Places.LastOrDefault(place => place.Entry.HasReader);
         if (last.Entry is null)
         {
             return [];
@@ -23,7 +23,7 @@ internal sealed class LostWrite : IChecker
 
         return
             from place in log.Places
-            where place.Entry.Reader is null && place.Offset <= last.Offset
+            where !place.Entry.HasReader && place.Offset <= last.Offset
             select new Anomaly(
                 Name,
                 $"key {log.Key}: value {place.Entry.Value} was written at offset {place.Offset} and never polled, "

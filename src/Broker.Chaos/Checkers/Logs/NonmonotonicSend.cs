@@ -10,32 +10,24 @@ internal sealed class NonmonotonicSend : IChecker
 
     public IEnumerable<Anomaly> Check(History history)
     {
-        Dictionary<(int Process, int Key), Place> sent = [];
-        foreach (Operation operation in history.Completions.Where(each => each.Type != OperationType.Fail))
+        // The id of the entry that each process last sent to each key.
+        Dictionary<(int Process, int Key), int> sent = [];
+        foreach (Operation operation in history.CompletionsOf(
+            kind => kind.HasAll(Contents.Sends) && kind.Type != OperationType.Fail))
         {
-            foreach (var sends in operation.Sends().GroupBy(send => send.Key))
+            foreach ((KeyLog log, List<Place> places) in SentPairs.PlacesByKey(operation, history))
             {
-                KeyLog log = history.Logs[sends.Key];
-                var places = sends.SelectMany(send => log.Find(send.Value)!.Places.Take(1)).ToList();
-                if (places.Count == 0)
-                {
-                    continue;
-                }
-
-                if (sent.TryGetValue((operation.Process, log.Key), out Place before)
-                    && places[0].Offset <= before.Offset)
+                if (sent.TryGetValue((operation.Process, log.Key), out int id)
+                    && log.EntryAt(id) is var before && places[0].Offset <= before.Offset)
                 {
                     yield return new Anomaly(
                         Name,
-                        $"key {log.Key}: process {operation.Process} sent {before.Entry.Value}, then "
+                        $"key {log.Key}: process {operation.Process} sent {before.Value}, then "
                         + $"{places[0].Entry.Value}; they are at offsets {before.Offset} and {places[0].Offset}",
-                        [
-                            before.Entry.Writer!.Around(log.Key, before.Offset),
-                            operation.Around(log.Key, places[0].Offset),
-                        ]);
+                        [before.Writer!.Around(log.Key, before.Offset), operation.Around(log.Key, places[0].Offset)]);
                 }
 
-                sent[(operation.Process, log.Key)] = places[^1];
+                sent[(operation.Process, log.Key)] = places[^1].Entry.Id;
             }
         }
     }

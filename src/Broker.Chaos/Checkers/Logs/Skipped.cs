@@ -9,7 +9,7 @@ internal static class Skipped
     /// <summary>One sentence, or null where nothing is known to be there.</summary>
     public static string? By(Stride stride, History history)
     {
-        ReadOnlySpan<Place> between = history.Logs[stride.Key].Between(stride.From, stride.To);
+        PlaceRange between = history.Logs[stride.Key].Between(stride.From, stride.To);
         if (between.IsEmpty)
         {
             return null;

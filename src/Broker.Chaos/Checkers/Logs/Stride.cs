@@ -8,7 +8,7 @@ namespace Broker.Chaos.Checkers.Logs;
 /// <param name="After">The operation that polled the other; the same one where both were polled by it.</param>
 internal readonly record struct Stride(int Key, long From, long To, Operation Before, Operation After)
 {
-    public bool IsWithinOne => ReferenceEquals(Before, After);
+    public bool IsWithinOne => Before.Index == After.Index;
 
     public IEnumerable<Operation> Proof => IsWithinOne
         ? [After.Around(Key, To)]

@@ -9,22 +9,29 @@ namespace Broker.Chaos.Checkers.Logs;
 /// partitions of its own is, from one operation to the next, but for those that were not done: they are read again. A
 /// member of a group is not, because partitions come and go between its polls.
 /// </summary>
-internal sealed class Strides
+internal sealed class Strides(History history)
 {
+    /// <summary>Five checkers share the strides of a history that has no more than this.</summary>
+    private const int MaxShared = 1000;
+
     private readonly Dictionary<int, Reader> _readers = [];
 
-    /// <summary>All strides but those to the very next offset, which say nothing.</summary>
+    /// <summary>The strides that go backwards, or past a known record. The others say nothing.</summary>
     public static IEnumerable<Stride> Of(History history)
     {
-        Strides strides = new();
-        return history.Completions.SelectMany(strides.Take);
+        List<Stride> first = history.Derive(_ => Find(history).Take(MaxShared + 1).ToList());
+        return first.Count <= MaxShared ? first : Find(history);
     }
+
+    private static IEnumerable<Stride> Find(History history) => history
+        .CompletionsOf(kind => kind.Function is Functions.Assign or Functions.Subscribe || kind.HasAll(Contents.Polls))
+        .SelectMany(new Strides(history).Take);
 
     private List<Stride> Take(Operation operation)
     {
         if (!_readers.TryGetValue(operation.Process, out Reader? reader))
         {
-            _readers.Add(operation.Process, reader = new Reader());
+            _readers.Add(operation.Process, reader = new Reader(history));
         }
 
         switch (operation.Function)
@@ -41,25 +48,25 @@ internal sealed class Strides
         }
     }
 
-    private sealed class Reader
+    private sealed class Reader(History history)
     {
         public bool IsMember { get; set; }
 
-        /// <summary>Of each key the last offset that was polled, and by whom.</summary>
-        public Dictionary<int, (long Offset, Operation By)> Left { get; private set; } = [];
+        /// <summary>Of each key the last offset that was polled, and the index of the operation.</summary>
+        public Dictionary<int, (long Offset, int By)> Left { get; private set; } = [];
 
         public void Assign(Keys keys, Operation operation)
         {
             IsMember = false;
             Left = keys.FromBeginning
-                ? keys.All.ToDictionary(key => key, _ => (Entry.Nowhere, operation))
+                ? keys.All.ToDictionary(key => key, _ => (Entry.Nowhere, (int)operation.Index))
                 : Left.Where(left => keys.All.Contains(left.Key)).ToDictionary();
         }
 
         public List<Stride> Read(Operation operation)
         {
             List<Stride> found = [];
-            Dictionary<int, (long Offset, Operation By)> now = [];
+            Dictionary<int, (long Offset, int By)> now = [];
             foreach (Poll poll in operation.Polls())
             {
                 if (IsMember)
@@ -75,7 +82,7 @@ internal sealed class Strides
 
             if (operation.Type == OperationType.Ok && !IsMember)
             {
-                foreach ((int key, (long Offset, Operation By) left) in now)
+                foreach ((int key, (long Offset, int By) left) in now)
                 {
                     Left[key] = left;
                 }
@@ -88,7 +95,7 @@ internal sealed class Strides
             int key,
             ImmutableArray<PlacedValue> values,
             Operation operation,
-            Dictionary<int, (long Offset, Operation By)> now,
+            Dictionary<int, (long Offset, int By)> now,
             List<Stride> found)
         {
             if (values.IsEmpty)
@@ -96,15 +103,16 @@ internal sealed class Strides
                 return;
             }
 
+            KeyLog log = history.Logs[key];
             bool isKnown = now.TryGetValue(key, out var left) || Left.TryGetValue(key, out left);
             foreach (PlacedValue placed in values)
             {
-                if (isKnown && placed.Offset != left.Offset + 1)
+                if (isKnown && (placed.Offset <= left.Offset || !log.Between(left.Offset, placed.Offset).IsEmpty))
                 {
-                    found.Add(new Stride(key, left.Offset, placed.Offset, left.By, operation));
+                    found.Add(new Stride(key, left.Offset, placed.Offset, history.Operations[left.By], operation));
                 }
 
-                (isKnown, left) = (true, (placed.Offset, operation));
+                (isKnown, left) = (true, (placed.Offset, (int)operation.Index));
             }
 
             now[key] = left;

@@ -11,16 +11,13 @@ internal sealed class Unseen : IChecker
 
     public IEnumerable<Anomaly> Check(History history) =>
         from log in history.Logs.Values
-        let unseen = log.Entries
-            .Where(entry => entry.Reader is null && entry.Writer?.Type == OperationType.Ok)
-            .OrderBy(entry => entry.Writer!.Index)
-            .ToList()
-        where unseen.Count > 0
+        let unseen = log.Entries.Where(entry => entry is { HasReader: false, WriterKind.Type: OperationType.Ok })
+        let count = unseen.Count()
+        where count > 0
+        let examples = unseen.Smallest(Examples, entry => entry.WriterIndex)
         select new Anomaly(
             Name,
-            $"key {log.Key}: {unseen.Count} acknowledged {(unseen.Count == 1 ? "value was" : "values were")} " +
-            "never polled: " +
-            string.Join(", ", unseen.Take(Examples).Select(entry => entry.Value)) +
-            (unseen.Count > Examples ? ", …" : ""),
-            [.. unseen.Take(Examples).Select(entry => entry.Writer!.Around(log.Key, entry.Offset))]);
+            $"key {log.Key}: {count} acknowledged {(count == 1 ? "value was" : "values were")} never polled: " +
+            string.Join(", ", examples.Select(entry => entry.Value)) + (count > Examples ? ", …" : ""),
+            [.. examples.Select(entry => entry.Writer!.Around(log.Key, entry.Offset))]);
 }

@@ -3,7 +3,7 @@ using Broker.Chaos.Histories;
 namespace Broker.Chaos.Checkers.Queues;
 
 /// <summary>One job at one worker: both halves of its receive and, if there is one, of its acknowledgement.</summary>
-internal sealed record Delivery(Register Job, Operation Requested, Operation Received)
+internal sealed record Delivery(Operation Requested, Operation Received)
 {
     public Operation? AckSent { get; private set; }
 
@@ -14,23 +14,25 @@ internal sealed record Delivery(Register Job, Operation Requested, Operation Rec
 
     public bool IsAccepted => IsConfirmed && AckResult!.Function == Jobs.Accept;
 
-    /// <summary>Each job's deliveries, in the order in which they were received.</summary>
-    public static ILookup<Register, Delivery> ByJob(History history)
+    /// <summary>A job's deliveries, in the order in which they were received.</summary>
+    /// <param name="operations">The completed operations on the job.</param>
+    public static List<Delivery> Of(List<Operation> operations, History history)
     {
         List<Delivery> all = [];
-        Dictionary<(int Process, Register Job), Delivery> open = [];
-        foreach (Operation done in history.Completions)
+        foreach (Operation done in operations)
         {
-            if (done.Value is not Register job)
-                continue;
-            bool isFinal = done.Function is Jobs.Accept or Jobs.Release or Jobs.Reject;
             if (done.Function == Jobs.Receive)
-                all.Add(open[(done.Process, job)] = new(job, history.Pairs.PartnerOf(done)!, done));
-            else if (isFinal && open.Remove((done.Process, job), out Delivery? delivery))
+            {
+                all.Add(new Delivery(history.Pairs.PartnerOf(done)!, done));
+            }
+            else if (done.Function is Jobs.Accept or Jobs.Release or Jobs.Reject
+                && all.FindLast(each => each.Received.Process == done.Process) is { AckResult: null } delivery)
+            {
                 (delivery.AckSent, delivery.AckResult) = (history.Pairs.PartnerOf(done), done);
+            }
         }
 
-        return all.ToLookup(delivery => delivery.Job);
+        return all;
     }
 
     public static TimeSpan Between(Operation first, Operation second) =>

@@ -13,15 +13,18 @@ internal sealed class DoubleLock : IChecker
     public IEnumerable<Anomaly> Check(History history)
     {
         Operation[] nemesis =
-            [.. history.Operations.Where(each => each.Process == Operation.Nemesis && each.Function != Jobs.Queue)];
-        return from job in Delivery.ByJob(history)
-               from first in job
-               from second in job
+            [.. history.Operations.OfKind(kind => kind.IsNemesis && kind.Function != Jobs.Queue)];
+        JobIndex jobs = JobIndex.Of(history);
+        return from job in jobs.All
+               let deliveries = Delivery.Of(jobs.OperationsOn(job), history)
+               where deliveries.Count > 1
+               from first in deliveries
+               from second in deliveries
                where first.Received.Index < second.Received.Index && second.Received.Index < first.AckSent?.Index
                where (first.IsConfirmed && second.IsConfirmed) || IsUndisturbed(nemesis, first, second)
                select new Anomaly(
                    Name,
-                   $"key {job.Key.Key}: job {job.Key.Value} was locked by processes {first.Received.Process} "
+                   $"key {job.Key}: job {job.Value} was locked by processes {first.Received.Process} "
                    + $"and {second.Received.Process} at once",
                    [first.Received, second.Received, first.AckResult!]);
     }

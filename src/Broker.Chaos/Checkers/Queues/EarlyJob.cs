@@ -12,13 +12,13 @@ internal sealed class EarlyJob : IChecker
 
     public IEnumerable<Anomaly> Check(History history)
     {
-        long end = history.Operations.FirstOrDefault(each => each.Function == $"{Functions.Start}clock")?.Index
-            ?? long.MaxValue;
-        ILookup<Register, Delivery> deliveries = Delivery.ByJob(history);
-        return from sent in history.Operations
-               where sent.Type == OperationType.Invoke
+        long end = history.With(name => name == $"{Functions.Start}clock").FirstOrDefault()?.Index ?? long.MaxValue;
+        JobIndex jobs = JobIndex.Of(history);
+        return from sent in history.Operations.OfKind(
+                   kind => jobs.Count > 0 && kind.Type == OperationType.Invoke && kind.HasAll(Contents.Sends))
                from send in sent.Sends()
-               from first in deliveries[new Register(send.Key, send.Value)].Take(1)
+               where Jobs.DelayOf(send.Value) is not null
+               from first in Delivery.Of(jobs.OperationsOn(new Register(send.Key, send.Value)), history).Take(1)
                let early = Jobs.DelayOf(send.Value) - Delivery.Between(sent, first.Received)
                where early > Tolerance && first.Received.Index < end
                select new Anomaly(

@@ -12,15 +12,16 @@ internal sealed class ReturnedJob : IChecker
 
     public IEnumerable<Anomaly> Check(History history)
     {
-        var dead = history.Completions.Where(each => each.Function is Jobs.DeadLetter or Jobs.Expired)
-            .ToLookup(each => each.Value);
-        return from job in Delivery.ByJob(history)
-               from accepted in job.Where(each => each.IsAccepted).Take(1)
-               from again in job.Where(each => IsReturn(accepted, each)).Select(each => each.Received)
-                   .Concat(dead[job.Key]).Take(1)
+        JobIndex jobs = JobIndex.Of(history);
+        return from job in jobs.All
+               let operations = jobs.OperationsOn(job)
+               let deliveries = Delivery.Of(operations, history)
+               from accepted in deliveries.Where(each => each.IsAccepted).Take(1)
+               from again in deliveries.Where(each => IsReturn(accepted, each)).Select(each => each.Received)
+                   .Concat(operations.Where(each => each.Function is Jobs.DeadLetter or Jobs.Expired)).Take(1)
                select new Anomaly(
                    Name,
-                   $"key {job.Key.Key}: job {job.Key.Value} returned after a confirmed accept",
+                   $"key {job.Key}: job {job.Value} returned after a confirmed accept",
                    [accepted.AckResult!, again]);
     }
 

@@ -9,14 +9,14 @@ internal sealed class UnfinishedJob : IChecker
 
     public IEnumerable<Anomaly> Check(History history)
     {
-        HashSet<int> keys =
-            [.. history.Operations.Where(each => each.Function == Jobs.Queue).SelectMany(e => ((Keys)e.Value).All)];
-        var byJob = history.Completions.Where(each => Jobs.IsOperation(each.Function)).ToLookup(each => each.Value);
-        return from sent in history.Completions
+        HashSet<int> keys = [.. history.With(name => name == Jobs.Queue).SelectMany(each => ((Keys)each.Value).All)];
+        JobIndex jobs = JobIndex.Of(history);
+        return from sent in history.CompletionsOf(kind => keys.Count > 0 && kind.HasAll(Contents.Sends))
                from send in sent.Sends()
                where keys.Contains(send.Key)
-               let later = byJob[new Register(send.Key, send.Value)]
-               where (sent.Type == OperationType.Ok || later.Any()) && !later.Any(each => Finishes(each, send.Value))
+               let later = jobs.OperationsOn(new Register(send.Key, send.Value))
+               where (sent.Type == OperationType.Ok || later.Count > 0)
+                   && !later.Exists(each => Finishes(each, send.Value))
                select new Anomaly(
                    Name,
                    $"key {send.Key}: job {send.Value} was never accepted, expired or dead-lettered",

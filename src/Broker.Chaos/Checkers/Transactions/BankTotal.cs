@@ -1,5 +1,6 @@
 using Broker.Chaos.Histories;
 using Broker.Chaos.Histories.Logs;
+using Broker.Chaos.Histories.Storage;
 
 namespace Broker.Chaos.Checkers.Transactions;
 
@@ -13,8 +14,7 @@ internal sealed class BankTotal : IChecker
 
     public IEnumerable<Anomaly> Check(History history)
     {
-        var accounts = history.Operations
-            .Where(operation => operation.Function == Functions.Accounts)
+        var accounts = history.With(name => name == Functions.Accounts)
             .Select(operation => operation.Value)
             .OfType<Keys>()
             .SelectMany(keys => keys.All)
@@ -23,16 +23,23 @@ internal sealed class BankTotal : IChecker
         var seen =
             from account in accounts
             from place in history.Logs[account].Places
-            where place.Entry.Witness is not null
-            select (place.Entry, LedgerEntry.FromValue(place.Entry.Value).Amount);
+            where place.Entry.HasWitness
+            select place.Entry;
 
-        return
-            from transfer in seen.GroupBy(each => each.Entry.Writer?.Index)
-            let sum = transfer.Sum(each => each.Amount)
-            where sum != 0
-            select new Anomaly(
+        // By the index of the writer plus one: entries without a writer count as one transfer.
+        PackedLongs sums = new(missing: 0);
+        foreach (Entry entry in seen)
+        {
+            sums[entry.WriterIndex + 1] += LedgerEntry.FromValue(entry.Value).Amount;
+        }
+
+        foreach (Entry entry in seen.Where(entry => sums[entry.WriterIndex + 1] != 0))
+        {
+            yield return new Anomaly(
                 Name,
-                $"a transfer changed the total by {sum}",
-                transfer.First().Entry.Writer is { } writer ? [writer] : []);
+                $"a transfer changed the total by {sums[entry.WriterIndex + 1]}",
+                entry.Writer is { } writer ? [writer] : []);
+            sums[entry.WriterIndex + 1] = 0;
+        }
     }
 }

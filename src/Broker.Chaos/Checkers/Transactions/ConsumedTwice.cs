@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Checkers.Groups;
 using Broker.Chaos.Histories;
+using Broker.Chaos.Histories.Logs;
+using Broker.Chaos.Histories.Storage;
 
 namespace Broker.Chaos.Checkers.Transactions;
 
@@ -15,8 +17,11 @@ internal sealed class ConsumedTwice : IChecker
     public IEnumerable<Anomaly> Check(History history)
     {
         HashSet<int> members = [];
-        Dictionary<(int Key, long Offset), Operation> consumed = [];
-        foreach (Operation operation in history.Completions)
+
+        // For each key, the first transaction that consumed an offset, by the index of the first place there.
+        Dictionary<int, PackedLongs> consumed = [];
+        foreach (Operation operation in history.CompletionsOf(
+            kind => kind.Function is Functions.Subscribe or Functions.Assign or Functions.Txn))
         {
             if (operation.Function == Functions.Subscribe)
             {
@@ -29,7 +34,7 @@ internal sealed class ConsumedTwice : IChecker
             else if (operation.Function == Functions.Txn && members.Contains(operation.Process) &&
                      GroupTransactions.IsCommitted(operation, history))
             {
-                foreach (Anomaly anomaly in Consume(operation, consumed))
+                foreach (Anomaly anomaly in Consume(operation, history, consumed))
                 {
                     yield return anomaly;
                 }
@@ -37,18 +42,25 @@ internal sealed class ConsumedTwice : IChecker
         }
     }
 
-    private IEnumerable<Anomaly> Consume(Operation operation, Dictionary<(int Key, long Offset), Operation> consumed)
+    private IEnumerable<Anomaly> Consume(Operation operation, History history, Dictionary<int, PackedLongs> consumed)
     {
         foreach ((int key, ImmutableArray<PlacedValue> values) in operation.Polls().SelectMany(poll => poll.ByKey))
         {
+            KeyLog log = history.Logs[key];
+            PackedLongs consumers = consumed.GetValueOrDefault(key) ?? (consumed[key] = new PackedLongs());
             foreach (PlacedValue placed in values)
             {
-                if (!consumed.TryAdd((key, placed.Offset), operation))
+                int place = log.IndexOf(placed.Offset);
+                if (consumers[place] < 0)
+                {
+                    consumers[place] = operation.Index;
+                }
+                else
                 {
                     yield return new Anomaly(
                         Name,
                         $"key {key}: value {placed.Value} at offset {placed.Offset} was consumed by two transactions",
-                        [consumed[(key, placed.Offset)], operation]);
+                        [history.Operations[(int)consumers[place]], operation]);
                 }
             }
         }

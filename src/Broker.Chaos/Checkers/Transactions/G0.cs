@@ -11,26 +11,26 @@ internal sealed class G0 : IChecker
 {
     public string Name => "G0";
 
-    public IEnumerable<Anomaly> Check(History history)
-    {
-        OperationGraph graph = new();
-        foreach (KeyLog log in history.Logs.Values)
-        {
-            // Who sent one value only is in no cycle that would not be there without him.
-            var writers = log.Places.Select(place => place.Entry.Writer)
-                .Where(writer => writer?.Value is Steps { All.Length: > 1 })
-                .ToList();
-            foreach ((Operation? before, Operation? after) in writers.Zip(writers.Skip(1)))
-            {
-                graph.Add(before!, after!, log.Key);
-            }
-        }
-
-        return graph.Cycles().Select(cycle => new Anomaly(
+    public IEnumerable<Anomaly> Check(History history) =>
+        OperationGraph.Cycles(history, history.Logs.Values.SelectMany(EdgesOf)).Select(cycle => new Anomaly(
             Name,
             string.Join(", ", cycle.Select((each, at) =>
                 $"operation {each.Operation.Index} wrote to key {each.Key} before " +
                 $"{cycle[(at + 1) % cycle.Count].Operation.Index}")),
             [.. cycle.Select(each => each.Operation)]));
+
+    private static IEnumerable<Edge> EdgesOf(KeyLog log)
+    {
+        // Who sent one value only is in no cycle that would not be there without him.
+        int before = -1;
+        foreach (Place place in log.Places.Where(each => each.Entry.WriterKind?.HasAll(Contents.SeveralSteps) == true))
+        {
+            if (before >= 0)
+            {
+                yield return new Edge(before, place.Entry.WriterIndex, log.Key);
+            }
+
+            before = place.Entry.WriterIndex;
+        }
     }
 }

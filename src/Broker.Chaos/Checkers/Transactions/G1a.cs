@@ -10,7 +10,7 @@ internal sealed class G1a : IChecker
     public IEnumerable<Anomaly> Check(History history) =>
         from log in history.Logs.Values
         from entry in log.Entries
-        where entry is { Writer.Type: OperationType.Fail, Witness: not null }
+        where entry is { WriterKind.Type: OperationType.Fail, HasWitness: true }
         select new Anomaly(
             Name,
             $"key {log.Key}: value {entry.Value} failed or was aborted, but was polled at offset {entry.Offset}",

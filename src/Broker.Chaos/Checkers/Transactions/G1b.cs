@@ -15,9 +15,9 @@ internal sealed class G1b : IChecker
     public IEnumerable<Anomaly> Check(History history) =>
         from stride in Strides.Of(history)
         let log = history.Logs[stride.Key]
-        from place in log.Between(stride.From, stride.To).ToArray()
-        let writer = place.Entry.Writer
-        where writer?.Function == Functions.Txn
+        from place in log.Between(stride.From, stride.To)
+        where place.Entry.WriterKind?.Function == Functions.Txn
+        let writer = place.Entry.Writer!
         let polled = writer.Sends().Find(send => send.Key == stride.Key && IsPolled(send, stride))
         where polled is not null
         select new Anomaly(

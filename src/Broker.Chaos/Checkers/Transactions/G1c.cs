@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Histories;
+using Broker.Chaos.Histories.Logs;
 
 namespace Broker.Chaos.Checkers.Transactions;
 
@@ -11,32 +12,33 @@ internal sealed class G1c : IChecker
 {
     public string Name => "G1c";
 
-    public IEnumerable<Anomaly> Check(History history)
-    {
-        OperationGraph graph = new();
-        foreach (Operation reader in history.Completions.Where(IsBoth))
-        {
-            foreach ((int key, ImmutableArray<PlacedValue> values) in reader.Polls().SelectMany(poll => poll.ByKey))
-            {
-                foreach (PlacedValue placed in values)
-                {
-                    if (history.Logs[key].Find(placed.Value)?.Writer is { } writer && IsBoth(writer))
-                    {
-                        graph.Add(writer, reader, key);
-                    }
-                }
-            }
-        }
+    /// <summary>Only a transaction that reads and writes can be in a cycle.</summary>
+    public static bool SendsAndPolls(OperationKind kind) =>
+        kind.Function == Functions.Txn && kind.HasAll(Contents.Sends | Contents.Polls);
 
-        return graph.Cycles().Select(cycle => new Anomaly(
+    public IEnumerable<Anomaly> Check(History history) =>
+        OperationGraph.Cycles(history, EdgesOf(history)).Select(cycle => new Anomaly(
             Name,
             string.Join(", ", cycle.Select((each, at) =>
                 $"operation {cycle[(at + 1) % cycle.Count].Operation.Index} polled from key {each.Key} what " +
                 $"{each.Operation.Index} sent")),
             [.. cycle.Select(each => each.Operation)]));
-    }
 
-    /// <summary>Only who reads and writes can be in a cycle.</summary>
-    private static bool IsBoth(Operation operation) =>
-        operation.Function == Functions.Txn && operation.Sends().Count > 0 && operation.Polls().Count > 0;
+    private static IEnumerable<Edge> EdgesOf(History history)
+    {
+        foreach (Operation reader in history.CompletionsOf(SendsAndPolls))
+        {
+            foreach ((int key, ImmutableArray<PlacedValue> values) in reader.Polls().SelectMany(poll => poll.ByKey))
+            {
+                KeyLog log = history.Logs[key];
+                foreach (PlacedValue placed in values)
+                {
+                    if (log.Find(placed.Value) is { WriterKind: { } kind } entry && SendsAndPolls(kind))
+                    {
+                        yield return new Edge(entry.WriterIndex, (int)reader.Index, key);
+                    }
+                }
+            }
+        }
+    }
 }

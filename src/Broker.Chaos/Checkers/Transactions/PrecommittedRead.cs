@@ -8,10 +8,8 @@ internal sealed class PrecommittedRead : IChecker
     public string Name => "precommitted-read";
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from operation in history.Completions
-        where operation.Function == Functions.Txn
+        from operation in history.CompletionsOf(G1c.SendsAndPolls)
         let polls = operation.Polls()
-        where polls.Count > 0
         from send in operation.Sends()
         where polls.Exists(poll => poll.ByKey.TryGetValue(send.Key, out var values) &&
                                    values.Any(placed => placed.Value == send.Value))

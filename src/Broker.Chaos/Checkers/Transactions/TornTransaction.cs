@@ -14,16 +14,20 @@ internal sealed class TornTransaction : IChecker
 
     public IEnumerable<Anomaly> Check(History history)
     {
-        Dictionary<int, Ends> ends = history.Logs.ToDictionary(log => log.Key, log => EndsOf(log.Value, history));
+        Dictionary<int, Ends> ends = [];
+        Ends EndsOfKey(int key) => ends.TryGetValue(key, out Ends known)
+            ? known
+            : ends[key] = EndsOf(history.Logs[key], history);
+
         return
-            from operation in history.Completions
-            where operation.Function == Functions.Txn && operation.Type != OperationType.Fail
+            from operation in history.CompletionsOf(kind => kind.Function == Functions.Txn
+                && kind.Type != OperationType.Fail && kind.HasAll(Contents.Sends | Contents.SeveralSteps))
             let sends = operation.Sends()
                 .ConvertAll(send => (send.Key, Entry: history.Logs[send.Key].Find(send.Value)!))
-            let seen = sends.Find(send => send.Entry.Witness is not null)
+            let seen = sends.Find(send => send.Entry.HasWitness)
             where seen.Entry is not null
-            from missing in sends
-            where missing.Entry.Witness is null && ends[missing.Key].IsBeyond(missing.Entry, seen.Entry.Witness!)
+            from missing in sends.Where(send => !send.Entry.HasWitness)
+            where EndsOfKey(missing.Key).IsBeyond(missing.Entry, seen.Entry.Witness!)
             select new Anomaly(
                 Name,
                 $"value {seen.Entry.Value} of key {seen.Key} was polled, but value {missing.Entry.Value} of key "
@@ -34,9 +38,9 @@ internal sealed class TornTransaction : IChecker
     private static Ends EndsOf(KeyLog log, History history)
     {
         Ends ends = new(Entry.Nowhere, -1);
-        foreach (Place place in log.Places.Where(place => place.Entry.Witness is not null))
+        foreach (Place place in log.Places.Where(place => place.Entry.HasWitness))
         {
-            long sent = place.Entry.Writer is { } writer ? history.Pairs.PartnerOf(writer)?.Index ?? -1 : -1;
+            long sent = place.Entry.WriterIndex is >= 0 and var writer ? history.Pairs.PartnerOf(writer) : -1;
             ends = new Ends(place.Offset, Math.Max(ends.Sent, sent));
         }
 
@@ -49,6 +53,6 @@ internal sealed class TornTransaction : IChecker
     private readonly record struct Ends(long Offset, long Sent)
     {
         public bool IsBeyond(Entry missing, Operation seen) =>
-            missing.Places.IsEmpty ? Sent > seen.Index : Offset > missing.Offset;
+            missing.IsPlaced ? Offset > missing.Offset : Sent > seen.Index;
     }
 }

@@ -1,3 +1,5 @@
+using Broker.Chaos.Histories.Storage;
+
 namespace Broker.Chaos.Histories.Formats;
 
 /// <summary>A history on disk: one operation a line.</summary>
@@ -33,7 +35,7 @@ internal static class HistoryFile
             .Select(each => Parse(path, each.line, each.at));
         try
         {
-            return new History([.. operations]);
+            return new History(OperationBuffer.ToList(operations));
         }
         catch (AggregateException failures) when (failures.InnerException is InvalidDataException first)
         {

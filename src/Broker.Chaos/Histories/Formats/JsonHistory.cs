@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Json;
 
@@ -11,16 +12,19 @@ internal static class JsonHistory
 {
     private const string Nemesis = "nemesis";
     private const string FromBeginning = "seek-to-beginning?";
-    private static readonly byte[] NewLine = "\n"u8.ToArray();
 
     public static void Write(History history, Stream to)
     {
-        using Utf8JsonWriter json = new(to);
+        // A writer on the stream itself would flush that after every line.
+        ArrayBufferWriter<byte> line = new();
+        using Utf8JsonWriter json = new(line);
         foreach (Operation operation in history.Operations)
         {
             Write(json, operation);
             json.Flush();
-            to.Write(NewLine);
+            line.Write("\n"u8);
+            to.Write(line.WrittenSpan);
+            line.ResetWrittenCount();
             json.Reset();
         }
     }

@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using Broker.Chaos.Histories.Storage;
 
 namespace Broker.Chaos.Histories.Logs;
 
@@ -8,56 +8,96 @@ namespace Broker.Chaos.Histories.Logs;
 /// </summary>
 internal sealed class KeyLog
 {
-    private readonly IReadOnlyDictionary<long, Entry> _byValue;
+    private readonly EntryTable _table;
+    private readonly int _count;
 
-    internal KeyLog(int key, IReadOnlyDictionary<long, Entry> byValue)
+    /// <summary>By offset: the id of an entry for its first place, or the complement of a duplicate's index.</summary>
+    private readonly PackedLongs _places = new();
+    private int _lastFound;
+
+    internal KeyLog(int key, EntryTable table)
     {
         Key = key;
-        _byValue = byValue;
-        Places =
+        _table = table;
+        int[] places =
         [
-            .. byValue.Values.SelectMany(entry => entry.Places)
-                .OrderBy(place => place.Offset)
-                .ThenBy(place => place.Entry.Value),
+            .. Entries.Where(entry => entry.IsPlaced).Select(entry => entry.Id),
+            .. Enumerable.Range(0, table.Duplicates.Count).Select(duplicate => ~duplicate),
         ];
+        long[] offsets = Array.ConvertAll(places, OffsetOf);
+        Array.Sort(offsets, places);
+        for (int start = 0, end = 1; start < places.Length; end++)
+        {
+            if (end < places.Length && offsets[end] == offsets[start])
+                continue;
+            if (end - start > 1)
+                places.AsSpan(start..end).Sort((a, b) => PlaceOf(a).Entry.Value.CompareTo(PlaceOf(b).Entry.Value));
+            start = end;
+        }
+
+        foreach (int place in places)
+            _places[_count++] = place;
     }
 
     public int Key { get; }
 
     /// <summary>By offset. Two entries at one offset, or one at two, are anomalies.</summary>
-    public ImmutableArray<Place> Places { get; }
+    public PlaceRange Places => new(this, 0, _count);
 
-    /// <summary>Everything that was sent to the key or polled from it, in no order.</summary>
-    public IEnumerable<Entry> Entries => _byValue.Values;
+    /// <summary>Everything that was sent to the key or polled from it.</summary>
+    public IEnumerable<Entry> Entries => Enumerable.Range(0, _table.Values.Count).Select(EntryAt);
 
     /// <summary>The highest offset at which something is known to stand, or <see cref="Entry.Nowhere"/>.</summary>
-    public long LastOffset => Places.IsEmpty ? Entry.Nowhere : Places[^1].Offset;
+    public long LastOffset => _count == 0 ? Entry.Nowhere : OffsetAt(_count - 1);
 
-    public Entry? Find(long value) => _byValue.GetValueOrDefault(value);
+    public Entry? Find(long value) => _table.Values.IdOf(value) is >= 0 and var id ? EntryAt(id) : null;
+
+    public Entry EntryAt(int id) => new(_table, id);
 
     /// <summary>What is known to stand between two offsets.</summary>
-    public ReadOnlySpan<Place> Between(long after, long before)
+    public PlaceRange Between(long after, long before)
     {
         // By far most readers go from one offset to the next.
         if (before - after <= 1)
         {
-            return [];
+            return default;
         }
 
         int first = IndexOf(after + 1);
-        return Places.AsSpan()[first..Math.Max(first, IndexOf(before))];
+        return first == _count || OffsetAt(first) >= before ? default : new(this, first, IndexOf(before) - first);
     }
 
-    /// <summary>The first place at an offset or after it.</summary>
-    private int IndexOf(long offset)
+    /// <summary>The index in <see cref="Places"/> of the first place at an offset or after it.</summary>
+    public int IndexOf(long offset)
     {
-        int low = 0;
-        for (int high = Places.Length; low < high;)
+        // The result is usually close to the last one, so the range to search grows from there.
+        int low = _lastFound;
+        int high = low;
+        for (int step = 1; low > 0 && OffsetAt(low - 1) >= offset; step *= 2)
+            (low, high) = (Math.Max(0, low - step), low - 1);
+        for (int step = 1; high < _count && OffsetAt(high) < offset; step *= 2)
+            (low, high) = (high + 1, Math.Min(_count, high + step));
+        while (low < high)
         {
             int middle = (low + high) / 2;
-            (low, high) = Places[middle].Offset < offset ? (middle + 1, high) : (low, middle);
+            (low, high) = OffsetAt(middle) < offset ? (middle + 1, high) : (low, middle);
         }
 
-        return low;
+        return _lastFound = low;
+    }
+
+    public long OffsetAt(int index) => OffsetOf((int)_places[index]);
+
+    internal Place PlaceAt(int index) => PlaceOf((int)_places[index]);
+
+    private long OffsetOf(int place) => place >= 0 ? _table.Offsets[place] : _table.Duplicates[~place].Offset;
+
+    private Place PlaceOf(int place)
+    {
+        if (place >= 0)
+            return EntryAt(place).FirstPlace!.Value;
+
+        (long offset, int entry, int teller, _) = _table.Duplicates[~place];
+        return new Place(offset, EntryAt(entry), teller);
     }
 }

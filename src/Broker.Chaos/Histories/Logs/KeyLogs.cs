@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Chaos.Histories.Storage;
 
 namespace Broker.Chaos.Histories.Logs;
 
@@ -7,91 +8,73 @@ namespace Broker.Chaos.Histories.Logs;
 /// of the operation that polled. An acknowledged send tells it too, unless it was part of a transaction that failed,
 /// or of one whose outcome is not known and of which nobody has seen anything.
 /// </summary>
-internal static class KeyLogs
+internal sealed class KeyLogs(OperationList operations)
 {
-    public static ImmutableSortedDictionary<int, KeyLog> Read(ImmutableArray<Operation> operations)
+    private readonly Dictionary<int, EntryTable> _keys = [];
+
+    public static ImmutableSortedDictionary<int, KeyLog> Read(OperationList operations)
     {
-        Dictionary<int, Dictionary<long, Entry>> keys = [];
-        foreach (Operation operation in operations)
+        KeyLogs logs = new(operations);
+        foreach (Operation operation in operations.OfKind(kind => kind.HasAll(Contents.Sends) || HasRecords(kind)))
         {
-            if (operation.Type == OperationType.Invoke)
+            // What was invoked may be in the log even where the run ended before the operation did.
+            foreach (Send send in operation.Sends())
             {
-                // What was invoked may be in the log even where the run ended before the operation did.
-                operation.Sends().ForEach(send => EntryOf(keys, send.Key, send.Value).IsSent = true);
+                logs.EntryOf(send).SentBy(operation);
             }
-            else
+
+            if (HasRecords(operation.Kind!))
             {
-                operation.Sends().ForEach(send => Wrote(operation, EntryOf(keys, send.Key, send.Value)));
-                TakePolls(keys, operation);
+                logs.TakePolls(operation);
             }
         }
 
-        foreach (Operation operation in operations)
+        foreach (Operation operation in operations.OfKind(
+            kind => kind.HasAll(Contents.Sends) && kind.Type is OperationType.Ok or OperationType.Info))
         {
-            TakeSends(keys, operation);
+            logs.TakeSends(operation);
         }
 
-        return keys.ToImmutableSortedDictionary(key => key.Key, key => new KeyLog(key.Key, key.Value));
+        return logs._keys.ToImmutableSortedDictionary(key => key.Key, key => new KeyLog(key.Key, key.Value));
     }
 
-    private static void Wrote(Operation operation, Entry entry) => (entry.Writer, entry.IsSent) = (operation, true);
+    private static bool HasRecords(OperationKind kind) =>
+        kind.HasAll(Contents.Polls) && kind.Type != OperationType.Invoke;
 
-    private static void TakePolls(Dictionary<int, Dictionary<long, Entry>> keys, Operation operation)
+    private void TakePolls(Operation operation)
     {
-        foreach ((int key, ImmutableArray<PlacedValue> values) in operation.Polls().SelectMany(poll => poll.ByKey))
+        foreach (Poll poll in operation.Polls())
         {
-            Dictionary<long, Entry> entries = EntriesOf(keys, key);
-            foreach (PlacedValue placed in values)
+            foreach ((int key, ImmutableArray<PlacedValue> values) in poll.ByKey)
             {
-                Entry entry = EntryOf(entries, placed.Value);
-                entry.FoundAt(placed.Offset, operation);
-                entry.Witness ??= operation;
-                if (operation.Type == OperationType.Ok)
+                EntryTable table = TableOf(key);
+                foreach (PlacedValue placed in values)
                 {
-                    entry.Reader ??= operation;
+                    table.EntryOf(placed.Value).PolledBy(operation, placed.Offset);
                 }
             }
         }
     }
 
-    private static void TakeSends(Dictionary<int, Dictionary<long, Entry>> keys, Operation operation)
+    private void TakeSends(Operation operation)
     {
         List<Send> sends = operation.Sends();
-        bool isThere = operation.Type switch
+        if (operation.Type == OperationType.Info && !sends.Exists(send => EntryOf(send).HasReader))
         {
-            OperationType.Ok => true,
-            OperationType.Info => sends.Exists(send => EntryOf(keys, send.Key, send.Value).Reader is not null),
-            _ => false,
-        };
-        foreach (Send send in isThere ? sends : [])
+            return;
+        }
+
+        foreach (Send send in sends)
         {
             if (send.Offset is { } offset)
             {
-                EntryOf(keys, send.Key, send.Value).FoundAt(offset, operation);
+                EntryOf(send).FoundAt(offset, operation);
             }
         }
     }
 
-    private static Entry EntryOf(Dictionary<int, Dictionary<long, Entry>> keys, int key, long value) =>
-        EntryOf(EntriesOf(keys, key), value);
+    private Entry EntryOf(Send send) => TableOf(send.Key).EntryOf(send.Value);
 
-    private static Dictionary<long, Entry> EntriesOf(Dictionary<int, Dictionary<long, Entry>> keys, int key)
-    {
-        if (!keys.TryGetValue(key, out Dictionary<long, Entry>? entries))
-        {
-            keys.Add(key, entries = []);
-        }
-
-        return entries;
-    }
-
-    private static Entry EntryOf(Dictionary<long, Entry> entries, long value)
-    {
-        if (!entries.TryGetValue(value, out Entry? entry))
-        {
-            entries.Add(value, entry = new Entry(value));
-        }
-
-        return entry;
-    }
+    private EntryTable TableOf(int key) =>
+        _keys.TryGetValue(key, out EntryTable? table) ? table : _keys[key] = new EntryTable(operations);
 }

@@ -1,5 +1,8 @@
 namespace Broker.Chaos.Histories.Logs;
 
 /// <summary>An entry of a log and where it stands.</summary>
-/// <param name="Teller">The first operation that said so.</param>
-internal readonly record struct Place(long Offset, Entry Entry, Operation Teller);
+internal readonly record struct Place(long Offset, Entry Entry, int TellerIndex)
+{
+    /// <summary>The first operation that said so.</summary>
+    public Operation Teller => Entry.OperationAt(TellerIndex)!;
+}
