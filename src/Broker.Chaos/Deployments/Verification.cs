@@ -77,7 +77,12 @@ internal sealed class Verification
         }
 
         _progress.Say("checking the history");
-        RunFacts facts = _options.ToFacts(started) with { Nodes = cluster.Brokers.Count, Checks = _checks };
+        RunFacts facts = _options.ToFacts(started) with
+        {
+            Nodes = cluster.Brokers.Count,
+            Checks = _checks,
+            Keys = _stage.Keys.Names,
+        };
         Report report = Report.Of(facts, _monitor.ToHistory());
         ReportFolder.Write(folder, report);
         return (report, folder);

@@ -10,6 +10,7 @@ namespace Broker.Chaos.Reports;
 internal static class Page
 {
     private const string Style = "report.css";
+    private const int MaxKeys = 24;
 
     /// <param name="logs">Paths from the page to what brokers said.</param>
     public static string Write(Report report, IReadOnlyList<string> logs) =>
@@ -31,6 +32,7 @@ internal static class Page
         <section>
         <h2>Timeline</h2>
         <div class="chart">{Timeline.Draw(report)}</div>
+        {Keys(report.Facts.Keys)}
         </section>
         {FaultTable.Write(report)}
         {FunctionTable.Write(report.History)}
@@ -40,6 +42,15 @@ internal static class Page
         </html>
 
         """;
+
+    private static string Keys(IReadOnlyList<string>? partitions)
+    {
+        if (partitions is null or [])
+            return "";
+        IEnumerable<string> keys = partitions.Take(MaxKeys).Select((name, key) => $"{key} is {Text.Html(name)}");
+        return $"<p class=\"note\">Each key is a partition: {string.Join(", ", keys)}. "
+            + $"{ReportFolder.FactsName} lists them all.</p>";
+    }
 
     private static string ReadStyle()
     {

@@ -24,6 +24,9 @@ internal sealed record RunFacts
 
     public Promises Promises { get; init; } = Promises.Default;
 
+    /// <summary>The partition that each key of the history stands for.</summary>
+    public IReadOnlyList<string>? Keys { get; init; }
+
     /// <summary>The results that do not follow from the history.</summary>
     public IReadOnlyList<RunCheck>? Checks { get; init; }
 

@@ -22,6 +22,7 @@ internal sealed class Run(
     private readonly RunMonitor _monitor = new(progress);
     private readonly FaultPlan _plan = new(options);
     private readonly List<RunCheck> _checks = [];
+    private readonly KeyTable _keys = new();
 
     /// <returns>The report, and the folder that it was written to.</returns>
     /// <exception cref="ClusterException">The run could not be completed.</exception>
@@ -47,7 +48,7 @@ internal sealed class Run(
 
         progress.Say("checking the history");
         History history = _monitor.ToHistory();
-        RunFacts facts = options.ToFacts(started) with { Checks = _checks };
+        RunFacts facts = options.ToFacts(started) with { Checks = _checks, Keys = _keys.Names };
         Report report = Report.Of(program?.AddResults(facts, history, folder) ?? facts, history);
         ReportFolder.Write(folder, report);
         if (report.Verdict.IsValid)
@@ -70,7 +71,7 @@ internal sealed class Run(
         await _plan.PrepareAsync(rig);
 
         IWorkload workload = program?.Feed ?? Choices.Workload(options.Workload);
-        Stage stage = new(clients, _monitor, options.Seed, options.Pause);
+        Stage stage = new(clients, _monitor, options.Seed, options.Pause) { Keys = _keys };
         if (workload.ReasonAgainst(stage.Library) is { } reason)
             throw new ClusterException($"cannot run workload '{workload.Name}': {reason}");
 

@@ -16,6 +16,8 @@ internal sealed class KeyTable
 
     public IEnumerable<int> All => Enumerable.Range(0, Count);
 
+    public IReadOnlyList<string> Names => [.. _partitions.Select(partition => $"{partition}")];
+
     public TopicPartition this[int key] => _partitions[key];
 
     public bool Contains(TopicPartition partition) => _partitions.Contains(partition);

@@ -19,7 +19,7 @@ internal sealed record Stage(IClientLibrary Library, IRecorder Recorder, int See
 
     public ProcessNumbers Processes { get; } = new();
 
-    public KeyTable Keys { get; } = new();
+    public KeyTable Keys { get; init; } = new();
 
     public OwnedNames Names { get; init; } = new("");
 
