@@ -21,6 +21,9 @@ public sealed class MutateSources : Task
 
     public string Into { get; set; }
 
+    /// <summary>Whether the copies are built as the original projects, instead of as one assembly.</summary>
+    public bool KeepsProjects { get; set; }
+
     [Output]
     public ITaskItem[] Mutated { get; set; }
 
@@ -29,7 +32,9 @@ public sealed class MutateSources : Task
         string root = Path.GetFullPath(Root);
         Dictionary<string, string> texts = Sources.ToDictionary(
             source => Relative(root, source.ItemSpec),
-            source => ProposalOverride.Replace(File.ReadAllText(source.ItemSpec), "protected internal "));
+            source => KeepsProjects
+                ? File.ReadAllText(source.ItemSpec)
+                : ProposalOverride.Replace(File.ReadAllText(source.ItemSpec), "protected internal "));
         foreach (ITaskItem mutation in Mutations)
             Apply(mutation.ItemSpec, texts);
 
