@@ -3,8 +3,8 @@ using System.Net.Security;
 namespace Broker.Client.Security;
 
 /// <summary>
-/// TLS for connections to brokers. Files are PEM or PKCS#12 and are read for each new connection, so they can be
-/// replaced while the client runs.
+/// TLS for connections to brokers. Files are PEM, DER, PKCS#7 or PKCS#12 and are read for each new connection, so they
+/// can be replaced while the client runs.
 /// </summary>
 public sealed record TlsOptions
 {
@@ -17,10 +17,10 @@ public sealed record TlsOptions
     /// <summary>The client's certificate chain and private key, for mutual TLS.</summary>
     public string? CertificateFile { get; init; }
 
-    /// <summary>The private key, if it is in a PEM file of its own.</summary>
+    /// <summary>The private key, if it is in a file of its own.</summary>
     public string? KeyFile { get; init; }
 
-    /// <summary>The password of a PKCS#12 <see cref="CertificateFile"/> or an encrypted PEM key.</summary>
+    /// <summary>The password of a PKCS#12 <see cref="CertificateFile"/> or an encrypted key.</summary>
     public string? KeyPassword { get; init; }
 
     /// <summary>Whether a broker's certificate must name the host that the client connects to. Default true.</summary>

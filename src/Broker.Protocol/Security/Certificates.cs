@@ -1,23 +1,17 @@
+using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 
 namespace Broker.Protocol.Security;
 
-/// <summary>Loads PEM and PKCS#12 files, recognized by their content, and explains failed validations.</summary>
+/// <summary>Loads PEM, DER, PKCS#7 and PKCS#12 files, and validates the other side of a connection.</summary>
 public static class Certificates
 {
-    /// <summary>Loads a certificate with its private key and intermediate certificates.</summary>
+    /// <summary>Loads the certificate that the private key belongs to, with its intermediate certificates.</summary>
     /// <exception cref="IOException">A file is unreadable or invalid; the message names it.</exception>
-    public static SslStreamCertificateContext LoadIdentity(string path, string? keyPath, string? password) => Load(
-        path, password, (chain, pem) =>
-        {
-            X509Certificate2 leaf = pem is null
-                ? chain.FirstOrDefault(each => each.HasPrivateKey) ?? throw new IOException("it has no private key")
-                : WithKey(pem, keyPath is null ? pem : File.ReadAllText(keyPath), password);
-            return SslStreamCertificateContext.Create(leaf, chain, offline: true);
-        });
+    public static SslStreamCertificateContext LoadIdentity(string path, string? keyPath, string? password) =>
+        LoadIdentity(path, keyPath, password, out _);
 
     /// <summary>A policy that trusts only the CAs of a file, or those of the system if the path is null.</summary>
     /// <exception cref="IOException">The file is unreadable or invalid; the message names it.</exception>
@@ -32,17 +26,22 @@ public static class Certificates
         if (path is not null)
         {
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.AddRange(Load(path, password, (authorities, _) => authorities));
+            policy.CustomTrustStore.AddRange(Naming(path, () => CertificatesOf(Read(path, password, false))));
         }
 
         return policy;
     }
 
-    /// <summary>Why the other side's certificate is rejected; null if there are no errors.</summary>
+    /// <summary>
+    /// Why the other side's certificate is rejected; null if it is acceptable. As in Java, every certificate of a
+    /// truststore is a trust anchor, whether or not it is self-signed.
+    /// </summary>
     public static string? Explain(SslPolicyErrors errors, X509Certificate? presented, X509Chain? chain, string? host)
     {
         if (presented is not X509Certificate2 certificate)
             return "no certificate was presented";
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && chain is not null && IsAnchored(chain))
+            errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
         if (errors == SslPolicyErrors.None)
             return null;
 
@@ -50,54 +49,90 @@ public static class Certificates
         if (errors == SslPolicyErrors.RemoteCertificateNameMismatch)
             return $"{subject} is not valid for host name '{host}', only for [{NamesOf(certificate)}]";
 
-        X509Certificate2? With(X509ChainStatusFlags flags) => chain?.ChainElements
-            .FirstOrDefault(link => link.ChainElementStatus.Any(each => (each.Status & flags) != 0))?.Certificate;
-        if (With(X509ChainStatusFlags.NotTimeValid) is { } expired)
-        {
-            return $"certificate '{expired.Subject}' has expired or is not yet valid "
-                + $"(valid from {expired.NotBefore.ToUniversalTime():u} to {expired.NotAfter.ToUniversalTime():u})";
-        }
+        if (chain?.ChainElements.FirstOrDefault(link => !IsCurrent(link, chain))?.Certificate is { } expired)
+            return DescribeDates(expired);
 
-        return With(X509ChainStatusFlags.NotValidForUsage) is not null
+        return chain?.ChainStatus.Any(each => each.Status.HasFlag(X509ChainStatusFlags.NotValidForUsage)) == true
             ? $"{subject} lacks the extended key usage {(host is null ? "clientAuth" : "serverAuth")}"
             : $"{subject} is not trusted: its issuer '{certificate.Issuer}' does not lead to a CA in the truststore";
     }
+
+    /// <param name="all">Every certificate in the file, including a root CA, which is not sent.</param>
+    internal static SslStreamCertificateContext LoadIdentity(
+        string path, string? keyPath, string? password, out X509Certificate2Collection all)
+    {
+        CertificateFile file = Naming(path, () => Read(path, password, withKeys: true));
+        X509Certificate2Collection chain = all = Naming(path, () => CertificatesOf(file));
+        X509Certificate2? leaf = chain.FirstOrDefault(each => each.HasPrivateKey);
+        if (leaf is null && keyPath is not null)
+            file = Naming(keyPath, () => Read(keyPath, password, withKeys: false));
+
+        return Naming(
+            leaf is null && keyPath is not null ? $"{path} with {keyPath}" : path,
+            () => SslStreamCertificateContext.Create(leaf ?? WithKey(chain, file, password), chain, offline: true));
+    }
+
+    internal static string DescribeDates(X509Certificate2 certificate) =>
+        $"certificate '{certificate.Subject}' has expired or is not yet valid "
+        + $"(valid from {certificate.NotBefore.ToUniversalTime():u} to {certificate.NotAfter.ToUniversalTime():u})";
+
+    internal static bool IsCurrent(X509Certificate2 certificate, DateTime now) =>
+        certificate.NotBefore.ToUniversalTime() <= now.ToUniversalTime()
+        && now.ToUniversalTime() <= certificate.NotAfter.ToUniversalTime();
+
+    /// <summary>Whether the chain is valid up to and including a certificate of the truststore.</summary>
+    private static bool IsAnchored(X509Chain chain)
+    {
+        const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
+        X509Certificate2Collection anchors = chain.ChainPolicy.CustomTrustStore;
+        return chain.ChainElements
+            .TakeWhile(link => link.ChainElementStatus.All(each => (each.Status & ~NoRoot) == 0))
+            .TakeWhile(link => IsCurrent(link, chain))
+            .Select(link => link.Certificate.RawDataMemory)
+            .Any(bytes => anchors.Any(anchor => anchor.RawDataMemory.Span.SequenceEqual(bytes.Span)));
+    }
+
+    // OpenSSL does not check the dates of the last certificate of a partial chain.
+    private static bool IsCurrent(X509ChainElement link, X509Chain chain) => IsCurrent(
+        link.Certificate,
+        chain.ChainPolicy.VerificationTimeIgnored ? DateTime.UtcNow : chain.ChainPolicy.VerificationTime);
 
     private static string NamesOf(X509Certificate2 certificate) => string.Join(", ", certificate.Extensions
         .OfType<X509SubjectAlternativeNameExtension>()
         .SelectMany(names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(ip => $"{ip}"))));
 
-    private static T Load<T>(string path, string? password, Func<X509Certificate2Collection, string?, T> build)
+    private static CertificateFile Read(string path, string? password, bool withKeys) => Directory.Exists(path)
+        ? throw new IOException("it is a directory; name one file with all the certificates")
+        : new CertificateFile(File.ReadAllBytes(path), password, withKeys);
+
+    private static X509Certificate2Collection CertificatesOf(CertificateFile file)
+    {
+        string found = string.Join(", ", file.Keys.Select(key => key.Label).Concat(file.Others));
+        return file.Certificates.Count > 0
+            ? file.Certificates
+            : throw new IOException($"it contains no certificate{(found.Length > 0 ? ", only: " : "")}{found}");
+    }
+
+    private static T Naming<T>(string path, Func<T> load)
     {
         try
         {
-            byte[] bytes = File.ReadAllBytes(path);
-            string? pem = bytes.AsSpan().IndexOf("-----BEGIN "u8) < 0 ? null : File.ReadAllText(path, Encoding.UTF8);
-            X509Certificate2Collection all = [];
-            if (pem is not null)
-                all.ImportFromPem(pem);
-            else if (bytes is [0x30, ..])
-                all = X509CertificateLoader.LoadPkcs12Collection(bytes, password);
-            else
-                throw new IOException("it is neither PEM nor PKCS#12 (convert JKS with 'keytool -importkeystore')");
-
-            return all.Count > 0 ? build(all, pem) : throw new IOException("it contains no certificate");
+            return load();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
-            or ArgumentException or NotSupportedException)
+            or ArgumentException or NotSupportedException or AsnContentException or FormatException)
         {
-            throw new IOException($"cannot load {path}: {e.Message}", e);
+            string reason = e is AsnContentException ? "it is truncated or corrupt" : e.Message;
+            throw new IOException($"cannot load {path}: {reason}", e);
         }
     }
 
-    private static X509Certificate2 WithKey(string certificate, string key, string? password)
+    private static X509Certificate2 WithKey(X509Certificate2Collection chain, CertificateFile file, string? password)
     {
-        if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
-            throw new IOException("there is no private key; append it to this file or configure the key's file");
+        if (file.Keys.Count == 0)
+            throw new IOException("there is no private key; append it to the certificate or configure the key's file");
 
-        X509Certificate2 leaf = key.Contains("ENCRYPTED PRIVATE KEY", StringComparison.Ordinal)
-            ? X509Certificate2.CreateFromEncryptedPem(certificate, key, password)
-            : X509Certificate2.CreateFromPem(certificate, key);
+        X509Certificate2 leaf = PrivateKeys.Pair(chain, file.Keys[0], password);
 
         // Windows cannot use a key that exists only in memory for TLS.
         return OperatingSystem.IsWindows()

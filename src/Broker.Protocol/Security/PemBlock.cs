@@ -1,0 +1,65 @@
+using System.Buffers.Text;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Broker.Protocol.Security;
+
+/// <summary>
+/// One block of a PEM file. Unlike <c>PemEncoding</c>, this reads OpenSSL's encryption headers, and text that was
+/// copied from JSON, YAML or a properties file.
+/// </summary>
+/// <param name="Cipher">The <c>DEK-Info</c> header of a traditionally encrypted key; otherwise empty.</param>
+internal sealed partial record PemBlock(string Label, byte[] Data, string Cipher = "")
+{
+    private const string Begin = "-----BEGIN ";
+
+    /// <summary>Empty if the bytes are not PEM.</summary>
+    /// <exception cref="IOException">A block is incomplete or corrupt.</exception>
+    public static List<PemBlock> ReadAll(byte[] bytes)
+    {
+        string text = LineBreak().Replace(Comment().Replace(TextOf(bytes), ""), "\n");
+        List<PemBlock> blocks = [];
+        foreach (string part in text.Split(Begin).Skip(1))
+        {
+            Match block = Block().Match(part);
+            if (!block.Success)
+                throw new IOException($"PEM block {blocks.Count + 1} has no END line; the file may be truncated");
+
+            string body = block.Groups["body"].Value;
+            blocks.Add(new PemBlock(
+                block.Groups["label"].Value,
+                FromBase64(Header().Replace(body, ""))
+                    ?? throw new IOException($"PEM block {blocks.Count + 1} is corrupt: it is not valid Base64"),
+                Header().Matches(body).Select(header => header.Groups["cipher"].Value).LastOrDefault("")));
+        }
+
+        return blocks;
+    }
+
+    /// <summary>Removes a Base64 encoding of the whole file, as in a Kubernetes secret.</summary>
+    public static byte[] Unwrap(byte[] bytes) => FromBase64(TextOf(bytes)) is { Length: > 0 } inner ? inner : bytes;
+
+    /// <summary>Omits the data, which may be a key.</summary>
+    public override string ToString() => Label;
+
+    private static byte[]? FromBase64(string text)
+    {
+        string compact = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));
+        return Base64.IsValid(compact) ? Convert.FromBase64String(compact) : null;
+    }
+
+    // All that matters is ASCII, so dropping the other bytes also decodes UTF-16 and removes byte order marks.
+    private static string TextOf(byte[] bytes) => Encoding.ASCII.GetString([.. bytes.Where(b => b is > 0 and < 0x80)]);
+
+    [GeneratedRegex(@"(?<=\A|[\r\n])[ \t]*#[^\r\n]*")]
+    private static partial Regex Comment();
+
+    [GeneratedRegex(@"\\[nr\r\n]")]
+    private static partial Regex LineBreak();
+
+    [GeneratedRegex(@"\A(?<label>[A-Z0-9 #]+)-----(?<body>.*?)-----END \k<label>-----", RegexOptions.Singleline)]
+    private static partial Regex Block();
+
+    [GeneratedRegex(@"Proc-Type:\s*\S+|DEK-Info:\s*(?<cipher>\S+)")]
+    private static partial Regex Header();
+}
