@@ -20,7 +20,7 @@ internal sealed class CreateCertificatesCommand : Command
     };
 
     private readonly Option<string[]> _clients = new("--client") { Description = "A client's name. Repeatable" };
-    private readonly Option<bool> _renew = new("--renew") { Description = "Replace existing certificates" };
+    private readonly Option<bool> _renew = new("--renew") { Description = "Replace certificates; needs the CA" };
 
     private readonly Option<int> _days = new("--days")
     {
@@ -45,6 +45,9 @@ internal sealed class CreateCertificatesCommand : Command
             : throw new UsageException($"--broker {text}: write HOST,HOST or ID=HOST,HOST");
     }
 
+    private static bool HasIssued(string directory) => Directory.Exists(directory)
+        && Directory.GetFiles(directory, "broker-*.pem").Concat(Directory.GetFiles(directory, "client-*.pem")).Any();
+
     private void Run(ParseResult parsed)
     {
         string directory = parsed.GetRequiredValue(_directory);
@@ -58,10 +61,20 @@ internal sealed class CreateCertificatesCommand : Command
         if (!parsed.GetValue(_renew) && Array.Find(files, f => File.Exists(Path.Combine(directory, f))) is { } taken)
             throw new UsageException($"{taken} exists; add --renew to replace it, or use --broker ID=HOST");
 
+        bool hasAuthority = CertificateAuthority.Exists(directory);
+        if (!hasAuthority && (parsed.GetValue(_renew) || HasIssued(directory)))
+        {
+            throw new UsageException($"{directory} has no CA (ca.crt and ca.key), and no broker or client would trust "
+                + "a new one. Name the directory that holds the CA, or copy it there. To start a new CA, use an empty "
+                + "directory and omit --renew.");
+        }
+
         try
         {
             var authority = new CertificateAuthority(directory, TimeProvider.System);
             TimeSpan validity = TimeSpan.FromDays(days);
+            if (!hasAuthority)
+                Console.WriteLine("Created a new CA.");
             Console.WriteLine($"{authority.CertificateFile}: ssl.truststore.location of all brokers and clients");
             foreach ((int id, string[] hosts) in brokers)
                 Console.WriteLine($"{authority.IssueBroker(id, hosts, validity)}: keystore of {hosts[0]}");

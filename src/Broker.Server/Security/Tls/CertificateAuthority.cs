@@ -39,6 +39,10 @@ public sealed class CertificateAuthority
     // Backdated for hosts whose clocks lag.
     private DateTimeOffset NotBefore => _time.GetUtcNow().AddDays(-1);
 
+    /// <summary>Whether the directory has either file of a CA, so that the constructor would not create one.</summary>
+    public static bool Exists(string directory) =>
+        File.Exists(Path.Combine(directory, "ca.crt")) || File.Exists(Path.Combine(directory, "ca.key"));
+
     /// <summary>
     /// Writes or replaces <c>broker-ID.pem</c> with a key and a certificate, and returns its path. All brokers share
     /// the subject <c>CN=broker,OU=brokers</c>, which no client certificate of this class can have.
@@ -91,6 +95,12 @@ public sealed class CertificateAuthority
     private string Issue(string file, X500DistinguishedName subject, X509Extension? hosts, TimeSpan validity)
     {
         using var authority = X509Certificate2.CreateFromPemFile(CertificateFile, KeyFile);
+        if (_time.GetUtcNow() + validity > authority.NotAfter.ToUniversalTime())
+        {
+            throw new ArgumentException($"The CA expires at {authority.NotAfter.ToUniversalTime():u}, before the "
+                + "certificate would. Choose a shorter validity, or change to a new CA.");
+        }
+
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = Request(subject, key, isAuthority: false);
         OidCollection usages = [new Oid(ClientAuth)];

@@ -1,0 +1,26 @@
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Access;
+
+public sealed class CreateCertificatesCommandTests(CliFixture cli) : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("tls-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Only_a_new_directory_gets_a_new_ca()
+    {
+        Assert.Contains("new CA", (await cli.RunAsync("tls", "create", _folder, "--broker=a")).Success());
+        CliResult renewed = await cli.RunAsync("tls", "create", _folder, "--renew", "--broker=a");
+        Assert.DoesNotContain("new CA", renewed.Success());
+
+        CliResult elsewhere = await cli.RunAsync("tls", "create", $"{_folder}/typo", "--renew", "--broker=a");
+        Array.ForEach(Directory.GetFiles(_folder, "ca.*"), File.Delete);
+        CliResult removed = await cli.RunAsync("tls", "create", _folder, "--broker=2=b");
+
+        Assert.Equal((2, 2), (elsewhere.Code, removed.Code));
+        Assert.All([elsewhere, removed], result => Assert.Contains("has no CA", result.Error));
+        Assert.Equal([$"{_folder}/broker-1.pem"], Directory.GetFileSystemEntries(_folder));
+    }
+}
