@@ -223,7 +223,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A TLS certificate of broker {{ $labels.broker }} expires within 14 days"
-          description: Replace the keystore file.
+          description: Replace the keystore file, or the CA if that expires first. The broker's health names which.
+
+      - alert: CertificateProblem
+        expr: broker_health_condition{condition="certificate_problem"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} refused a new certificate, or uses one that expires soon"
+          description: See certificate_problem in docs/runbooks.md.
+
+      - alert: AuthenticationFailures
+        expr: sum by (job, listener) (rate(broker_authentication_failures_total[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Logins keep failing on listener {{ $labels.listener }}"
+          description: Search the log for "authentication failed", which names the address and the reason.
 
       - alert: QueueAlmostFull
         expr: broker_queue_used_percent >= 85

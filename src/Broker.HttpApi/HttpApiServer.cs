@@ -71,7 +71,8 @@ public static partial class HttpApiServer
                 host.MapRoutes?.Invoke(api);
             }));
 
-    private static void WarnIfExposed(HttpApiHost host, BrokerNode node)
+    /// <summary>Logs a warning if other hosts could use the API without a login, or without TLS.</summary>
+    public static void WarnIfExposed(HttpApiHost host, BrokerNode node)
     {
         string name = host.Bind.Host;
         if (IPAddress.TryParse(name, out IPAddress? address) ? IPAddress.IsLoopback(address) : name == "localhost")

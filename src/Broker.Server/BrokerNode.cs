@@ -173,6 +173,7 @@ public sealed class BrokerNode
         using var metrics = new NodeMetrics(_options, _environment);
         metrics.ObserveNode(this);
         metrics.ObserveHealth(health);
+        Security.Observe(health, metrics.Meter);
         metrics.ObserveDiskUsage(storage.Usage);
         storage.Usage.Register(health);
         var identity = new NodeIdentity(
@@ -214,6 +215,7 @@ public sealed class BrokerNode
         control.Watch.Begin();
         _control = control;
         control.Watch.Changed += _loggers.Names.Update;
+        control.Watch.Changed += Security.Sessions.Review;
 
         using var work = new NodeWork();
         await JoinClusterAsync(parts, control, stop);

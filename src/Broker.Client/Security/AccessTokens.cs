@@ -37,6 +37,8 @@ internal static class AccessTokens
         Dictionary<string, string> form = new() { ["grant_type"] = "client_credentials" };
         if (sasl.Scope is not null)
             form["scope"] = sasl.Scope;
+        if (sasl.Audience is not null)
+            form["audience"] = sasl.Audience;
 
         using HttpClient http = new() { MaxResponseContentBufferSize = MaxResponseBytes };
         http.DefaultRequestHeaders.Authorization =
@@ -48,7 +50,7 @@ internal static class AccessTokens
             throw new RequestException(
                 ErrorCode.SaslAuthenticationFailed,
                 $"{sasl.TokenEndpoint} returned HTTP {(int)reply.StatusCode}",
-                "check the URL, client id, secret and scope");
+                "check the URL, client id, secret, scope and audience");
         }
 
         JsonNode? json = JsonNode.Parse(

@@ -75,10 +75,13 @@ internal sealed class SaslLogin(BrokerConnection connection, ClientOptions optio
     {
         string access = await AccessTokens.GetAsync(_sasl, options.Clock, token).ConfigureAwait(false);
 
-        // Apache Kafka reports a rejected token as a challenge.
         string challenge = await SendAsync($"n,,\u0001auth=Bearer {access}\u0001\u0001").ConfigureAwait(false);
-        if (challenge.Length > 0)
-            throw Failure(challenge);
+        if (challenge.Length == 0)
+            return;
+
+        // RFC 7628: a rejected token gets a challenge, and the acknowledgement gets the error.
+        await SendAsync("\u0001").ConfigureAwait(false);
+        throw Failure(challenge);
     }
 
     private async Task ScramAsync(ScramMechanism scram)

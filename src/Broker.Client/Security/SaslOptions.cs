@@ -18,6 +18,9 @@ public sealed record SaslOptions
     /// <summary>The scope to request from <see cref="TokenEndpoint"/>.</summary>
     public string? Scope { get; init; }
 
+    /// <summary>The audience to request from <see cref="TokenEndpoint"/>, for providers that need one.</summary>
+    public string? Audience { get; init; }
+
     /// <summary>Returns a token for each OAUTHBEARER authentication. May be called concurrently.</summary>
     public Func<CancellationToken, Task<string>>? TokenProvider { get; init; }
 

@@ -50,12 +50,20 @@ public sealed class HttpServer : IAsyncDisposable
         HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers,
         CancellationToken cancellation) => StartAsync(bind, isReady, node, loggers, null, cancellation);
 
+    /// <summary>Serves only the health checks, without TLS, at <c>http.probe.bind</c>. Null if that is unset.</summary>
+    /// <exception cref="ListenerException">The address is in use or not local.</exception>
+    public static async Task<HttpServer?> StartProbesAsync(
+        BrokerNode node, ILoggerFactory loggers, CancellationToken cancellation) =>
+        node.Options.Security.ProbeBind is { } bind
+            ? await StartAsync(bind, () => node.IsCaughtUp, node, loggers, null, cancellation, isForProbes: true)
+            : null;
+
     internal static async Task<HttpServer> StartAsync(
         HostAndPort bind, Func<bool> isReady, BrokerNode? node, ILoggerFactory loggers, HttpExtension? extension,
-        CancellationToken cancellation)
+        CancellationToken cancellation, bool isForProbes = false)
     {
         Socket socket = Bind(bind);
-        WebApplication application = Build(socket, node, loggers, extension);
+        WebApplication application = Build(socket, isForProbes ? null : node, loggers, extension, !isForProbes);
         extension?.AddRoutes(application);
         if (node is not null)
             application.MapGet("/health/quorum", http => QuorumProbe.RespondAsync(extension?.Node() ?? node, http));
@@ -63,7 +71,8 @@ public sealed class HttpServer : IAsyncDisposable
         application.MapGet("/health/ready", context => (isReady()
             ? Results.Text("ready\n")
             : NotReady(extension?.Node() ?? node)).ExecuteAsync(context));
-        application.MapPrometheusScrapingEndpoint("/metrics");
+        if (!isForProbes)
+            application.MapPrometheusScrapingEndpoint("/metrics");
         try
         {
             await application.StartAsync(cancellation);
@@ -101,7 +110,7 @@ public sealed class HttpServer : IAsyncDisposable
     }
 
     private static WebApplication Build(
-        Socket socket, BrokerNode? node, ILoggerFactory loggers, HttpExtension? extension)
+        Socket socket, BrokerNode? node, ILoggerFactory loggers, HttpExtension? extension, bool hasMetrics)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
@@ -119,9 +128,8 @@ public sealed class HttpServer : IAsyncDisposable
         builder.Services.AddSingleton<SocketTransportFactory>();
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListenerFactory(
             services.GetRequiredService<SocketTransportFactory>(), ResourceLimits.OfProcess().HttpConnections));
-        builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
-            .AddBrokerMeters()
-            .AddPrometheusExporter());
+        if (hasMetrics)
+            builder.Services.AddOpenTelemetry().WithMetrics(all => all.AddBrokerMeters().AddPrometheusExporter());
         extension?.AddServices(builder.Services);
         return builder.Build();
     }

@@ -102,6 +102,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
         _meter.Gauge(
             "broker.connections.limit", null, "The effective max.connections.",
             () => options.Connections.MaxConnections);
+        AccessMetrics.Register(_meter, services.QuotaLimiter.Throttling);
         ObserveMemory(parts, services.ResponseMemory.Budget, dispatcher.Buffers.Memory.Budget);
     }
 

@@ -5,6 +5,8 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Broker.Server.Controller;
+using Broker.Server.Health;
+using Broker.Server.Monitoring;
 using Broker.Server.Security;
 using Broker.Server.Security.Peers;
 using Broker.Server.Security.Sasl;
@@ -20,6 +22,7 @@ internal sealed partial class NodeSecurity
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly List<TlsEndpoint> _endpoints = [];
+    private readonly string[] _ports;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
 
@@ -35,14 +38,20 @@ internal sealed partial class NodeSecurity
         {
             CatchUpAsync = async () => await cluster().BarrierAsync(CatchUpTimeout, CancellationToken.None),
         };
-        foreach ((string name, ListenerProtocol protocol) in security.Listeners)
-            Listeners[name] = new(name, protocol, Open(name, protocol.Tls), Authenticator, Audit, _time);
-
-        Http = Open("http", security.Http);
-        PeerNetwork = TlsPeerNetwork.Over(environment.PeerNetwork, security.Peers, _time, environment.Loggers);
-        PeerKeys = security.ChallengesPeers ? new PeerKeys(security, _time, _logger) : null;
+        Sessions = new UserSessions(() => cluster().Image);
+        PeerNetwork = TlsPeerNetwork.Over(environment.PeerNetwork, options, _time, environment.Loggers, Audit);
         if (PeerNetwork is TlsPeerNetwork peers)
             _endpoints.Add(peers.Endpoint);
+        foreach ((string name, ListenerProtocol protocol) in security.Listeners)
+        {
+            string? host = options.Listeners.FirstOrDefault(each => each.Name == name)?.Advertised.Host;
+            TlsEndpoint? tls = Open(name, host, protocol.Tls);
+            Listeners[name] = new(name, protocol, tls, Authenticator, Sessions, Audit, _time);
+        }
+
+        Http = Open("http", null, security.Http);
+        PeerKeys = security.ChallengesPeers ? new PeerKeys(security, _time, _logger) : null;
+        _ports = [.. Listeners.Keys.Union(["peer", "http"])];
         if (_endpoints.Count > 0)
             PublishExpiry(environment.NewMeter("Broker.Security"), options.Id);
         if (string.Join(", ", OpenPorts(options)) is { Length: > 0 } open)
@@ -52,6 +61,8 @@ internal sealed partial class NodeSecurity
     public AuditLog Audit { get; }
 
     public Authenticator Authenticator { get; }
+
+    public UserSessions Sessions { get; }
 
     public Dictionary<string, ListenerSecurity> Listeners { get; } = [];
 
@@ -78,26 +89,36 @@ internal sealed partial class NodeSecurity
             yield return $"the peer port ({options.PeerBind})";
     }
 
+    /// <summary>Adds the health check and the metrics of one run of the broker.</summary>
+    public void Observe(HealthConditions health, BrokerMeter meter)
+    {
+        health.Add(
+            "certificate_problem", Severity.Warning,
+            () => _endpoints.Select(endpoint => endpoint.Store.Warning).OfType<string>().FirstOrDefault());
+        AccessMetrics.Register(meter, Audit, _ports);
+    }
+
     private static bool IsLoopback(HostAndPort bind) =>
         IPAddress.TryParse(bind.Host, out IPAddress? ip) ? IPAddress.IsLoopback(ip) : bind.Host == "localhost";
 
-    private TlsEndpoint? Open(string name, EndpointTlsOptions? options)
+    private TlsEndpoint? Open(string name, string? host, EndpointTlsOptions? options)
     {
         if (options is null)
             return null;
 
-        _endpoints.Add(new TlsEndpoint(name, options, new CertificateStore(name, options, _time, _logger)));
+        var use = new CertificateUse(name, host, PeerStore: (PeerNetwork as TlsPeerNetwork)?.Endpoint.Store);
+        _endpoints.Add(new TlsEndpoint(name, options, new CertificateStore(use, options, _time, _logger)));
         return _endpoints[^1];
     }
 
     private void PublishExpiry(Meter meter, BrokerId broker) => meter.CreateObservableGauge(
         "broker.tls.certificate.expiry",
         () => _endpoints.Select(endpoint => new Measurement<long>(
-            (long)(endpoint.Store.Expiry - _time.GetUtcNow()).TotalSeconds,
+            (long)(endpoint.Store.Current.Expiry - _time.GetUtcNow()).TotalSeconds,
             new KeyValuePair<string, object?>("broker", broker.Value),
             new KeyValuePair<string, object?>("listener", endpoint.Name))),
         "s",
-        "Time until the listener's certificate expires.");
+        "Time until the listener's certificate or one of its CAs expires.");
 
     [LoggerMessage(LogLevel.Warning, "Other hosts can connect without authentication to {Ports}. "
         + "See docs/security.md, or bind to a loopback address.")]

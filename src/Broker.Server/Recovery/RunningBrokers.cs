@@ -16,7 +16,7 @@ internal static class RunningBrokers
     {
         Random random = environment.Random;
         IPeerNetwork network =
-            TlsPeerNetwork.Over(environment.PeerNetwork, options.Security.Peers, environment.Time, environment.Loggers);
+            TlsPeerNetwork.Over(environment.PeerNetwork, options, environment.Time, environment.Loggers);
         var incarnation = Incarnation.New(random);
         PeerAdmission? admission = null;
         if (options.Security.ChallengesPeers)

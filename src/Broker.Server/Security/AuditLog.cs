@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Broker.Protocol;
@@ -15,6 +16,8 @@ internal sealed partial class AuditLog(ILogger logger)
 
     private const int MaxValueLength = 1024;
 
+    private readonly ConcurrentDictionary<string, long> _failures = [];
+
     /// <summary>
     /// The token for an audited change. The change is logged when it completes or times out, so a client must not be
     /// able to end that wait by disconnecting.
@@ -27,8 +30,17 @@ internal sealed partial class AuditLog(ILogger logger)
         LogAuthenticated(logger, new(principal.ToString()), new(address), new(listener), new(mechanism));
 
     /// <param name="user">The name that the client claimed; null if it did not get that far.</param>
-    public void AuthenticationFailed(string? user, string address, string listener, string mechanism, string reason) =>
+    public void AuthenticationFailed(string? user, string address, string listener, string mechanism, string reason)
+    {
+        _failures.AddOrUpdate(listener, 1, (_, count) => count + 1);
         LogAuthenticationFailed(logger, new(user), new(address), new(listener), new(mechanism), new(reason));
+    }
+
+    /// <summary>The failed authentications so far, whatever the log level.</summary>
+    public long FailuresOn(string listener) => _failures.GetValueOrDefault(listener);
+
+    public void Disconnected(Principal principal, string address, string reason) =>
+        LogDisconnected(logger, new(principal.ToString()), new(address), new(reason));
 
     public void Denied(in CallContext call, string operation, string resource) => LogDenied(
         logger, new(call.Principal.ToString()), new(call.Address), new(call.ClientId), new(operation), new(resource));
@@ -76,6 +88,9 @@ internal sealed partial class AuditLog(ILogger logger)
         + "mechanism={Mechanism} reason={Reason}")]
     private static partial void LogAuthenticationFailed(
         ILogger logger, Quoted user, Quoted address, Quoted listener, Quoted mechanism, Quoted reason);
+
+    [LoggerMessage(LogLevel.Information, "disconnected principal={Principal} address={Address} reason={Reason}")]
+    private static partial void LogDisconnected(ILogger logger, Quoted principal, Quoted address, Quoted reason);
 
     [LoggerMessage(LogLevel.Warning,
         "denied principal={Principal} address={Address} client={Client} operation={Operation} resource={Resource}")]

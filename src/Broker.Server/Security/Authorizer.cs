@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration;
+using Broker.Server.Security.Tls;
 
 namespace Broker.Server.Security;
 
@@ -97,12 +98,15 @@ internal sealed class Authorizer(
         if (_identities.TryGetValue(principal, out Identity? identity) && identity.Version == index.Version)
             return identity;
 
-        string user = principal.ToString();
-        string[] names = [user, .. index.RolesOf(user), .. principal.Roles.Select(role => "Role:" + role)];
+        string[] users = [.. new[] { principal.ToString(), "User:" + SubjectName.Former(principal.Name) }.Distinct()];
+        string[] names =
+            [.. users, .. users.SelectMany(user => index.RolesOf(user)), .. principal.Roles.Select(Role)];
         identity = new Identity(names, names.Intersect(options.SuperUsers).Any(), index.Version);
         _identities.AddOrUpdate(principal, identity);
         return identity;
     }
+
+    private static string Role(string name) => "Role:" + name;
 
     private sealed record Identity(string[] Names, bool IsSuperUser, object Version);
 }

@@ -10,5 +10,6 @@ internal sealed record ListenerSecurity(
     ListenerProtocol Protocol,
     TlsEndpoint? Tls,
     Authenticator Authenticator,
+    UserSessions Sessions,
     AuditLog Audit,
     TimeProvider Time);

@@ -98,6 +98,17 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         }
     }
 
+    /// <summary>Checks, without locking or writing, that the directory is this broker's or can become so.</summary>
+    /// <exception cref="DataDirectoryException">It is not.</exception>
+    public static void Verify(IFileSystem files, string path, BrokerId broker)
+    {
+        string root = Path.GetFullPath(path);
+        if (files.FileExists(MetaPath(root)))
+            Read(files, MetaPath(root), broker);
+        else
+            RequireNoTopics(files, root);
+    }
+
     /// <summary>Writes down which cluster this broker belongs to; durable on return.</summary>
     /// <exception cref="DataDirectoryException">It belongs to another one.</exception>
     public void JoinCluster(ClusterId cluster)
@@ -272,8 +283,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
                 + $"{broker}; correct broker.id or data.dir.");
     }
 
-    // The identity is written last: a directory that has one has all the rest.
-    private static DirectoryIdentity Found(IFileSystem files, string root, DirectoryIdentity identity)
+    private static void RequireNoTopics(IFileSystem files, string root)
     {
         string topics = Path.Combine(root, "topics");
         if (files.DirectoryExists(topics) && files.ListDirectories(topics).Except(["lost+found", StrayName]).Any())
@@ -282,8 +292,13 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
                 $"Data directory {root} has topics but no meta.json to identify its broker. Restore the file, or give "
                 + "this broker an empty data.dir: it then joins as a new incarnation.");
         }
+    }
 
-        KeptDirectories.Make(files, topics);
+    // The identity is written last: a directory that has one has all the rest.
+    private static DirectoryIdentity Found(IFileSystem files, string root, DirectoryIdentity identity)
+    {
+        RequireNoTopics(files, root);
+        KeptDirectories.Make(files, Path.Combine(root, "topics"));
         string votes = Path.Combine(root, "votes");
         KeptDirectories.Make(files, votes);
         VoteJournal.Create(files, votes, identity.Incarnation).Dispose();

@@ -16,6 +16,23 @@ public sealed class AuthorizerTests
     private readonly AuditLines _audit = new();
     private AclBinding[] _acls = [];
 
+    [Fact]
+    public void Acls_for_a_subject_as_earlier_releases_wrote_it_still_apply()
+    {
+        const string Former = "User:1.2.840.113549.1.9.1=a@b.test,CN=app";
+        CallContext app = Alice with { Principal = new("1.2.840.113549.1.9.1=#16086140622e74657374,CN=app") };
+        Authorizer authorizer = With("--allow.everyone.if.no.acl.found=false");
+        _acls =
+        [
+            new(Former, Read, AclResourceType.Topic, "a"),
+            new("User:*", Write, AclResourceType.Topic, "a"),
+            new(Former, Write, AclResourceType.Topic, "a") { Permission = AclPermission.Deny },
+        ];
+
+        Assert.True(authorizer.Allows(app, Read, Resource.Topic("a")));
+        Assert.False(authorizer.Allows(app, Write, Resource.Topic("a")));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -32,6 +32,7 @@ internal sealed partial class BrokerService(
             await using HttpServer? http = options.HttpBind is not { } bind ? null
                 : options.ServesHttpApi ? await HttpApiServer.StartAsync(new(bind, () => node, loggers), stopping.Token)
                 : await HttpServer.StartAsync(bind, () => node.IsCaughtUp, node, loggers, stopping.Token);
+            await using HttpServer? probes = await HttpServer.StartProbesAsync(node, loggers, stopping.Token);
             await node.RunAsync(stopping.Token);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -50,5 +51,5 @@ internal sealed partial class BrokerService(
 
     [LoggerMessage(LogLevel.Warning, "Using portable I/O, which is for development: a power loss can lose acknowledged "
         + "records. In production, run on Linux x64 or arm64 without BROKER_PORTABLE_IO.")]
-    private static partial void LogPortableIo(ILogger logger);
+    internal static partial void LogPortableIo(ILogger logger);
 }

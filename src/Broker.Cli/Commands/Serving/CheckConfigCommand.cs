@@ -1,12 +1,10 @@
 using System.CommandLine;
-using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Node;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Cli.Commands.Serving;
 
-/// <summary><c>broker config check</c>: validates a configuration. Opens no port and writes no file.</summary>
+/// <summary><c>broker config check</c>: validates a configuration. Accepts no connection, writes no file.</summary>
 internal sealed class CheckConfigCommand : Command
 {
     private readonly ConfigOptions _config = new();
@@ -24,9 +22,7 @@ internal sealed class CheckConfigCommand : Command
     private void Run(ParseResult parsed)
     {
         BrokerOptions options = _config.Load(parsed, out IReadOnlyList<string> warnings);
-        var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
-        if (SecurityCheck.Run(options, environment) is { Count: > 0 } open)
-            warnings = [.. warnings, $"Other hosts can connect without authentication to {string.Join(", ", open)}."];
+        warnings = [.. warnings, .. StartupWarnings.Of(options)];
         if (warnings.Count > 0 && parsed.GetValue(_strict))
             throw new ConfigurationException(warnings);
         foreach (string warning in warnings)

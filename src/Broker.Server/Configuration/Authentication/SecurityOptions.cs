@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using Broker.Model;
 
 namespace Broker.Server.Configuration.Authentication;
 
@@ -11,6 +12,9 @@ internal sealed class SecurityOptions
     public PeerTlsOptions? Peers { get; init; }
 
     public EndpointTlsOptions? Http { get; init; }
+
+    /// <summary>Where health checks are served without TLS; null if nowhere.</summary>
+    public HostAndPort? ProbeBind { get; init; }
 
     public TokenOptions? Tokens { get; init; }
 
@@ -63,7 +67,12 @@ internal sealed record TokenOptions(
     TimeSpan KeysRefresh,
     TimeSpan ClockSkew,
     string SubjectClaim,
-    string? RolesClaim);
+    string? RolesClaim)
+{
+    public string ScopeClaim { get; init; } = "scope";
+
+    public (string Scope, string Role)[] ScopeRoles { get; init; } = [];
+}
 
 internal enum ClientAuth
 {
@@ -81,6 +90,9 @@ internal sealed class EndpointTlsOptions
     public string? KeyPassword { get; init; }
 
     public string? Truststore { get; init; }
+
+    /// <summary>The configured truststore, even without client authentication. It may hold the own CA.</summary>
+    public string? Issuers { get; init; }
 
     public string? TruststorePassword { get; init; }
 

@@ -40,6 +40,7 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
             PeerSecretFile = Text(PeerSecretFile),
             PeerSecretMigration = values.Get(PeerSecretMigration),
             Http = values.Get(Https) ? ReadTls(Http, OwnClientAuth(Http)) : null,
+            ProbeBind = values.Address(ProbeBind),
             Tokens = usesTokens ? ReadTokens() : null,
             BootstrapUser = Text(BootstrapUser),
             BootstrapPassword = Text(BootstrapPassword),
@@ -100,6 +101,7 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
             ? Text(KeyPassword, name)
             : Text(KeystorePassword, name) ?? Text(KeyPassword, name),
         Truststore = clientAuth == ClientAuth.None ? null : Require(Truststore, $"mutual TLS on '{name}'", name),
+        Issuers = Text(Truststore, name),
         TruststorePassword = Text(TruststorePassword, name),
         ClientAuth = clientAuth,
         Protocols = Get(TlsVersions, name).Aggregate(
@@ -117,7 +119,11 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
             values.Get(KeysRefresh),
             TimeSpan.FromSeconds(values.Get(ClockSkew)),
             Require(SubjectClaim, "OAUTHBEARER"),
-            Text(RolesClaim));
+            Text(RolesClaim))
+        {
+            ScopeClaim = Require(ScopeClaim, "OAUTHBEARER"),
+            ScopeRoles = values.Get(ScopeRoles) ?? [],
+        };
     }
 
     private ClientAuth OwnClientAuth(string name) =>

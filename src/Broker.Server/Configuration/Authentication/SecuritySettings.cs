@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Server.Configuration.Authentication;
 
 /// <summary>The settings of TLS and SASL, under Kafka's names where Kafka has them.</summary>
@@ -88,6 +90,9 @@ internal static class SecuritySettings
 
     public static readonly Setting<bool> Https = SettingKind.Flag("http.ssl.enable", false, "Serve HTTP over TLS.");
 
+    public static readonly Setting<HostAndPort?> ProbeBind = SettingKind.Address(
+        "http.probe.bind", "", "Serves only `/health/*`, without TLS, for probes that have no client certificate.");
+
     public static readonly Setting<string> BootstrapUser = Text(
         "sasl.bootstrap.user", "a user name", "The first user. It can log in while it has no stored credential.");
 
@@ -123,6 +128,14 @@ internal static class SecuritySettings
     public static readonly Setting<string> RolesClaim = Text(
         "sasl.oauthbearer.roles.claim.name", "a claim or dotted path", "The claim with the user's roles.");
 
+    public static readonly Setting<string> ScopeClaim = SettingKind.Text(
+        "sasl.oauthbearer.scope.claim.name", "scope", "a claim",
+        "The claim with the token's scopes, as a list or separated by spaces.");
+
+    public static readonly Setting<(string Scope, string Role)[]> ScopeRoles = new(
+        "sasl.oauthbearer.scope.roles", "", "a list of SCOPE=ROLE, or empty", "The roles that scopes grant.",
+        ParseScopeRoles);
+
     /// <summary>The settings that <c>listener.name.NAME.KEY</c> overrides.</summary>
     private static readonly SettingDefinition[] PerListener =
     [
@@ -134,9 +147,9 @@ internal static class SecuritySettings
     public static IReadOnlyList<SettingDefinition> All { get; } =
     [
         ProtocolMap, .. PerListener, PeerProtocol, PeerSubjects, PeerMigration,
-        PeerSecret, PeerSecretFile, PeerSecretMigration, HostNameCheck, Https,
+        PeerSecret, PeerSecretFile, PeerSecretMigration, HostNameCheck, Https, ProbeBind,
         BootstrapUser, BootstrapPassword, BootstrapPasswordFile,
-        Issuer, Audience, KeysUrl, KeysRefresh, ClockSkew, SubjectClaim, RolesClaim,
+        Issuer, Audience, KeysUrl, KeysRefresh, ClockSkew, SubjectClaim, RolesClaim, ScopeClaim, ScopeRoles,
     ];
 
     /// <summary>The listener and the setting, if the key has the form <c>listener.name.NAME.KEY</c>.</summary>
@@ -163,6 +176,24 @@ internal static class SecuritySettings
 
     private static Setting<string> StoreType(string key) =>
         SettingKind.Choice(key, "PEM", ["PEM", "PKCS12"], "Has no effect: the format is recognized from the content.");
+
+    private static (string Scope, string Role)[]? ParseScopeRoles(string text)
+    {
+        List<(string, string)> pairs = [];
+        foreach (string item in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        {
+            // A scope may be a URL with a query.
+            int equals = item.LastIndexOf('=');
+            (string scope, string role) = (item[..Math.Max(equals, 0)].Trim(), item[(equals + 1)..].Trim());
+            role = role.StartsWith("Role:", StringComparison.Ordinal) ? role["Role:".Length..] : role;
+            if (scope.Length == 0 || role.Length == 0 || scope.Any(char.IsWhiteSpace))
+                return null;
+
+            pairs.Add((scope, role));
+        }
+
+        return [.. pairs];
+    }
 
     private static Dictionary<string, string>? ParseProtocolMap(string text)
     {

@@ -24,7 +24,12 @@ internal sealed class ClientHandshake(
         if (listener.Protocol.Mechanisms.Count == 0)
             return;
 
-        var sasl = new SaslSession(listener, transport.RemoteAddress, Adopt);
+        CancellationToken closed = session.Closed;
+        var sasl = new SaslSession(listener, transport.RemoteAddress, login =>
+        {
+            Adopt(login.Principal);
+            listener.Sessions.Track(login, CloseDeleted, closed);
+        });
         (session.Sasl, reader.Gate) = (sasl, sasl.Check);
         while (!sasl.HasAuthenticated && await reader.ReadAsync() is { } frame)
         {
@@ -35,6 +40,13 @@ internal sealed class ClientHandshake(
     }
 
     private void Adopt(Principal principal) => session.Client = session.Client with { Principal = principal };
+
+    // Requests that have begun still get their responses, such as the one by which a user deletes itself.
+    private void CloseDeleted()
+    {
+        listener.Audit.Disconnected(session.Client.Principal, session.Client.Address, "the user was deleted");
+        session.End();
+    }
 
     private async Task ExchangeRawAsync(SaslSession sasl)
     {

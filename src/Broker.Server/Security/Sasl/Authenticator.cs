@@ -9,7 +9,17 @@ namespace Broker.Server.Security.Sasl;
 
 /// <summary>A successful authentication.</summary>
 /// <param name="Expiry">When the credential stops being valid; null for a password.</param>
-internal sealed record Login(Principal Principal, DateTimeOffset? Expiry = null);
+internal sealed record Login(Principal Principal, DateTimeOffset? Expiry = null)
+{
+    public LoginSource Source { get; init; }
+}
+
+internal enum LoginSource
+{
+    Token,
+    StoredUser,
+    BootstrapUser,
+}
 
 /// <summary>
 /// Checks passwords and tokens for any protocol. A failure is an <see cref="AuthenticationException"/> whose message
@@ -58,7 +68,7 @@ internal sealed class Authenticator(
         if (_verified.TryGetValue(PasswordCredential(user), out byte[]? known)
             && CryptographicOperations.FixedTimeEquals(known, digest))
         {
-            return new Login(new Principal(user));
+            return LoginOf(user);
         }
 
         await CatchUpAsync();
@@ -67,8 +77,16 @@ internal sealed class Authenticator(
         byte[] salt = Convert.FromBase64String(credential.Salt);
         Verify(credential, mechanism.ClientKey(mechanism.SaltPassword(password, salt, credential.Iterations)));
         _verified.AddOrUpdate(credential, digest);
-        return new Login(new Principal(user));
+        return LoginOf(user);
     }
+
+    /// <summary>The login of a user whose password was verified.</summary>
+    public Login LoginOf(string user) => new(new Principal(user))
+    {
+        Source = user == bootstrap?.User && StoredMechanism(user) is null
+            ? LoginSource.BootstrapUser
+            : LoginSource.StoredUser,
+    };
 
     public Task<Login> CheckTokenAsync(string token) =>
         tokens?.ValidateAsync(token) ?? throw new AuthenticationException("this broker does not accept tokens");

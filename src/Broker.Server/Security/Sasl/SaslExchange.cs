@@ -17,6 +17,9 @@ internal sealed class SaslExchange(string mechanism, Authenticator authenticator
     /// <summary>The name that the client claims, once it is known.</summary>
     public string? User { get; private set; }
 
+    /// <summary>Whether a failure of the last step is about the token, not about the message that carried it.</summary>
+    public bool IsCheckingToken { get; private set; }
+
     /// <summary>Returns the reply to a client's message, and the login if the exchange is complete.</summary>
     /// <exception cref="AuthenticationException">The message is malformed or the credentials are wrong.</exception>
     public async Task<(string Reply, Login? Login)> StepAsync(ReadOnlyMemory<byte> bytes)
@@ -48,7 +51,9 @@ internal sealed class SaslExchange(string mechanism, Authenticator authenticator
             throw Malformed();
         }
 
+        IsCheckingToken = true;
         Login login = await authenticator.CheckTokenAsync(auth[Prefix.Length..].Trim());
+        IsCheckingToken = false;
         Claim(login.Principal.Name, actAs);
         return login;
     }
@@ -85,7 +90,7 @@ internal sealed class SaslExchange(string mechanism, Authenticator authenticator
         byte[] storedKey = Convert.FromBase64String(credential.StoredKey);
         Authenticator.Verify(credential, scram.Mask(Convert.FromBase64String(p), storedKey, signed));
         byte[] signature = scram.Sign(Convert.FromBase64String(credential.ServerKey), signed);
-        return ($"v={Convert.ToBase64String(signature)}", new Login(new Principal(User!)));
+        return ($"v={Convert.ToBase64String(signature)}", authenticator.LoginOf(User!));
     }
 
     /// <summary>Splits off the GS2 header. Channel binding is not offered.</summary>

@@ -1,5 +1,7 @@
 using System.Security.Authentication;
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using Broker.Protocol;
 using Broker.Protocol.Security;
 
@@ -9,12 +11,15 @@ namespace Broker.Server.Security.Sasl;
 /// The SASL state of one connection, and the gate that every request passes before it is buffered. One caller at a
 /// time: a connection reads no further request while a SASL request is in progress.
 /// </summary>
-internal sealed class SaslSession(ListenerSecurity listener, string address, Action<Principal> authenticated)
+internal sealed class SaslSession(ListenerSecurity listener, string address, Action<Login> authenticated)
 {
     private SaslExchange? _exchange;
     private volatile Principal? _principal;
     private long _authenticatedAt;
     private bool _hasFailed;
+
+    /// <summary>Why the token was rejected, while the client has yet to acknowledge the error challenge.</summary>
+    private string? _rejection;
 
     public IReadOnlyList<string> Mechanisms => listener.Protocol.Mechanisms;
 
@@ -69,6 +74,8 @@ internal sealed class SaslSession(ListenerSecurity listener, string address, Act
     {
         if (_hasFailed || _exchange is not { } exchange)
             return (ErrorCode.IllegalSaslState, Fail("SaslAuthenticate must follow SaslHandshake"), []);
+        if (_rejection is not null)
+            return (ErrorCode.SaslAuthenticationFailed, $"Authentication failed: {Fail(_rejection)}", []);
 
         try
         {
@@ -76,6 +83,15 @@ internal sealed class SaslSession(ListenerSecurity listener, string address, Act
             if (login is not null)
                 Complete(login, exchange.Mechanism);
             return (ErrorCode.None, null, Encoding.UTF8.GetBytes(reply));
+        }
+        catch (AuthenticationException e) when (exchange.IsCheckingToken)
+        {
+            // RFC 7628, section 3.2.2. It is audited now, because some clients never acknowledge it.
+            Audit(_rejection = e.Message);
+            await Task.Delay(listener.Protocol.FailureDelay, listener.Time);
+            JsonEncodedText reason = JsonEncodedText.Encode(e.Message, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
+            string challenge = $$"""{"status":"invalid_token","error_description":"{{reason}}"}""";
+            return (ErrorCode.None, null, Encoding.UTF8.GetBytes(challenge));
         }
         catch (AuthenticationException e)
         {
@@ -96,15 +112,18 @@ internal sealed class SaslSession(ListenerSecurity listener, string address, Act
 
         (_exchange, ExpectsRawMessage, _authenticatedAt) = (null, false, listener.Time.GetTimestamp());
         _principal = login.Principal;
-        authenticated(login.Principal);
+        authenticated(login);
         listener.Audit.Authenticated(login.Principal, address, listener.Name, mechanism);
     }
 
     private string Fail(string reason)
     {
         (_hasFailed, ExpectsRawMessage) = (true, false);
-        listener.Audit.AuthenticationFailed(
-            _exchange?.User ?? _principal?.Name, address, listener.Name, _exchange?.Mechanism ?? "", reason);
+        if (_rejection is null)
+            Audit(reason);
         return reason;
     }
+
+    private void Audit(string reason) => listener.Audit.AuthenticationFailed(
+        _exchange?.User ?? _principal?.Name, address, listener.Name, _exchange?.Mechanism ?? "", reason);
 }

@@ -23,6 +23,21 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
 
     private TimeSpan Now => time.GetElapsedTime(_created);
 
+    /// <summary>Why the keys cannot be loaded from their file; null if they can, or are not in a file.</summary>
+    public static string? CheckFile(TokenOptions options)
+    {
+        try
+        {
+            return FileOf(options) is not { } path || new JsonWebKeySet(File.ReadAllText(path)).GetSigningKeys().Any()
+                ? null
+                : $"{SecuritySettings.KeysUrl.Key}: {path} contains no signing key.";
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return $"{SecuritySettings.KeysUrl.Key}: cannot load {options.KeysUrl}: {e.GetBaseException().Message}";
+        }
+    }
+
     /// <summary>The current keys, refreshed first if they are stale or lack this id.</summary>
     public async Task<IList<SecurityKey>> GetAsync(string? keyId)
     {
@@ -44,6 +59,10 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
         lock (_gate)
             return _keys;
     }
+
+    private static string? FileOf(TokenOptions options) => options.KeysUrl is { } url && !SecuritySettings.IsWebUrl(url)
+        ? new Uri("file:///" + url["file:".Length..].TrimStart('/')).LocalPath
+        : null;
 
     private async Task RefreshAsync()
     {
@@ -70,10 +89,10 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
 
     private async Task<string> DownloadAsync()
     {
-        string? url = options.KeysUrl;
-        if (url is not null && !SecuritySettings.IsWebUrl(url))
-            return await File.ReadAllTextAsync(new Uri("file:///" + url["file:".Length..].TrimStart('/')).LocalPath);
+        if (FileOf(options) is { } path)
+            return await File.ReadAllTextAsync(path);
 
+        string? url = options.KeysUrl;
         using var http = new HttpClient { Timeout = RequestTimeout, MaxResponseContentBufferSize = MaxDocumentBytes };
         if (url is null)
         {

@@ -40,9 +40,18 @@ internal sealed class TokenValidator(TokenOptions options, SigningKeys signingKe
         if (Strings(claims.RootElement, options.SubjectClaim) is not [{ Length: > 0 } user])
             throw new AuthenticationException($"the token has no '{options.SubjectClaim}' claim");
 
-        string[] roles = options.RolesClaim is { } claim ? Strings(claims.RootElement, claim) : [];
         var expiry = new DateTimeOffset(DateTimeUtil.Add(token.ValidTo, options.ClockSkew).Ticks, TimeSpan.Zero);
-        return new Login(new Principal(user) { Roles = [.. roles] }, expiry);
+        return new Login(new Principal(user) { Roles = [.. RolesOf(claims.RootElement).Distinct()] }, expiry);
+    }
+
+    private IEnumerable<string> RolesOf(JsonElement claims)
+    {
+        string[] scopes = [.. Strings(claims, options.ScopeClaim)
+            .SelectMany(text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+        string[] roles = options.RolesClaim is not { } claim ? []
+            : claim == options.ScopeClaim ? scopes
+            : Strings(claims, claim);
+        return roles.Concat(options.ScopeRoles.Where(each => scopes.Contains(each.Scope)).Select(each => each.Role));
     }
 
     private static (JsonWebToken Token, string KeyId) Parse(string text)

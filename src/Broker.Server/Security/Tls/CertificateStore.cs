@@ -1,7 +1,4 @@
-using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Microsoft.Extensions.Logging;
@@ -10,7 +7,8 @@ namespace Broker.Server.Security.Tls;
 
 /// <summary>
 /// An endpoint's certificate and trusted CAs, reloaded on use when their files change. It compares contents, because
-/// swapped symbolic links and preserved timestamps hide changes. Thread-safe.
+/// swapped symbolic links and preserved timestamps hide changes. New files are refused if they have a kind of problem
+/// that the current ones do not have. Thread-safe.
 /// </summary>
 internal sealed partial class CertificateStore
 {
@@ -18,73 +16,123 @@ internal sealed partial class CertificateStore
     private static readonly TimeSpan ExpiryNotice = TimeSpan.FromDays(14);
 
     private readonly Lock _gate = new();
-    private readonly string _name;
+    private readonly CertificateUse _use;
     private readonly EndpointTlsOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private (SslStreamCertificateContext Identity, X509ChainPolicy Trust) _current;
+    private volatile EndpointCertificates _current;
+    private volatile string? _refusal;
+
+    /// <summary>Loaded but refused. It is validated again, because it may become valid with time.</summary>
+    private EndpointCertificates? _candidate;
     private string _fingerprint;
     private long _checkedAt;
 
     /// <exception cref="ConfigurationException">A file is unreadable or invalid.</exception>
-    public CertificateStore(string name, EndpointTlsOptions options, TimeProvider time, ILogger logger)
+    public CertificateStore(CertificateUse use, EndpointTlsOptions options, TimeProvider time, ILogger logger)
     {
-        (_name, _options, _time, _logger) = (name, options, time, logger);
+        (_use, _options, _time, _logger) = (use, options, time, logger);
         (_fingerprint, _checkedAt) = (Fingerprint(), time.GetTimestamp());
-        if (Load() is { } problem)
-            throw new ConfigurationException([$"TLS on '{name}': {problem}"]);
+        _current = Load(out string? failure) ?? throw new ConfigurationException([$"TLS on '{use.Name}': {failure}"]);
+        Announce();
     }
 
-    public (SslStreamCertificateContext Identity, X509ChainPolicy Trust) Current
-    {
-        get
-        {
-            lock (_gate)
-            {
-                if (_time.GetElapsedTime(_checkedAt) < CheckInterval)
-                    return _current;
+    public EndpointCertificates Current => Refresh(CheckInterval);
 
-                string previous = _fingerprint;
-                (_fingerprint, _checkedAt) = (Fingerprint(), _time.GetTimestamp());
-                if (_fingerprint != previous && Load() is { } problem)
-                    LogReloadFailed(_name, problem);
+    /// <summary>What needs an operator, as of the last use; null if nothing does. Reads no file.</summary>
+    public string? Warning => _refusal is { } refusal
+        ? $"TLS on '{_use.Name}' keeps its previous certificates until the broker restarts: {refusal}"
+        : ExpiresSoon ? $"TLS on '{_use.Name}': {DescribeExpiry()}. Replace it." : null;
+
+    private bool ExpiresSoon => _current.Expiry - _time.GetUtcNow() < ExpiryNotice;
+
+    private EndpointCertificates Refresh(TimeSpan interval)
+    {
+        lock (_gate)
+        {
+            if (_time.GetElapsedTime(_checkedAt) < interval)
                 return _current;
+
+            (string previous, string? refusal) = (_fingerprint, _refusal);
+            (_fingerprint, _checkedAt) = (Fingerprint(), _time.GetTimestamp());
+            if (_fingerprint != previous)
+                _candidate = Load(out refusal);
+            if (_candidate is { } candidate && (refusal = Objection(candidate)) is null)
+            {
+                (_current, _candidate) = (candidate, null);
+                Announce();
             }
+
+            if (refusal is not null && refusal != _refusal)
+                LogReloadFailed(_use.Name, refusal);
+            _refusal = refusal;
+            return _current;
         }
     }
 
-    /// <summary>When the certificate or the first of its intermediate certificates expires.</summary>
-    public DateTimeOffset Expiry => ExpiryOf(Current.Identity);
-
-    private static DateTimeOffset ExpiryOf(SslStreamCertificateContext identity) => identity.IntermediateCertificates
-        .Append(identity.TargetCertificate).Min(certificate => certificate.NotAfter.ToUniversalTime());
-
-    private string? Load()
+    private EndpointCertificates? Load(out string? failure)
     {
         try
         {
-            _current = (
-                Certificates.LoadIdentity(_options.Keystore, _options.KeyFile, _options.KeyPassword),
-                Certificates.LoadTrust(_options.Truststore, _options.TruststorePassword));
-        }
-        catch (IOException e)
-        {
-            return e.Message;
-        }
+            failure = null;
+            var loaded = new EndpointCertificates(_options, _time.GetUtcNow());
 
-        DateTimeOffset expiry = ExpiryOf(_current.Identity);
-        TimeSpan left = expiry - _time.GetUtcNow();
-        LogLevel level = left < ExpiryNotice ? LogLevel.Warning : LogLevel.Information;
-        LogLoaded(level, _name, _options.Keystore, left > TimeSpan.Zero ? "expires" : "expired", expiry);
-        return null;
+            // Extensions are decoded on first use, which must not fail in a handshake.
+            _ = ProblemsOf(loaded);
+            return loaded;
+        }
+        catch (Exception e) when (e is IOException or CryptographicException)
+        {
+            failure = e is IOException ? e.Message : $"cannot load {_options.Keystore}: {e.Message}";
+            return null;
+        }
     }
 
-    private string Fingerprint()
+    private string? Objection(EndpointCertificates candidate)
+    {
+        string[] known = [.. ProblemsOf(_current).Select(problem => problem.Kind)];
+        if (ProblemsOf(candidate).Find(problem => !known.Contains(problem.Kind)).Text is { } text)
+            return text;
+        if (_use.Peers is { Subjects: [] } && candidate.Subject != _current.Subject)
+        {
+            return $"the other brokers expect the subject '{_current.Subject}', not '{candidate.Subject}'; "
+                + $"see {SecuritySettings.PeerSubjects.Key}";
+        }
+
+        // Only the peer port can tell whether the CA is trusted, and its verdict holds for the file.
+        return _use.PeerStore is { } peer && peer._options.Keystore == _options.Keystore
+            && peer.Refresh(TimeSpan.Zero).Leaf.Thumbprint != candidate.Leaf.Thumbprint
+            ? peer._refusal ?? "the keystore changed while it was read"
+            : null;
+    }
+
+    private List<(string Kind, string Text)> ProblemsOf(EndpointCertificates certificates) =>
+        [.. certificates.Problems(_use.Host, _use.Peers, _time.GetUtcNow())];
+
+    private void Announce()
+    {
+        LogLevel level = ExpiresSoon ? LogLevel.Warning : LogLevel.Information;
+        LogLoaded(level, _use.Name, _options.Keystore, DescribeExpiry());
+        foreach ((_, string problem) in ProblemsOf(_current))
+            LogUnusable(_use.Name, _options.Keystore, problem);
+    }
+
+    private string DescribeExpiry()
+    {
+        EndpointCertificates current = _current;
+        string state = current.Expiry > _time.GetUtcNow() ? "expires" : "expired";
+        string role = ReferenceEquals(current.FirstToExpire, current.Leaf) ? "certificate" : "CA certificate";
+        return $"{role} '{current.FirstToExpire.Subject}' {state} at {current.Expiry:u}";
+    }
+
+    private string Fingerprint() =>
+        string.Join(',', new[] { _options.Keystore, _options.KeyFile, _options.Issuers }.Select(HashOf));
+
+    private static string HashOf(string? path)
     {
         try
         {
-            return string.Concat(new[] { _options.Keystore, _options.KeyFile, _options.Truststore }.OfType<string>()
-                .Select(path => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))));
+            return path is null ? "" : Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -92,9 +140,19 @@ internal sealed partial class CertificateStore
         }
     }
 
-    [LoggerMessage("TLS on '{Name}' uses the certificate in {Path}, which {State} at {Expiry:u}.")]
-    private partial void LogLoaded(LogLevel level, string name, string path, string state, DateTimeOffset expiry);
+    [LoggerMessage("TLS on '{Name}' uses {Path}; {Expiry}.")]
+    private partial void LogLoaded(LogLevel level, string name, string path, string expiry);
+
+    [LoggerMessage(LogLevel.Warning, "TLS on '{Name}' uses {Path}, which the other side may reject: {Problem}.")]
+    private partial void LogUnusable(string name, string path, string problem);
 
     [LoggerMessage(LogLevel.Warning, "TLS on '{Name}' keeps its previous certificates: {Problem}")]
     private partial void LogReloadFailed(string name, string problem);
 }
+
+/// <summary>The port that a certificate is for.</summary>
+/// <param name="Host">The advertised host; null if the other side does not check it.</param>
+/// <param name="Peers">Set for the peer port.</param>
+/// <param name="PeerStore">For other ports, the peer port's store if it has one.</param>
+internal sealed record CertificateUse(
+    string Name, string? Host, PeerTlsOptions? Peers = null, CertificateStore? PeerStore = null);

@@ -25,7 +25,7 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
 
     /// <summary>The user of a certificate that passed the handshake.</summary>
     public Principal PrincipalOf(X509Certificate? certificate) => certificate is X509Certificate2 presented
-        ? new Principal(options.Rules.Apply(SubjectName.Of(presented.SubjectName))!)
+        ? new Principal(UserOf(SubjectName.Of(presented.SubjectName))!)
         : Principal.Anonymous;
 
     /// <exception cref="IOException">The connection ended before the handshake began.</exception>
@@ -47,13 +47,13 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
 
     public Task<Stream> ConnectAsync(Stream raw, string host, CancellationToken token)
     {
-        (SslStreamCertificateContext identity, X509ChainPolicy trust) = store.Current;
+        EndpointCertificates certificates = store.Current;
         return RunAsync(raw, (tls, reject) => tls.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = host,
-                ClientCertificateContext = identity,
-                CertificateChainPolicy = trust,
+                ClientCertificateContext = certificates.Identity,
+                CertificateChainPolicy = certificates.Trust,
                 EnabledSslProtocols = options.Protocols,
                 AllowTlsResume = false,
                 RemoteCertificateValidationCallback = Validator(host, reject),
@@ -64,11 +64,11 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
     /// <param name="reject">Receives the reason if the client's certificate is rejected.</param>
     public SslServerAuthenticationOptions ServerOptions(Action<string> reject)
     {
-        (SslStreamCertificateContext identity, X509ChainPolicy trust) = store.Current;
+        EndpointCertificates certificates = store.Current;
         return new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = identity,
-            CertificateChainPolicy = trust,
+            ServerCertificateContext = certificates.Identity,
+            CertificateChainPolicy = certificates.Trust,
             ClientCertificateRequired = options.ClientAuth != ClientAuth.None,
             EnabledSslProtocols = options.Protocols,
             AllowTlsResume = false,
@@ -109,19 +109,22 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
             return problem is null;
         };
 
+    private string? UserOf(string subject) =>
+        options.Rules.Apply(subject) ?? options.Rules.Apply(SubjectName.Former(subject));
+
     private string? CheckSubject(string subject)
     {
         if (subject.Length == 0)
             return "the certificate has no subject";
         if (Peers is null)
         {
-            return string.IsNullOrEmpty(options.Rules.Apply(subject))
+            return string.IsNullOrEmpty(UserOf(subject))
                 ? $"{SecuritySettings.MappingRules.Key}={options.Rules.Text} gives no user name for '{subject}'"
                 : null;
         }
 
         bool isBroker = Peers.Subjects.Length == 0
-            ? subject == SubjectName.Of(store.Current.Identity.TargetCertificate.SubjectName)
+            ? subject == store.Current.Subject
             : Peers.Subjects.Any(pattern => SubjectName.Matches(subject, pattern));
         return isBroker ? null : $"'{subject}' is not a broker's subject; see {SecuritySettings.PeerSubjects.Key}";
     }

@@ -1,7 +1,7 @@
 using System.Security.Authentication;
 using Broker.Model;
 using Broker.Replication;
-using Broker.Server.Configuration.Authentication;
+using Broker.Server.Configuration;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Security.Tls;
@@ -22,13 +22,14 @@ internal sealed class TlsPeerNetwork(IPeerNetwork inner, TlsEndpoint endpoint, A
 
     /// <summary>Returns <paramref name="network"/> itself if brokers do not use TLS.</summary>
     public static IPeerNetwork Over(
-        IPeerNetwork network, PeerTlsOptions? options, TimeProvider time, ILoggerFactory loggers)
+        IPeerNetwork network, BrokerOptions broker, TimeProvider time, ILoggerFactory loggers, AuditLog? audit = null)
     {
-        if (options is null)
+        if (broker.Security.Peers is not { } options)
             return network;
 
-        var store = new CertificateStore("peer", options.Tls, time, loggers.CreateLogger("Broker.Security"));
-        var audit = new AuditLog(loggers.CreateLogger(AuditLog.Category));
+        var use = new CertificateUse("peer", options.VerifiesHostName ? broker.PeerAdvertised.Host : null, options);
+        var store = new CertificateStore(use, options.Tls, time, loggers.CreateLogger("Broker.Security"));
+        audit ??= new AuditLog(loggers.CreateLogger(AuditLog.Category));
         return new TlsPeerNetwork(network, new("peer", options.Tls, store) { Peers = options }, audit, time);
     }
 

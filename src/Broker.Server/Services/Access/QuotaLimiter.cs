@@ -23,6 +23,14 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
     private readonly long _start = time.GetTimestamp();
     private readonly Dictionary<(QuotaEntity, string), ClientQuota> _quotas = [];
     private readonly Dictionary<(QuotaEntity, string), Bucket> _buckets = [];
+    private readonly Dictionary<string, (long Count, TimeSpan Time)> _throttled = new()
+    {
+        [ClientQuota.ProducerByteRate] = default,
+        [ClientQuota.ConsumerByteRate] = default,
+        [ClientQuota.RequestPercentage] = default,
+        [ClientQuota.ConnectionCreationRate] = default,
+    };
+
     private object? _source;
     private double _nextSweep;
 
@@ -55,7 +63,7 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
             // A pause of the broker, such as a garbage collection, must not lock a client out for long.
             if (key == ClientQuota.RequestPercentage)
                 bucket.Tokens = Math.Max(bucket.Tokens, -quota.Value * BurstSeconds);
-            return bucket.Delay;
+            return amount > 0 && bucket.Tokens < 0 ? Throttle(key, bucket.Delay) : bucket.Delay;
         }
     }
 
@@ -69,11 +77,27 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
 
             Bucket bucket = BucketOf(quota, new QuotaEntity(Ip: address));
             if (bucket.Tokens - 1 < -quota.Value * BurstSeconds)
+            {
+                Throttle(quota.Key, TimeSpan.Zero);
                 return null;
+            }
 
-            bucket.Tokens--;
-            return bucket.Delay;
+            return --bucket.Tokens < 0 ? Throttle(quota.Key, bucket.Delay) : TimeSpan.Zero;
         }
+    }
+
+    /// <summary>How often each kind of quota was exceeded, and the sum of the throttle times.</summary>
+    public IEnumerable<(string Quota, long Count, TimeSpan Time)> Throttling()
+    {
+        lock (_gate)
+            return [.. _throttled.Select(each => (each.Key, each.Value.Count, each.Value.Time))];
+    }
+
+    private TimeSpan Throttle(string key, TimeSpan delay)
+    {
+        (long count, TimeSpan total) = _throttled.GetValueOrDefault(key);
+        _throttled[key] = (count + 1, total + delay);
+        return delay;
     }
 
     /// <summary>The most specific quota, in Kafka's order of precedence.</summary>

@@ -1,9 +1,13 @@
+using System.Buffers.Binary;
+using System.Net;
 using System.Text;
 using Broker.Client;
 using Broker.Client.Security;
+using Broker.Interop.Tests.Cluster;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Security;
 using Broker.Server.Tests.Handlers;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Xunit;
@@ -76,6 +80,86 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
     }
 
     [Fact]
+    public async Task Deleting_a_user_closes_its_password_connections_and_no_others()
+    {
+        await using BrokerClient admin = await broker.Cluster.ConnectAsync(Token);
+        await admin.Users.SetPasswordAsync("svc", "first", token: Token);
+        using RawClient idle = new(broker.AddressOf("sasl")), busy = new(broker.AddressOf("sasl"));
+        using RawClient bearer = new(broker.AddressOf("sasl")), other = new(broker.AddressOf("sasl"));
+        await LogInAsync(idle, "PLAIN", "\0svc\0first"u8.ToArray());
+        await LogInAsync(busy, "PLAIN", "\0svc\0first"u8.ToArray());
+        await LogInAsync(bearer, "OAUTHBEARER", BearerLogin(broker.Sign(SecureBroker.Claims)));
+        await LogInAsync(other, "PLAIN", AdminLogin);
+        await admin.Users.SetPasswordAsync("svc", "second", token: Token);
+        Assert.NotNull(await busy.SendAsync(new MetadataRequest(), 9));
+
+        await admin.Users.DeleteAsync("svc", token: Token);
+
+        Assert.Null(await idle.SendAsync([]));
+        Assert.Null(await busy.SendAsync([]));
+        Assert.NotNull(await bearer.SendAsync(new MetadataRequest(), 9));
+        Assert.NotNull(await other.SendAsync(new MetadataRequest(), 9));
+        await broker.AuditedAsync("disconnected principal=\"User:svc\"");
+    }
+
+    [Theory]
+    [InlineData("acknowledgement")]
+    [InlineData("valid token")]
+    [InlineData("request")]
+    public async Task A_rejected_token_gets_a_challenge_and_counts_as_one_failure(string next)
+    {
+        long before = broker.Cluster[1].Node.Security.Audit.FailuresOn("sasl");
+        using var client = new RawClient(broker.AddressOf("sasl"));
+        await client.SendAsync(new SaslHandshakeRequest { Mechanism = "OAUTHBEARER" }, 1);
+
+        Assert.Equal(
+            (ErrorCode.None, """{"status":"invalid_token","error_description":"the token is not a JWT"}"""),
+            await AuthenticateAsync(client, BearerLogin("wrong")));
+        if (next != "request")
+        {
+            byte[] reply = next == "valid token" ? BearerLogin(broker.Sign(SecureBroker.Claims)) : [1];
+            Assert.Equal(ErrorCode.SaslAuthenticationFailed, (await AuthenticateAsync(client, reply)).Code);
+        }
+
+        Assert.Null(await client.SendAsync(new MetadataRequest(), 9));
+        Assert.Equal(before + 1, broker.Cluster[1].Node.Security.Audit.FailuresOn("sasl"));
+    }
+
+    [Theory]
+    [InlineData("\"openid api://broker/admin  read\"", "ops,readers")]
+    [InlineData("[\"read\"]", "readers")]
+    [InlineData("\"ops reader READ\"", "")]
+    public async Task Scopes_grant_the_roles_that_they_are_mapped_to(string scope, string roles)
+    {
+        string token = broker.Sign(SecureBroker.Claims.Replace("\"realm\"", $"\"scope\":{scope},\"other\""));
+        Principal principal = (await broker.Cluster[1].Node.Security.Authenticator.CheckTokenAsync(token)).Principal;
+        Assert.Equal(roles, string.Join(',', principal.Roles));
+    }
+
+    [Fact]
+    public async Task A_token_request_carries_the_audience_and_the_scope()
+    {
+        using var provider = new HttpListener { Prefixes = { $"http://127.0.0.1:{FreePorts.Take(1)[0]}/" } };
+        provider.Start();
+        Task<BrokerClient> connecting = ConnectAsync(new SaslOptions
+        {
+            Mechanism = SaslMechanism.OAuthBearer,
+            TokenEndpoint = new Uri(provider.Prefixes.Single()),
+            Username = "svc",
+            Password = "secret",
+            Scope = "read",
+            Audience = "urn:broker",
+        });
+        HttpListenerContext call = await provider.GetContextAsync().WaitAsync(TimeSpan.FromMinutes(1), Token);
+        string form = await new StreamReader(call.Request.InputStream).ReadToEndAsync(Token);
+        string response = $$"""{"access_token":"{{broker.Sign(SecureBroker.Claims)}}","expires_in":600}""";
+        call.Response.Close(Encoding.UTF8.GetBytes(response), willBlock: true);
+
+        await using BrokerClient client = await connecting;
+        Assert.Equal("grant_type=client_credentials&scope=read&audience=urn%3Abroker", form);
+    }
+
+    [Fact]
     public async Task A_client_learns_whether_the_listener_uses_sasl()
     {
         Assert.Contains("requires SASL", await RejectionAsync(null));
@@ -112,8 +196,7 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
     public async Task Reauthentication_cannot_change_the_user()
     {
         using var client = new RawClient(broker.AddressOf("sasl"));
-        string bearer = $"n,,\u0001auth=Bearer {broker.Sign(SecureBroker.Claims)}\u0001\u0001";
-        await LogInAsync(client, "OAUTHBEARER", Encoding.UTF8.GetBytes(bearer));
+        await LogInAsync(client, "OAUTHBEARER", BearerLogin(broker.Sign(SecureBroker.Claims)));
         await LogInAsync(client, "PLAIN", AdminLogin);
         Assert.Null(await client.SendAsync(new MetadataRequest(), 9));
         await broker.AuditedAsync("the user cannot change");
@@ -172,6 +255,18 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
     }
 
     private byte[] AdminLogin => Encoding.UTF8.GetBytes($"\0admin\0{broker.Security.Admin.Password}");
+
+    private static byte[] BearerLogin(string token) =>
+        Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
+
+    // A version 0 response: correlation id, error code, error message, bytes.
+    private static async Task<(ErrorCode Code, string Reply)> AuthenticateAsync(RawClient client, byte[] message)
+    {
+        byte[] frame = (await client.SendAsync(new SaslAuthenticateRequest { AuthBytes = message }, 0))!;
+        int reply = 12 + Math.Max(0, (int)BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(6)));
+        var code = (ErrorCode)BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(4));
+        return (code, Encoding.UTF8.GetString(frame[reply..]));
+    }
 
     private static async Task LogInAsync(RawClient client, string mechanism, byte[] message)
     {

@@ -54,6 +54,7 @@ public sealed class SecureBroker : IAsyncLifetime
                 ["sasl.oauthbearer.expected.issuer"] = "issuer",
                 ["sasl.oauthbearer.expected.audience"] = "broker",
                 ["sasl.oauthbearer.roles.claim.name"] = "realm.roles",
+                ["sasl.oauthbearer.scope.roles"] = "api://broker/admin=ops, read=Role:readers",
             },
         });
     }

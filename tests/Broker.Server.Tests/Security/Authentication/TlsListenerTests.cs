@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -9,6 +10,7 @@ using Broker.Model;
 using Broker.Protocol.Security;
 using Broker.Server.Http;
 using Broker.Server.Security.Tls;
+using Broker.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -115,6 +117,24 @@ public sealed class TlsListenerTests(SecureBroker broker) : IClassFixture<Secure
         string url = $"://{server.BoundAddress}/health/live";
         Assert.Equal("live\n", await http.GetStringAsync("https" + url, Token));
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync("http" + url, Token));
+    }
+
+    [Fact]
+    public async Task Probes_need_no_certificate_and_get_no_metrics()
+    {
+        var options = new TestClusterOptions { Brokers = 1 };
+        options.Settings["http.probe.bind"] = "127.0.0.1:0";
+        options.Settings["http.ssl.enable"] = "true";
+        options.Settings["listener.name.http.ssl.client.auth"] = "required";
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, Token);
+        await using HttpServer? server =
+            await HttpServer.StartProbesAsync(cluster[1].Node, NullLoggerFactory.Instance, Token);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        await Eventually.HoldsAsync(() => cluster[1].Node.IsCaughtUp);
+        Assert.Equal("ready\n", await http.GetStringAsync($"http://{server!.BoundAddress}/health/ready", Token));
+        using HttpResponseMessage metrics = await http.GetAsync($"http://{server.BoundAddress}/metrics", Token);
+        Assert.Equal(HttpStatusCode.NotFound, metrics.StatusCode);
     }
 
     private static List<int> DaysLeft(string listener)

@@ -57,6 +57,7 @@ public sealed class QuotaLimiterTests : IDisposable
         Assert.Equal(1, Limiter.Charge(Alice, Bytes, 0).TotalSeconds);
         _time.Advance(TimeSpan.FromHours(1));
         Assert.Equal(1, Limiter.Charge(Alice, Bytes, 2000).TotalSeconds);
+        Assert.Equal([(Bytes, 2L, TimeSpan.FromSeconds(4))], Limiter.Throttling().Where(each => each.Count > 0));
     }
 
     [Fact]

@@ -1,0 +1,89 @@
+using System.Net;
+using System.Net.Sockets;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Security.Sasl;
+using Broker.Storage;
+
+namespace Broker.Server.Node;
+
+/// <summary>
+/// Finds what a broker would fail on or warn about once it runs on this machine. It writes no file and accepts no
+/// connection, and can run beside the broker that it checks.
+/// </summary>
+public static class StartupCheck
+{
+    /// <summary>The problems, apart from those that the constructor of <see cref="BrokerNode"/> reports.</summary>
+    public static IReadOnlyList<string> Run(BrokerOptions options, BrokerEnvironment environment)
+    {
+        List<string> problems = [];
+        CheckAddresses(options, environment.Files, problems);
+        try
+        {
+            DataDirectory.Verify(environment.Files, options.DataDirectory, options.Id);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            problems.Add($"data.dir: {e.Message}");
+        }
+
+        if (options.Security is { ChallengesPeers: true, RequiresPeerSecret: false })
+            problems.Add($"The peer port requires authentication {SecurityCheck.DescribePeerAuthentication(options)}.");
+        if (options.Security.Tokens is { } tokens && SigningKeys.CheckFile(tokens) is { } problem)
+            problems.Add(problem);
+        return problems;
+    }
+
+    private static void CheckAddresses(BrokerOptions options, IFileSystem files, List<string> problems)
+    {
+        (string Key, HostAndPort? Bind)[] binds =
+        [
+            .. options.Listeners.Select(each => (ListenerSettings.BindKey(each.Name), (HostAndPort?)each.Bind)),
+            ("peer.bind", options.PeerBind),
+            ("http.bind", options.HttpBind),
+            ("http.probe.bind", options.Security.ProbeBind),
+        ];
+        List<(string Key, IPEndPoint Address)> taken = [];
+        foreach ((string key, HostAndPort? bind) in binds.Where(each => each.Bind is not null))
+        {
+            try
+            {
+                using Socket socket = ListenSockets.Bind(bind!.Value);
+                var address = (IPEndPoint)socket.LocalEndPoint!;
+                if (bind.Value.Port != 0 && taken.Find(each => Overlap(each.Address, address)).Key is { } other)
+                    problems.Add($"{key}: {bind} overlaps with {other}; use a different port.");
+                taken.Add((key, address));
+            }
+            catch (SocketException e)
+            {
+                if (e.SocketErrorCode != SocketError.AddressAlreadyInUse || !IsRunning(files, options.DataDirectory))
+                    problems.Add($"{key}: cannot bind {bind}: {ListenSockets.Explain(e)}.");
+            }
+        }
+    }
+
+    private static bool Overlap(IPEndPoint left, IPEndPoint right) =>
+        left.Port == right.Port && (Covers(left.Address, right.Address) || Covers(right.Address, left.Address));
+
+    private static bool Covers(IPAddress bound, IPAddress other) => bound.Equals(other)
+        || bound.Equals(IPAddress.IPv6Any)
+        || (bound.Equals(IPAddress.Any) && other.AddressFamily == AddressFamily.InterNetwork);
+
+    private static bool IsRunning(IFileSystem files, string directory)
+    {
+        string path = Path.Combine(directory, "lock");
+        try
+        {
+            if (!files.FileExists(path))
+                return false;
+
+            using IDisposable? held = files.TryLock(path);
+            return held is null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using Broker.Server.Configuration;
+using Broker.Server.Security.Tls;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Serving;
+
+/// <summary>Checks the configuration of the running test broker, with one mistake after another.</summary>
+public sealed class CheckConfigCommandTests(CliFixture cli) : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("check-").FullName;
+
+    private BrokerOptions Running => cli.Cluster[1].Options;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_running_broker_passes_with_a_usable_certificate() =>
+        (await CheckAsync(PeerTls("127.0.0.1", "own", 365))).Success();
+
+    [Fact]
+    public async Task All_problems_of_a_certificate_are_listed() => AssertFinds(
+        await CheckAsync(PeerTls("other.test", "foreign", 3)),
+        "not valid for host name '127.0.0.1'", "is not trusted", "expires at");
+
+    [Fact]
+    public async Task Problems_of_the_machine_are_listed()
+    {
+        await File.WriteAllTextAsync($"{_folder}/file", "", TestContext.Current.CancellationToken);
+        AssertFinds(
+            await CheckAsync($"data.dir={_folder}/file/data", "http.bind=192.0.2.1:8080", "http.api.enable=true"),
+            "file is not a directory", "address already in use", "not an address of this machine", "the HTTP API");
+    }
+
+    [Fact]
+    public async Task Another_brokers_directory_and_incomplete_security_are_listed() => AssertFinds(
+        await CheckAsync(
+            "broker.id=7", "listener.security.protocol.map=client:SASL_PLAINTEXT",
+            "sasl.oauthbearer.expected.issuer=i", "sasl.oauthbearer.expected.audience=a",
+            $"sasl.oauthbearer.jwks.endpoint.url=file:{_folder}/missing.json"),
+        "belongs to broker 1", "set peer.secret", "missing.json");
+
+    private static void AssertFinds(CliResult result, params string[] problems)
+    {
+        Assert.Equal(2, result.Code);
+        Assert.All(problems, problem => Assert.True(result.Error.Contains(problem), result.Error));
+    }
+
+    private string[] PeerTls(string host, string issuer, int days) =>
+    [
+        "security.inter.broker.protocol=SSL",
+        $"ssl.truststore.location={Authority("own").CertificateFile}",
+        $"ssl.keystore.location={Authority(issuer).IssueBroker(1, [host], TimeSpan.FromDays(days))}",
+    ];
+
+    private CertificateAuthority Authority(string name) => new(Path.Combine(_folder, name), TimeProvider.System);
+
+    private Task<CliResult> CheckAsync(params string[] settings) => cli.RunAsync(
+    [
+        "config", "check", "--strict",
+        .. Running.Given.Select(each => $"{each.Key}={each.Value}").Concat(settings).Select(each => "--set=" + each),
+    ]);
+}
