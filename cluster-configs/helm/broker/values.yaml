@@ -5,7 +5,7 @@ image:
   tag: ""
   pullSecrets: []
 
-# Broker ids are the pod ordinals, from 0. Decommission a broker before you scale it away.
+# Broker ids are the pod ordinals, from 0. Lower it only with Helm, so that hooks.scaleDown runs.
 replicas: 3
 # The first pods are the metadata voters; also the default replication factor. Do not change it after installing.
 voters: 3
@@ -20,9 +20,68 @@ security:
   # A secret whose key "secret" authenticates brokers to each other. Set it if you turn off TLS between brokers, with
   # enabled: false or in config.
   peerSecret: ""
+  certManager:
+    # cert-manager creates and renews tlsSecret. The issuer must provide ca.crt, which ACME issuers do not.
+    enabled: false
+    # Such as {name: corporate, kind: ClusterIssuer}. Empty: a new CA for this release, in the secret RELEASE-ca.
+    issuerRef: {}
+    duration: 2160h
 
-# Broker settings with dotted keys, such as log.retention.hours: 72. They override the chart's.
+# Broker settings, such as log.retention.hours: 72. They override the chart's. Keys may be dotted or nested.
 config: {}
+
+# Where broker.rack comes from.
+rack:
+  # pod: a label that Kubernetes 1.35 and later copy from the node; without it, there is no rack.
+  # node: an init container reads the node's label. Works on every version, and installs a ClusterRole.
+  # none: no rack.
+  from: pod
+  label: topology.kubernetes.io/zone
+
+# A listener for clients outside Kubernetes, with a Service per broker and one to bootstrap.
+external:
+  enabled: false
+  # Clients connect to RELEASE.DOMAIN, and are directed to RELEASE-N.DOMAIN.
+  domain: ""
+  # LoadBalancer: all use port 9094. NodePort: bootstrap uses nodePort, and broker N uses nodePort + 1 + N.
+  type: LoadBalancer
+  nodePort: 31090
+  # The networks that may reach the load balancers. Empty: all.
+  sourceRanges: []
+  annotations: {}
+  # Allows this listener without TLS or authentication.
+  insecure: false
+
+# The web console and the HTTP API, behind the Service RELEASE-console.
+console:
+  enabled: false
+  type: ClusterIP
+  # Further host names by which browsers reach it, such as that of an Ingress.
+  hosts: []
+  annotations: {}
+
+# Objects for the Prometheus Operator.
+monitoring:
+  # The labels by which your Prometheus selects them.
+  labels: {}
+  serviceMonitor:
+    enabled: false
+    interval: 30s
+    # A secret with tls.crt and tls.key, if the HTTP port requires client certificates.
+    clientSecret: ""
+  rules:
+    # The rules cover all clusters that a Prometheus scrapes, so enable them in one release.
+    enabled: false
+
+# Jobs around helm upgrade and helm rollback.
+hooks:
+  # Drains the brokers that a lower replicas would remove, and unregisters them afterwards.
+  scaleDown: true
+  # Raises the feature level after the rolling update. Older versions cannot start afterwards.
+  finalize: false
+  # A secret with client.properties and the files that it names. Empty: log in as admin with adminSecret.
+  profileSecret: ""
+  podAnnotations: {}
 
 storage:
   size: 100Gi

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Broker.Interop.Tests.Clients;
 using Xunit;
 
 namespace Broker.Interop.Tests.Hosts;
@@ -62,7 +61,7 @@ public sealed class DeploymentSampleTests
     {
         using HostNetwork network = await HostNetwork.CreateAsync();
         using var deployment = new SampleDeployment(network);
-        JsonObject services = (await RenderAsync(network, "compose.json"))["services"]!.AsObject();
+        JsonObject services = (await SampleDeployment.RenderAsync(network, "compose.json"))["services"]!.AsObject();
         await deployment.CreateSecretsAsync(services.Select(service => $"{service.Key},localhost"));
         foreach ((string name, JsonNode? service) in services)
         {
@@ -77,48 +76,6 @@ public sealed class DeploymentSampleTests
         JsonNode probe = services["broker-3"]!["healthcheck"]!["test"]!;
         await network["broker-3"].RunAsync([.. probe.AsArray().Skip(1)
             .Select(word => $"{word}".Replace("/run/secrets", deployment.Secret(""), StringComparison.Ordinal))]);
-    }
-
-    [Fact]
-    [Trait("Tier", "Full")]
-    public async Task The_pods_of_the_Helm_chart_form_a_cluster()
-    {
-        using HostNetwork network = await HostNetwork.CreateAsync();
-        using var deployment = new SampleDeployment(network);
-        JsonArray objects = (await RenderAsync(network, "helm.json")).AsArray();
-        JsonNode Find(string kind) => objects.Single(each => $"{each?["kind"]}" == kind)!;
-        JsonNode spec = Find("StatefulSet")["spec"]!;
-        string domain = $"{spec["serviceName"]}.default.svc.cluster.local";
-        await deployment.CreateSecretsAsync($"broker.default.svc.cluster.local,*.{domain}");
-        var files = new Dictionary<string, string>
-        {
-            ["broker.json"] = (string)Find("ConfigMap")["data"]!["broker.json"]!,
-            ["tls.crt"] = Read(deployment, "broker-1.pem"),
-            ["tls.key"] = Read(deployment, "broker-1.pem"),
-            ["ca.crt"] = Read(deployment, "ca.crt"),
-            ["admin.password"] = Read(deployment, "admin.password"),
-        };
-        JsonArray variables = spec["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray();
-        for (int index = 0; index < (int)spec["replicas"]!; index++)
-            await deployment.StartAsync($"broker-{index}.{domain}", files, Expand(variables, index));
-
-        await deployment.VerifyAsync(failures: 1);
-    }
-
-    // Resolves field references and $(NAME) as the kubelet does.
-    private static string[] Expand(JsonArray variables, int podIndex)
-    {
-        Dictionary<string, string> fields =
-            new() { ["metadata.labels['apps.kubernetes.io/pod-index']"] = $"{podIndex}" };
-        Dictionary<string, string> values = [];
-        foreach (JsonNode variable in variables.OfType<JsonNode>())
-        {
-            values[$"{variable["name"]}"] = values.Aggregate(
-                (string?)variable["value"] ?? fields[$"{variable["valueFrom"]!["fieldRef"]!["fieldPath"]}"],
-                (text, earlier) => text.Replace($"$({earlier.Key})", earlier.Value, StringComparison.Ordinal));
-        }
-
-        return [.. values.Select(variable => $"{variable.Key}={variable.Value}")];
     }
 
     private static async Task RunHostsAsync(string sample, int count)
@@ -146,11 +103,4 @@ public sealed class DeploymentSampleTests
     }
 
     private static string Read(SampleDeployment deployment, string name) => File.ReadAllText(deployment.Secret(name));
-
-    private static async Task<JsonNode> RenderAsync(HostNetwork network, string name)
-    {
-        string script = Path.Combine(Tree.Root, "scripts", "check-deployment");
-        await ChildProcess.RunAsync(script, [network.Folder], "", TimeSpan.FromMinutes(10));
-        return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(network.Folder, name)))!;
-    }
 }

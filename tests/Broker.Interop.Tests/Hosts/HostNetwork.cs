@@ -70,6 +70,9 @@ internal sealed class HostNetwork : IDisposable
     public Task ChangeAddressAsync(string name) => _hosts[name].ShellAsync(
         $"ip address flush dev eth0 scope global; ip address add {Assign(name)}{Subnet} dev eth0");
 
+    /// <summary>Makes another name resolve to a host's current address.</summary>
+    public void AddAlias(string alias, string name) => Publish(alias, _addresses[name]);
+
     public void Dispose()
     {
         foreach (NetworkNamespace host in _hosts.Values.Append(Client))
@@ -77,10 +80,12 @@ internal sealed class HostNetwork : IDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
+    private string Assign(string name) => Publish(name, (_isIPv6 ? "2001:db8::" : "192.0.2.") + ++_lastAddress);
+
     // Overwrites in place: the file is bind-mounted, and readers must never find it empty.
-    private string Assign(string name)
+    private string Publish(string name, string address)
     {
-        _addresses[name] = (_isIPv6 ? "2001:db8::" : "192.0.2.") + ++_lastAddress;
+        _addresses[name] = address;
         string lines = string.Concat(_addresses.Select(each => $"{each.Value} {each.Key}\n"));
         using FileStream file = File.OpenWrite(Path.Combine(Folder, "hosts"));
         file.Write(Encoding.ASCII.GetBytes(lines.PadRight(HostsFileBytes, '\n')));

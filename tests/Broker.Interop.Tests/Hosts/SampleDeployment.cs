@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Broker.Interop.Tests.Clients;
 using Broker.Interop.Tests.Cluster;
 using Xunit;
@@ -9,7 +10,30 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
 {
     private const string Password = "initial-admin-password";
 
+    private static readonly SemaphoreSlim Rendering = new(1);
+
     private readonly List<BrokerProcess> _brokers = [];
+
+    public BrokerProcess this[int index] => _brokers[index];
+
+    /// <summary>One of the files that <c>scripts/check-deployment</c> renders.</summary>
+    public static async Task<JsonNode> RenderAsync(HostNetwork network, string name)
+    {
+        string script = Path.Combine(Tree.Root, "scripts", "check-deployment");
+
+        // Its first run installs tools, which two runs cannot do at once.
+        await Rendering.WaitAsync();
+        try
+        {
+            await ChildProcess.RunAsync(script, [network.Folder], "", TimeSpan.FromMinutes(10));
+        }
+        finally
+        {
+            Rendering.Release();
+        }
+
+        return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(network.Folder, name)))!;
+    }
 
     public string Secret(string name) => Path.Combine(network.Folder, "secrets", name);
 
@@ -19,10 +43,23 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
         await network.Client.RunAsync(
             [Tree.Executable, "tls", "create", Secret(""), .. hosts.Select(host => $"--broker={host}")]);
         await File.WriteAllTextAsync(Secret("admin.password"), Password + "\n");
+        await File.WriteAllTextAsync(
+            Secret("admin.properties"),
+            $"""
+            security.protocol=SASL_SSL
+            ssl.ca.location={Secret("ca.crt")}
+            sasl.mechanism=SCRAM-SHA-512
+            sasl.username=admin
+            sasl.password={Password}
+            """);
     }
 
+    /// <summary>Runs a script whose arguments are the executable, the address and the admin's profile.</summary>
+    public Task<string> AsAdminAsync(string address, string script) =>
+        network.Client.ShellAsync(script, Tree.Executable, address, Secret("admin.properties"));
+
     /// <param name="files">The contents of the host's secrets and <c>broker.json</c>, if it has one, by name.</param>
-    /// <param name="environment">Variables as <c>NAME=value</c>.</param>
+    /// <param name="environment">Variables as <c>NAME=value</c>, then any command that wraps the broker.</param>
     public async Task StartAsync(string host, Dictionary<string, string> files, params string[] environment)
     {
         string root = Directory.CreateDirectory(Path.Combine(network.Folder, host)).FullName;
@@ -47,25 +84,14 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
         foreach (BrokerProcess broker in _brokers)
             await Deadline.UntilAsync($"{broker.Http} to be ready", ChildProcess.Limit, () => IsReadyAsync(broker));
 
-        string profile = Secret("admin.properties");
-        await File.WriteAllTextAsync(
-            profile,
-            $"""
-            security.protocol=SASL_SSL
-            ssl.ca.location={Secret("ca.crt")}
-            sasl.mechanism=SCRAM-SHA-512
-            sasl.username=admin
-            sasl.password={Password}
-            """);
-        return profile;
+        return Secret("admin.properties");
     }
 
     /// <summary>Only the administrator gets in, and its record survives the loss of some brokers.</summary>
     public async Task VerifyAsync(int failures)
     {
-        string profile = await WaitUntilReadyAsync();
-        Task<string> RunAsync(string script) =>
-            network.Client.ShellAsync(script, Tree.Executable, _brokers[^1].Client, profile);
+        await WaitUntilReadyAsync();
+        Task<string> RunAsync(string script) => AsAdminAsync(_brokers[^1].Client, script);
 
         await RunAsync("""
             "$1" topic create t -b $2 --command-config "$3"

@@ -1,45 +1,81 @@
+{{/* Selects the broker pods, so no other pod may have these labels. */}}
 {{- define "broker.labels" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/* The DNS domain of the services. */}}
+{{- define "broker.services" -}}
+{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
 {{/* The DNS domain of the pods. */}}
 {{- define "broker.domain" -}}
-{{ .Release.Name }}-pods.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{ .Release.Name }}-pods.{{ include "broker.services" . }}
 {{- end }}
 
-{{- define "broker.defaults" -}}
-data.dir: /var/lib/broker/data
-listeners.client.bind: "*:9092"
-peer.bind: "*:9192"
-http.bind: "*:8080"
-metadata.voters:
-{{- range until (int .Values.voters) }}
-  - {{ . }}@{{ $.Release.Name }}-{{ . }}.{{ include "broker.domain" $ }}:9192
-{{- end }}
-num.partitions: {{ .Values.voters }}
-default.replication.factor: {{ .Values.voters }}
-offsets.topic.replication.factor: {{ .Values.voters }}
-transaction.state.log.replication.factor: {{ .Values.voters }}
-{{- if .Values.security.enabled }}
-listener.security.protocol.map: client:SASL_SSL
-security.inter.broker.protocol: SSL
-http.ssl.enable: true
-ssl.keystore.location: /etc/broker/tls.crt
-ssl.keystore.key.location: /etc/broker/tls.key
-ssl.truststore.location: /etc/broker/ca.crt
-sasl.bootstrap.user: admin
-sasl.bootstrap.password.file: /etc/broker/admin.password
-authorizer.class.name: StandardAuthorizer
-super.users: User:admin
-{{- end }}
-{{- if .Values.security.peerSecret }}
-peer.secret.file: /etc/broker/peer.secret
-{{- end }}
+{{- define "broker.tlsSecret" -}}
+{{ .Values.security.tlsSecret | default (print .Release.Name "-tls") | quote }}
 {{- end }}
 
-{{- define "broker.config" -}}
-{{- $config := include "broker.defaults" . | fromYaml }}
-{{- range $key, $value := .Values.config }}{{ $_ := set $config $key $value }}{{ end }}
-{{- toPrettyJson $config }}
+{{- define "broker.adminSecret" -}}
+{{ .Values.security.adminSecret | default (print .Release.Name "-admin") | quote }}
+{{- end }}
+
+{{/* A scalar as text. Helm reads every number of a values file as a float, and would print 2.0261225e+07. */}}
+{{- define "broker.text" -}}
+{{ if kindIs "float64" . }}{{ toJson . }}{{ else }}{{ toString . }}{{ end }}
+{{- end }}
+
+{{/* Labels, annotations or a selector as JSON. Kubernetes accepts only strings as their values. */}}
+{{- define "broker.textMap" -}}
+{{- $map := dict }}
+{{- range $key, $value := . }}{{ $_ := set $map $key (include "broker.text" $value) }}{{ end }}
+{{- toJson $map }}
+{{- end }}
+
+{{- define "broker.image" -}}
+{{- $repository := required "set image.repository to the image that you built" .Values.image.repository }}
+{{- $tag := include "broker.text" (.Values.image.tag | default .Chart.AppVersion) }}
+{{- if and (kindIs "float64" .Values.image.tag) (or (contains "." $tag) (gt (len $tag) 15)) }}
+{{- fail (printf "image.tag was read as the number %s, which may have lost digits; put it in quotes" $tag) }}
+{{- end }}
+{{- printf "%s:%s" $repository $tag | quote }}
+{{- end }}
+
+{{/* The part of a pod spec that brokers and hooks share. */}}
+{{- define "broker.pod" -}}
+enableServiceLinks: false
+imagePullSecrets:
+  {{- range .Values.image.pullSecrets }}
+  - {{ kindIs "string" . | ternary (dict "name" .) . | toJson }}
+  {{- else }} []
+  {{- end }}
+nodeSelector: {{ include "broker.textMap" .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 1654
+  runAsGroup: 1654
+  fsGroup: 1654
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- end }}
+
+{{- define "broker.container" -}}
+image: {{ include "broker.image" . }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* A container command that runs scripts of files/ in one shell. Takes (list ROOT NAME...). */}}
+{{- define "broker.script" -}}
+command:
+  - sh
+  - -c
+  - |
+    {{- range rest . }}{{ (first $).Files.Get (printf "files/%s.sh" .) | trim | nindent 4 }}{{ end }}
+  - {{ last . }}
 {{- end }}

@@ -3,6 +3,7 @@ kind: Service
 metadata:
   name: {{ .Release.Name }}-pods
   labels: {{- include "broker.labels" . | nindent 4 }}
+    app.kubernetes.io/component: pods
 spec:
   clusterIP: None
   # Brokers must resolve each other to become ready.

@@ -1,7 +1,12 @@
 {{- if lt (int .Values.replicas) (int .Values.voters) }}{{ fail "replicas must be at least voters" }}{{ end }}
-{{- $repository := required "set image.repository to the image that you built" .Values.image.repository }}
 {{- $config := include "broker.config" . }}
-{{- $scheme := get (fromJson $config) "http.ssl.enable" | toString | eq "true" | ternary "HTTPS" "HTTP" }}
+{{- $settings := fromJson $config }}
+{{- $probe := printf "port: 8080, scheme: %s" (include "broker.https" $settings | empty | ternary "HTTP" "HTTPS") }}
+{{- with get $settings "http.probe.bind" }}{{ $probe = printf "port: %s, scheme: HTTP" (regexFind "\\d+$" .) }}{{ end }}
+{{- $rack := hasKey $settings "broker.rack" | ternary "none" ((.Values.rack).from | default "none") }}
+{{- $zone := (.Values.rack).label | default "topology.kubernetes.io/zone" }}
+{{- $external := "" }}
+{{- if (.Values.external).enabled }}{{ $external = .Values.external.type }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -18,23 +23,15 @@ spec:
   template:
     metadata:
       labels: {{- include "broker.labels" . | nindent 8 }}
-      annotations:
-        checksum/config: {{ sha256sum $config | quote }}
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- $annotations := merge (dict "checksum/config" (sha256sum $config)) (.Values.podAnnotations | default dict) }}
+      annotations: {{ include "broker.textMap" $annotations }}
     spec:
       terminationGracePeriodSeconds: 130
       automountServiceAccountToken: false
-      enableServiceLinks: false
-      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1654
-        runAsGroup: 1654
-        fsGroup: 1654
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+      {{- if eq $rack "node" }}
+      serviceAccountName: {{ .Release.Name }}
+      {{- end }}
+      {{- include "broker.pod" . | nindent 6 }}
       affinity:
         podAntiAffinity:
           {{- if eq .Values.antiAffinity "required" }}
@@ -51,14 +48,30 @@ spec:
                   matchLabels: {{- include "broker.labels" . | nindent 20 }}
           {{- end }}
       topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
+        - topologyKey: {{ $zone }}
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "broker.labels" . | nindent 14 }}
+      {{- if eq $rack "node" }}
+      initContainers:
+        - name: rack
+          {{- include "broker.container" . | nindent 10 }}
+          {{- include "broker.script" (list . "api" "rack") | nindent 10 }}
+          env:
+            - { name: LABEL, value: {{ quote $zone }} }
+            - { name: NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+            - { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
+      {{- end }}
       containers:
         - name: broker
-          image: "{{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          {{- include "broker.container" . | nindent 10 }}
+          {{- if or (eq $rack "node") (eq $external "NodePort") }}
+          {{- include "broker.script" (list . "start") | nindent 10 }}
+          {{- end }}
           args: [serve, --config, /etc/broker/broker.json]
           env:
             - name: BROKER__BROKER_ID
@@ -67,34 +80,56 @@ spec:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
             - name: BROKER__PEER_ADVERTISED
               value: {{ .Release.Name }}-$(BROKER__BROKER_ID).{{ include "broker.domain" . }}:9192
+            {{- if eq $rack "pod" }}
+            - name: BROKER__BROKER_RACK
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['{{ $zone }}']
+            {{- end }}
+            {{- if eq $external "NodePort" }}
+            - name: EXTERNAL_HOST
+              value: {{ .Release.Name }}-$(BROKER__BROKER_ID).{{ .Values.external.domain }}
+            - name: NODE_PORT
+              value: {{ int .Values.external.nodePort | quote }}
+            {{- else if $external }}
+            - name: BROKER__LISTENERS_EXTERNAL_ADVERTISED
+              value: {{ .Release.Name }}-$(BROKER__BROKER_ID).{{ .Values.external.domain }}:9094
+            {{- end }}
           ports:
             - { name: client, containerPort: 9092 }
             - { name: peer, containerPort: 9192 }
             - { name: monitoring, containerPort: 8080 }
+            {{- if $external }}
+            - { name: external, containerPort: 9094 }
+            {{- end }}
           # Liveness does not depend on log recovery or the quorum: a restart would help with neither.
           startupProbe:
-            httpGet: { path: /health/live, port: 8080, scheme: {{ $scheme }} }
+            httpGet: { path: /health/live, {{ $probe }} }
             periodSeconds: 2
             failureThreshold: 60
           livenessProbe:
-            httpGet: { path: /health/live, port: 8080, scheme: {{ $scheme }} }
+            httpGet: { path: /health/live, {{ $probe }} }
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /health/ready, port: 8080, scheme: {{ $scheme }} }
+            httpGet: { path: /health/ready, {{ $probe }} }
             periodSeconds: 5
             timeoutSeconds: 5
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/broker }
             - { name: config, mountPath: /etc/broker, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
+        {{- if eq $rack "node" }}
+        # Only the init container gets the token.
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: { path: token }
+              - configMap: { name: kube-root-ca.crt }
+        {{- end }}
         - name: config
           projected:
             defaultMode: 0440
@@ -103,14 +138,14 @@ spec:
                   name: {{ .Release.Name }}
               {{- if .Values.security.enabled }}
               - secret:
-                  name: {{ .Values.security.tlsSecret | default (print .Release.Name "-tls") }}
+                  name: {{ include "broker.tlsSecret" . }}
               - secret:
-                  name: {{ .Values.security.adminSecret | default (print .Release.Name "-admin") }}
+                  name: {{ include "broker.adminSecret" . }}
                   items: [{ key: password, path: admin.password }]
               {{- end }}
               {{- with .Values.security.peerSecret }}
               - secret:
-                  name: {{ . }}
+                  name: {{ quote . }}
                   items: [{ key: secret, path: peer.secret }]
               {{- end }}
   volumeClaimTemplates:
@@ -119,8 +154,8 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
-        storageClassName: {{ quote . }}
+        storageClassName: {{ include "broker.text" . | quote }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.storage.size }}
+            storage: {{ include "broker.text" .Values.storage.size | quote }}

@@ -1,0 +1,112 @@
+{{- $jobs := list }}
+{{- if ne (toString (.Values.hooks).scaleDown) "false" }}
+{{- $jobs = append $jobs (dict "events" "pre-upgrade,pre-rollback" "scripts" (list "api" "login" "drain")) }}
+{{- $jobs = append $jobs (dict "events" "post-upgrade,post-rollback" "scripts" (list "login" "unregister")) }}
+{{- end }}
+{{- if (.Values.hooks).finalize }}
+{{- $jobs = append $jobs (dict "events" "post-upgrade" "scripts" (list "api" "login" "finalize")) }}
+{{- end }}
+{{- $config := include "broker.config" . | fromJson }}
+{{- $mechanisms := get $config "listener.name.client.sasl.enabled.mechanisms" | default (get $config "sasl.enabled.mechanisms") }}
+{{- $account := print .Release.Name "-hooks" }}
+{{- define "broker.hookAccess" -}}
+name: {{ .Release.Name }}-hooks
+annotations:
+  helm.sh/hook: pre-upgrade,pre-rollback,post-upgrade
+  helm.sh/hook-weight: "-1"
+  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- end }}
+{{- if $jobs }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- include "broker.hookAccess" . | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- include "broker.hookAccess" . | nindent 2 }}
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets, statefulsets/scale]
+    resourceNames: [{{ .Release.Name }}]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- include "broker.hookAccess" . | nindent 2 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }} }
+subjects:
+  - { kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }} }
+{{- end }}
+{{- range $weight, $job := $jobs }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $.Release.Name | trunc 52 | trimSuffix "-" }}-{{ last $job.scripts }}
+  annotations:
+    helm.sh/hook: {{ $job.events }}
+    helm.sh/hook-weight: {{ quote $weight }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  backoffLimit: 0
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: {{ $.Chart.Name }}-hook
+        app.kubernetes.io/instance: {{ quote $.Release.Name }}
+      annotations: {{ include "broker.textMap" ($.Values.hooks).podAnnotations }}
+    spec:
+      restartPolicy: Never
+      {{- if has "api" $job.scripts }}
+      serviceAccountName: {{ $account }}
+      {{- else }}
+      automountServiceAccountToken: false
+      {{- end }}
+      {{- include "broker.pod" $ | nindent 6 }}
+      containers:
+        - name: {{ last $job.scripts }}
+          {{- include "broker.container" $ | nindent 10 }}
+          {{- include "broker.script" (prepend $job.scripts $) | nindent 10 }}
+          env:
+            - name: REPLICAS
+              value: {{ quote $.Values.replicas }}
+            - name: STATEFULSET
+              value: /apis/apps/v1/namespaces/{{ $.Release.Namespace }}/statefulsets/{{ $.Release.Name }}
+            - name: BROKER_BOOTSTRAP
+              value: {{ $.Release.Name }}.{{ include "broker.services" $ }}:9092
+            {{- if ($.Values.hooks).profileSecret }}
+            - name: BROKER_PROFILE
+              value: /etc/broker/client.properties
+            {{- else }}
+            - name: PROTOCOL
+              value: {{ include "broker.protocol" (list $config "client") }}
+            - name: MECHANISM
+              value: {{ toJson $mechanisms | regexFind "SCRAM-SHA-\\d+|PLAIN" | default "SCRAM-SHA-512" }}
+            {{- end }}
+          resources:
+            requests: { cpu: 100m, memory: 256Mi }
+            limits: { memory: 1Gi }
+          volumeMounts:
+            - { name: login, mountPath: /etc/broker, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        - name: login
+          projected:
+            defaultMode: 0440
+            # Optional, because GitOps tools also run these hooks before the first installation.
+            sources:
+              {{- with ($.Values.hooks).profileSecret }}
+              - secret: { name: {{ quote . }}, optional: true }
+              {{- else }}
+              - secret:
+                  name: {{ include "broker.tlsSecret" $ }}
+                  items: [{ key: ca.crt, path: ca.crt }]
+                  optional: true
+              - secret:
+                  name: {{ include "broker.adminSecret" $ }}
+                  items: [{ key: password, path: admin.password }]
+                  optional: true
+              {{- end }}
+{{- end }}
