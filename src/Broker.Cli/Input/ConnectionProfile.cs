@@ -151,6 +151,7 @@ internal sealed partial class ConnectionProfile(string path)
             Password = Get("sasl.password", OAuth + "client.secret", OAuth + "client.credentials.client.secret")
                 ?? Jaas("password") ?? Jaas("clientSecret") ?? Environment.GetEnvironmentVariable("BROKER_PASSWORD"),
             Scope = Get(OAuth + "scope") ?? Jaas("scope"),
+            Audience = Get(OAuth + "audience") ?? Jaas("audience"),
             TokenEndpoint = endpoint is { IsFile: false } ? endpoint : null,
             TokenProvider = endpoint is { IsFile: true }
                 ? async token => (await File.ReadAllTextAsync(endpoint.LocalPath, token)).Trim()
