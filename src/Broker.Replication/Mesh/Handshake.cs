@@ -82,7 +82,10 @@ internal static class Handshake
         });
 
     public static PeerIdentity ReadIdentity(in ReceivedFrame frame, string remote) => Guarded(
-        new(frame.Kind, frame.Header.ToArray(), []), remote, PeerFrameKind.Identity, reader => ReadIdentity(ref reader));
+        new(frame.Kind, frame.Header.ToArray(), []),
+        remote,
+        PeerFrameKind.Identity,
+        reader => ReadIdentity(ref reader));
 
     /// <summary>Why the listening side does not talk to this one; null if it does.</summary>
     public static string? Refusal(PeerIdentity self, in Hello hello)

@@ -19,7 +19,7 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
 
     public PeerFramePool Frames { get; } = new();
 
-    /// <summary>Receives this broker's and the peer's cluster id at every handshake that passes authentication.</summary>
+    /// <summary>Receives this broker's and the peer's cluster id at every authenticated handshake.</summary>
     public Action<ClusterId, ClusterId>? ClusterObserver { get; set; }
 
     /// <summary>Of the open connections on which peers send their replication traffic.</summary>

@@ -1,25 +1,5 @@
 namespace Broker.Storage;
 
-public enum DiskOperationKind
-{
-    Read,
-    Write,
-    Flush,
-
-    /// <summary>Any other call, such as opening, listing, renaming or deleting a file.</summary>
-    Access,
-
-    /// <summary>Deleting a directory. Ages ten times slower, because a large log takes seconds on any disk.</summary>
-    Delete,
-}
-
-/// <summary>The oldest operation that was in flight when a sample was taken.</summary>
-/// <param name="Age">The number of consecutive samples that have seen it; 0 if the disk was idle.</param>
-/// <param name="Kind">What the operation does.</param>
-/// <param name="Path">Its file or directory.</param>
-/// <param name="InFlight">The number of all operations in flight.</param>
-public readonly record struct DiskSample(int Age, DiskOperationKind Kind, string? Path, int InFlight);
-
 /// <summary>
 /// The disk operations that a broker has in flight. Their age is counted in samples instead of time, so it stands still
 /// while the process is paused or gets no CPU. Tracking takes no lock, allocation or clock reading. Thread-safe.

@@ -31,7 +31,7 @@ public sealed class DeploymentSampleTests
             steps:
               - { fault: unplug, target: leader, for: 4s }
               - { fault: unplug, target: coordinator, for: 4s }
-            """);
+            """, TestContext.Current.CancellationToken);
         await network.Client.ShellAsync(
             """
             export BROKER_BOOTSTRAP=broker-1:9092 BROKER_PROFILE=$2

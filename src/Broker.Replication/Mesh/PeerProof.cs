@@ -1,0 +1,14 @@
+namespace Broker.Replication;
+
+/// <summary>What the other side of a peer connection showed in the handshake, from the least to the most.</summary>
+public enum PeerProof
+{
+    /// <summary>It took no part in the challenge: it is an older release, or has no security settings.</summary>
+    None,
+
+    /// <summary>It took part in the challenge, but shares no key with this broker.</summary>
+    Unverified,
+
+    /// <summary>It proved a shared key, or the connection uses mutual TLS.</summary>
+    Verified,
+}
