@@ -22,7 +22,10 @@ internal sealed partial class LaunchedProcess : IDisposable
     private const string Watchdog =
         """exec 3<&0; (setsid sh -c 'read _; kill -KILL "-$0"' $$ <&3 >/dev/null 2>&1 &);""";
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly Process _process;
+    private volatile bool _waitsForGroup;
 
     /// <param name="command">The program and its arguments. No shell interprets them.</param>
     /// <param name="logFile">Both outputs are appended to it; null to inherit them.</param>
@@ -84,6 +87,7 @@ internal sealed partial class LaunchedProcess : IDisposable
     public Task KillAsync()
     {
         Signal(SigKill);
+        _waitsForGroup = false;
         return Exited;
     }
 
@@ -104,6 +108,16 @@ internal sealed partial class LaunchedProcess : IDisposable
         }
     }
 
+    /// <summary>
+    /// Like <see cref="StopAsync"/>, but its descendants get the same time. A start script exits on SIGTERM at once,
+    /// while the service that it started is still shutting down.
+    /// </summary>
+    public Task<bool> StopGroupAsync(TimeSpan timeout)
+    {
+        _waitsForGroup = true;
+        return StopAsync(timeout);
+    }
+
     public void Dispose() => KillAsync().GetAwaiter().GetResult();
 
     private async Task<int> WaitAsync()
@@ -111,8 +125,26 @@ internal sealed partial class LaunchedProcess : IDisposable
         using (_process)
         {
             await _process.WaitForExitAsync().ConfigureAwait(false);
+            while (_waitsForGroup && Directory.GetDirectories("/proc").Any(IsRunningInGroup))
+                await Task.Delay(PollInterval).ConfigureAwait(false);
             _process.StandardInput.Close();
             return _process.ExitCode;
+        }
+    }
+
+    // Probing with a signal would also find zombies, which nothing reaps in a container without an init process.
+    private bool IsRunningInGroup(string folder)
+    {
+        try
+        {
+            // The name in parentheses is followed by the state, the parent and the process group.
+            string stat = char.IsAsciiDigit(folder[^1]) ? File.ReadAllText(Path.Combine(folder, "stat")) : "";
+            string[] fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ');
+            return fields.Length > 3 && fields[1] != "Z" && fields[3] == $"{Id}";
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            return false;
         }
     }
 

@@ -84,7 +84,7 @@ internal sealed class UserProgram(int instances) : IDisposable
             }
         }
 
-        await (kills ? process.KillAsync() : (Task)process.StopAsync(StopTimeout));
+        await (kills ? process.KillAsync() : (Task)process.StopGroupAsync(StopTimeout));
         return true;
     }
 
