@@ -23,12 +23,23 @@ internal static class ReportFolder
     public static string ProgramLog(string instance) => $"chaos-program-{instance}.log";
 
     /// <summary>Writes all but the brokers' logs, into a folder that is there.</summary>
+    /// <exception cref="IOException">Its message has the run's results, which would otherwise be lost.</exception>
     public static void Write(string folder, Report report)
     {
-        HistoryFile.Write(report.History, folder);
-        File.WriteAllText(
-            Path.Combine(folder, FactsName), JsonSerializer.Serialize(report.Facts, ReportJson.Default.RunFacts));
-        WriteVerdict(folder, report);
+        try
+        {
+            HistoryFile.Write(report.History, folder);
+            File.WriteAllText(
+                Path.Combine(folder, FactsName), JsonSerializer.Serialize(report.Facts, ReportJson.Default.RunFacts));
+            WriteVerdict(folder, report);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            using StringWriter summary = new();
+            Summary.Write(summary, report);
+            throw new IOException(
+                $"cannot write the report: {failure.Message}\nThe results:\n{summary.ToString().Trim()}", failure);
+        }
     }
 
     /// <summary>Writes what follows from a history that is there already.</summary>

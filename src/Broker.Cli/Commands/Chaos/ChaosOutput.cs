@@ -46,9 +46,13 @@ internal sealed class ChaosOutput
         // Also removes an earlier result, which CI would take for this run's.
         if (parsed.GetValue(_junit) is { } file)
         {
+            // A device or a link, such as /dev/null or /dev/stdout, must not be deleted.
+            bool deletes = file.LinkTarget is null && (!file.Exists || file.Length > 0);
             file.Directory?.Create();
-            file.Create().Dispose();
-            file.Delete();
+            if (file.LinkTarget is null)
+                file.Create().Dispose();
+            if (deletes)
+                file.Delete();
         }
 
         return true;
