@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration;
-using Broker.Server.Security.Tls;
 
 namespace Broker.Server.Security;
 
@@ -98,7 +97,7 @@ internal sealed class Authorizer(
         if (_identities.TryGetValue(principal, out Identity? identity) && identity.Version == index.Version)
             return identity;
 
-        string[] users = [.. new[] { principal.ToString(), "User:" + SubjectName.Former(principal.Name) }.Distinct()];
+        string[] users = [.. new[] { principal.ToString(), "User:" + principal.FormerName }.Distinct()];
         string[] names =
             [.. users, .. users.SelectMany(user => index.RolesOf(user)), .. principal.Roles.Select(Role)];
         identity = new Identity(names, names.Intersect(options.SuperUsers).Any(), index.Version);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Server.Security.Tls;
 
 namespace Broker.Server.Security;
 
@@ -15,6 +16,9 @@ public sealed record Principal(string Name)
 
     /// <summary>The roles that the identity provider granted, without the <c>Role:</c> prefix.</summary>
     public ImmutableArray<string> Roles { get; init; } = [];
+
+    /// <summary>The name in earlier releases. It differs only for some certificate subjects.</summary>
+    internal string FormerName { get; } = SubjectName.Former(Name);
 
     public bool Equals(Principal? other) => Name == other?.Name;
 

@@ -35,15 +35,20 @@ internal sealed partial class PrincipalRules
     }
 
     /// <summary>The result of the first rule that matches; null if none does.</summary>
-    public string? Apply(string subject)
+    /// <param name="former">The subject as earlier releases wrote it. Their rules must give the same names.</param>
+    public string? Apply(string subject, string? former = null)
     {
         foreach ((Regex pattern, string replacement, string letterCase) in _rules)
         {
-            if (pattern.Match(subject) is not { Success: true } match)
+            Match match = pattern.Match(former is not null && pattern.IsMatch(former) ? former : subject);
+            if (!match.Success)
                 continue;
 
             string name = match.Result(replacement);
-            return letterCase switch { "L" => name.ToLowerInvariant(), "U" => name.ToUpperInvariant(), _ => name };
+            name = letterCase switch { "L" => name.ToLowerInvariant(), "U" => name.ToUpperInvariant(), _ => name };
+
+            // A whole subject has Java's form. ACLs and quotas match either.
+            return name == former ? subject : name;
         }
 
         return null;

@@ -109,8 +109,7 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
             return problem is null;
         };
 
-    private string? UserOf(string subject) =>
-        options.Rules.Apply(subject) ?? options.Rules.Apply(SubjectName.Former(subject));
+    private string? UserOf(string subject) => options.Rules.Apply(subject, SubjectName.Former(subject));
 
     private string? CheckSubject(string subject)
     {

@@ -103,7 +103,14 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
     /// <summary>The most specific quota, in Kafka's order of precedence.</summary>
     private ClientQuota? Find(in CallContext call, string key)
     {
-        (string user, string client) = (call.Principal.Name, call.ClientId);
+        (string user, string former, string client) = (call.Principal.Name, call.Principal.FormerName, call.ClientId);
+        if (former != user && Find(
+            [new(user, client), new(former, client), new(user, Default), new(former, Default), new(user), new(former)],
+            key) is { } own)
+        {
+            return own;
+        }
+
         return Find(
             [
                 new(user, client), new(user, Default), new(user),

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Broker.Server.Configuration.Authentication;
 using Broker.Server.Security.Tls;
 using Xunit;
 
@@ -40,6 +41,14 @@ public sealed class SubjectNameTests
     [InlineData("CN=a+OU=clients,OU=brokers", "CN=*,OU=brokers", false)]
     public void A_pattern_may_use_the_form_of_earlier_releases(string subject, string pattern, bool matches) =>
         Assert.Equal(matches, SubjectName.Matches(subject, pattern));
+
+    [Theory]
+    [InlineData("DEFAULT", WithEmail)]
+    [InlineData("RULE:[0-9.]+=(.*),CN=.*/$1/", "a@b.test")]
+    [InlineData("RULE:.*@b.test,.*/guest/,RULE:.*CN=(.*)/$1/", "guest")]
+    [InlineData("RULE:[0-9.]+=#[0-9a-f]+,CN=(.*)/$1/,DEFAULT", "app")]
+    public void A_mapping_rule_may_use_either_form(string rules, string user) =>
+        Assert.Equal(user, PrincipalRules.Parse(rules)!.Apply(WithEmail, SubjectName.Former(WithEmail)));
 
     private static string Of(string hex) => SubjectName.Of(new X500DistinguishedName(Convert.FromHexString(hex)));
 }

@@ -46,6 +46,18 @@ public sealed class QuotaLimiterTests : IDisposable
     }
 
     [Fact]
+    public void A_quota_may_name_a_subject_in_the_form_of_earlier_releases()
+    {
+        CallContext call = Alice with { Principal = new("1.2.840.113549.1.9.1=#16086140622e74657374,CN=app") };
+        Set(new(Default), Bytes, 1);
+        Set(new("1.2.840.113549.1.9.1=a@b.test,CN=app"), Bytes, 2);
+        Assert.Equal(2, Limiter.LimitOf(call, Bytes));
+
+        Set(new(call.Principal.Name), Bytes, 3);
+        Assert.Equal(3, Limiter.LimitOf(call, Bytes));
+    }
+
+    [Fact]
     public void The_clients_of_a_user_share_a_bucket_and_pay_off_its_debt()
     {
         Set(new(Default), Bytes, 1000);
