@@ -29,15 +29,20 @@ internal sealed class CertificateFile
                 + "-srckeystore FILE -destkeystore NEW.p12 -deststoretype PKCS12'");
         }
 
+        string? defect = null;
         if (bytes is [0x30, ..] && IsOneValue(bytes))
             AddBinary(bytes, password, withKeys);
-        else if (PemBlock.ReadAll(bytes) is { Count: > 0 } blocks)
+        else if (PemBlock.ReadAll(bytes, out defect) is var blocks && (blocks.Count > 0 || defect is not null))
             blocks.ForEach(Add);
         else if (bytes is [0x30, ..])
             AddBinary(bytes, password, withKeys);
         else
             throw new IOException(bytes.Length == 0 ? "it is empty" : "it is not PEM, DER, PKCS#7 or PKCS#12");
+        Defect = defect;
     }
+
+    /// <summary>Describes the first PEM block that was skipped; null if none was.</summary>
+    public string? Defect { get; }
 
     /// <summary>In the file's order. One from a PKCS#12 file may have its private key.</summary>
     public X509Certificate2Collection Certificates { get; } = [];

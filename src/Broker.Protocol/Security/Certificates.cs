@@ -64,12 +64,21 @@ public static class Certificates
         CertificateFile file = Naming(path, () => Read(path, password, withKeys: true));
         X509Certificate2Collection chain = all = Naming(path, () => CertificatesOf(file));
         X509Certificate2? leaf = chain.FirstOrDefault(each => each.HasPrivateKey);
+        CertificateFile keys = file;
         if (leaf is null && keyPath is not null)
-            file = Naming(keyPath, () => Read(keyPath, password, withKeys: false));
+            keys = Naming(keyPath, () => Read(keyPath, password, withKeys: false));
 
         return Naming(
             leaf is null && keyPath is not null ? $"{path} with {keyPath}" : path,
-            () => SslStreamCertificateContext.Create(leaf ?? WithKey(chain, file, password), chain, offline: true));
+            () => SslStreamCertificateContext.Create(leaf ?? WithKey(file, keys, password), chain, offline: true));
+    }
+
+    /// <summary>Describes a PEM block that loading the file skips; null if there is none.</summary>
+    /// <exception cref="IOException">The file is unreadable.</exception>
+    internal static string? DefectOf(string path)
+    {
+        _ = PemBlock.ReadAll(PemBlock.Unwrap(Naming(path, () => File.ReadAllBytes(path))), out string? defect);
+        return defect is null ? null : $"in {path}, {defect}";
     }
 
     internal static string DescribeDates(X509Certificate2 certificate) =>
@@ -107,6 +116,9 @@ public static class Certificates
 
     private static X509Certificate2Collection CertificatesOf(CertificateFile file)
     {
+        if (file.Certificates.Count == 0 && file.Defect is { } defect)
+            throw new IOException(defect);
+
         string found = string.Join(", ", file.Keys.Select(key => key.Label).Concat(file.Others));
         return file.Certificates.Count > 0
             ? file.Certificates
@@ -127,12 +139,21 @@ public static class Certificates
         }
     }
 
-    private static X509Certificate2 WithKey(X509Certificate2Collection chain, CertificateFile file, string? password)
+    private static X509Certificate2 WithKey(CertificateFile chain, CertificateFile keys, string? password)
     {
-        if (file.Keys.Count == 0)
-            throw new IOException("there is no private key; append it to the certificate or configure the key's file");
+        const string NoKey = "there is no private key; append it to the certificate or configure the key's file";
+        if (keys.Keys.Count == 0)
+            throw new IOException(keys.Defect ?? NoKey);
 
-        X509Certificate2 leaf = PrivateKeys.Pair(chain, file.Keys[0], password);
+        X509Certificate2 leaf;
+        try
+        {
+            leaf = PrivateKeys.Pair(chain.Certificates, keys.Keys[0], password);
+        }
+        catch (IOException e) when (chain.Defect is not null)
+        {
+            throw new IOException($"{e.Message}; {chain.Defect}", e);
+        }
 
         // Windows cannot use a key that exists only in memory for TLS.
         return OperatingSystem.IsWindows()

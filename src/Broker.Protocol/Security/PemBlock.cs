@@ -14,22 +14,27 @@ internal sealed partial record PemBlock(string Label, byte[] Data, string Cipher
     private const string Begin = "-----BEGIN ";
 
     /// <summary>Empty if the bytes are not PEM.</summary>
-    /// <exception cref="IOException">A block is incomplete or corrupt.</exception>
-    public static List<PemBlock> ReadAll(byte[] bytes)
+    /// <param name="defect">Describes the first incomplete or corrupt block. Such blocks are skipped.</param>
+    public static List<PemBlock> ReadAll(byte[] bytes, out string? defect)
     {
         string text = LineBreak().Replace(Comment().Replace(TextOf(bytes), ""), "\n");
         List<PemBlock> blocks = [];
+        defect = null;
         foreach (string part in text.Split(Begin).Skip(1))
         {
             Match block = Block().Match(part);
-            if (!block.Success)
-                throw new IOException($"PEM block {blocks.Count + 1} has no END line; the file may be truncated");
-
             string body = block.Groups["body"].Value;
+            if (!block.Success || FromBase64(Header().Replace(body, "")) is not { } data)
+            {
+                defect ??= block.Success
+                    ? $"PEM block {blocks.Count + 1} is corrupt: it is not valid Base64"
+                    : $"PEM block {blocks.Count + 1} has no END line; the file may be truncated";
+                continue;
+            }
+
             blocks.Add(new PemBlock(
                 block.Groups["label"].Value,
-                FromBase64(Header().Replace(body, ""))
-                    ?? throw new IOException($"PEM block {blocks.Count + 1} is corrupt: it is not valid Base64"),
+                data,
                 Header().Matches(body).Select(header => header.Groups["cipher"].Value).LastOrDefault("")));
         }
 

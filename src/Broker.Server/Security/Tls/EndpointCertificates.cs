@@ -20,6 +20,8 @@ internal sealed class EndpointCertificates
 
     /// <summary>The certificate and its issuers, as far as the keystore and the truststore have them.</summary>
     private readonly X509Certificate2[] _chain;
+    private readonly string? _keystoreDefect;
+    private readonly string? _truststoreDefect;
 
     /// <exception cref="IOException">A file is unreadable or invalid.</exception>
     public EndpointCertificates(EndpointTlsOptions options, DateTimeOffset now)
@@ -27,6 +29,8 @@ internal sealed class EndpointCertificates
         Identity = Certificates.LoadIdentity(
             options.Keystore, options.KeyFile, options.KeyPassword, out X509Certificate2Collection issuers);
         Trust = Certificates.LoadTrust(options.Truststore, options.TruststorePassword);
+        _keystoreDefect = Certificates.DefectOf(options.Keystore);
+        _truststoreDefect = options.Truststore is null ? null : Certificates.DefectOf(options.Truststore);
         issuers.AddRange(options.Truststore is null ? UnusedTrust(options) : Trust.CustomTrustStore);
         using X509Chain chain = NewChain(Certificates.LoadTrust(null, null), now);
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
@@ -54,6 +58,11 @@ internal sealed class EndpointCertificates
     /// <param name="peers">Set for the peer port.</param>
     public IEnumerable<(string Kind, string Text)> Problems(string? host, PeerTlsOptions? peers, DateTimeOffset now)
     {
+        if (_keystoreDefect is not null)
+            yield return ("keystore", _keystoreDefect);
+        if (_truststoreDefect is not null)
+            yield return ("truststore", _truststoreDefect);
+
         string name = $"certificate '{Leaf.Subject}'";
         X509Certificate2? expired = Array.Find(_chain, each => !Certificates.IsCurrent(each, now.UtcDateTime));
         if (expired is not null)

@@ -88,6 +88,20 @@ public sealed class CertificateStoreTests : IDisposable
         Assert.Equal(Install(Issue(Subject, _files.Root, host: "other.test")), store.Current.Leaf);
     }
 
+    [Fact]
+    public void A_truncated_block_is_refused_at_reload_but_only_logged_at_startup()
+    {
+        X509Certificate2 first = Install(Issue(Subject, _files.Root));
+        CertificateStore store = Open();
+        X509Certificate2 next = Install(Issue(Subject, _files.Root));
+        File.AppendAllText(Path.Combine(_files.Folder, "keystore"), "-----BEGIN CERTIFICATE-----\nMIIB");
+
+        Assert.Equal(first, store.Current.Leaf);
+        Assert.Contains("truncated", store.Warning);
+        Assert.Equal(next, Open().Current.Leaf);
+        Assert.Contains(_log.Lines, line => line.Contains("may reject") && line.Contains("truncated"));
+    }
+
     [Theory]
     [InlineData(5, 50, 60, "CA certificate 'CN=root' expires")]
     [InlineData(50, 5, 60, "CA certificate 'CN=issuer' expires")]
