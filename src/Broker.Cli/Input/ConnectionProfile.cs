@@ -1,9 +1,9 @@
 using System.Net.Security;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Broker.Client;
 using Broker.Client.Security;
+using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 
 namespace Broker.Cli.Input;
@@ -85,7 +85,7 @@ internal sealed partial class ConnectionProfile(string path)
         }
 
         X509Certificate2Collection? authorities = Get(InlineCa) is { } ca
-            ? Load(InlineCa, () => InlinePem.Certificates(ca))
+            ? Load(InlineCa, source => Certificates.ParseCertificates(source, ca))
             : null;
         SslStreamCertificateContext? identity = null;
         if ((Get(InlineChain) ?? Get(InlineKey)) is not null)
@@ -93,7 +93,8 @@ internal sealed partial class ConnectionProfile(string path)
             string chain = Get(InlineChain) ?? ReadPem(tls.CertificateFile, InlineChain);
             string key = Get(InlineKey) ?? ReadPem(tls.KeyFile, InlineKey);
             identity = Load(
-                [.. InlineChain, .. InlineKey], () => InlinePem.Identity(chain, key, Get("ssl.key.password")));
+                [.. InlineChain, .. InlineKey],
+                source => Certificates.ParseIdentity(source, chain, key, Get("ssl.key.password")));
         }
 
         return tls with
@@ -115,15 +116,15 @@ internal sealed partial class ConnectionProfile(string path)
             : throw Error($"a client certificate needs both its chain and its key; set {string.Join(" or ", keys)}");
     }
 
-    private T Load<T>(string[] keys, Func<T> load)
+    private T Load<T>(string[] keys, Func<string, T> load)
     {
         try
         {
-            return load();
+            return load(string.Join(" and ", keys.Where(_values.ContainsKey)));
         }
-        catch (CryptographicException e)
+        catch (IOException e)
         {
-            throw Error($"cannot load {string.Join(" and ", keys.Where(_values.ContainsKey))}. {e.Message} "
+            throw Error($"{e.Message.TrimEnd('.')}. "
                 + "In a value of several lines, end every line but the last with a backslash.");
         }
     }

@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 
 namespace Broker.Protocol.Security;
 
@@ -12,6 +13,27 @@ public static class Certificates
     /// <exception cref="IOException">A file is unreadable or invalid; the message names it.</exception>
     public static SslStreamCertificateContext LoadIdentity(string path, string? keyPath, string? password) =>
         LoadIdentity(path, keyPath, password, out _);
+
+    /// <summary>Loads a certificate chain and its key from PEM text, whose line breaks may be missing.</summary>
+    /// <param name="source">Names the text in errors.</param>
+    /// <exception cref="IOException">The text is invalid, or the key belongs to none of the certificates.</exception>
+    public static SslStreamCertificateContext ParseIdentity(string source, string chain, string key, string? password)
+    {
+        CertificateFile file = Parse(source, chain);
+        CertificateFile keys = Parse(source, key);
+        X509Certificate2Collection all = Naming(source, () => CertificatesOf(file));
+        return Naming(
+            source, () => SslStreamCertificateContext.Create(WithKey(file, keys, password), all, offline: true));
+    }
+
+    /// <summary>Loads certificates from PEM text, whose line breaks may be missing.</summary>
+    /// <param name="source">Names the text in errors.</param>
+    /// <exception cref="IOException">The text has no valid certificate.</exception>
+    public static X509Certificate2Collection ParseCertificates(string source, string text)
+    {
+        CertificateFile file = Parse(source, text);
+        return Naming(source, () => CertificatesOf(file));
+    }
 
     /// <summary>A policy that trusts only the CAs of a file, or those of the system if the path is null.</summary>
     /// <exception cref="IOException">The file is unreadable or invalid; the message names it.</exception>
@@ -113,6 +135,9 @@ public static class Certificates
     private static CertificateFile Read(string path, string? password, bool withKeys) => Directory.Exists(path)
         ? throw new IOException("it is a directory; name one file with all the certificates")
         : new CertificateFile(File.ReadAllBytes(path), password, withKeys);
+
+    private static CertificateFile Parse(string source, string text) =>
+        Naming(source, () => new CertificateFile(Encoding.UTF8.GetBytes(text), null, withKeys: false));
 
     private static X509Certificate2Collection CertificatesOf(CertificateFile file)
     {
