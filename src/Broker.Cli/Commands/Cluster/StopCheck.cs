@@ -5,6 +5,7 @@ using Broker.Client.Health;
 using Broker.Client.Replicas;
 using Broker.Client.Voters;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Cluster;
 
@@ -32,6 +33,8 @@ internal static class StopCheck
         BrokerDescription[] responding = [.. brokers.Where(each => health.Silent.All(other => other.Key != each.Id))];
         BrokerId[] remaining = [.. responding.Select(broker => broker.Id).Except(stopping)];
         List<StopBlocker> blockers = [.. OfQuorum(quorum, stopping, remaining)];
+        if (await HidesTopicsAsync(client, token))
+            blockers.Add(new StopBlocker(null, "topics may be hidden from this user: allow Describe on all topics"));
 
         // A failure such as a hung disk, or one in topics that the caller cannot see, hides how much margin is left.
         blockers.AddRange(health.Failures
@@ -57,6 +60,21 @@ internal static class StopCheck
         }
 
         return blockers;
+    }
+
+    // Only a caller that may describe any topic learns that a random one does not exist.
+    private static async Task<bool> HidesTopicsAsync(BrokerClient client, CancellationToken token)
+    {
+        try
+        {
+            await client.Admin.DescribeTopicAsync($"can-stop-{Guid.NewGuid():N}", token);
+            return false;
+        }
+        catch (RequestException e)
+            when (e.Code is ErrorCode.UnknownTopicOrPartition or ErrorCode.TopicAuthorizationFailed)
+        {
+            return e.Code == ErrorCode.TopicAuthorizationFailed;
+        }
     }
 
     private static IEnumerable<StopBlocker> OfQuorum(QuorumDescription quorum, BrokerId[] stopping, BrokerId[] running)
