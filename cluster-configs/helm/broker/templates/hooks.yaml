@@ -1,18 +1,25 @@
+{{- /* Without a cluster, as in helm template, the job decides. A rollback's hooks are rendered in advance. */}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $mayShrink := or (empty $running) (gt (int ($running.spec).replicas) (int .Values.replicas)) }}
+{{- $before := ternary "pre-upgrade,pre-rollback" "pre-rollback" $mayShrink }}
+{{- $after := ternary "post-upgrade,post-rollback" "post-rollback" $mayShrink }}
+{{- $access := dict "name" (print .Release.Name "-hooks") "events" $before }}
 {{- $jobs := list }}
 {{- if ne (toString (.Values.hooks).scaleDown) "false" }}
-{{- $jobs = append $jobs (dict "events" "pre-upgrade,pre-rollback" "scripts" (list "api" "login" "drain")) }}
-{{- $jobs = append $jobs (dict "events" "post-upgrade,post-rollback" "scripts" (list "login" "unregister")) }}
+{{- $jobs = append $jobs (dict "events" $before "scripts" (list "api" "login" "drain")) }}
+{{- $jobs = append $jobs (dict "events" $after "scripts" (list "login" "unregister")) }}
 {{- end }}
 {{- if (.Values.hooks).finalize }}
+{{- $_ := set $access "events" (print $before ",post-upgrade") }}
 {{- $jobs = append $jobs (dict "events" "post-upgrade" "scripts" (list "api" "login" "finalize")) }}
 {{- end }}
 {{- $config := include "broker.config" . | fromJson }}
 {{- $mechanisms := get $config "listener.name.client.sasl.enabled.mechanisms" | default (get $config "sasl.enabled.mechanisms") }}
-{{- $account := print .Release.Name "-hooks" }}
+{{- $account := $access.name }}
 {{- define "broker.hookAccess" -}}
-name: {{ .Release.Name }}-hooks
+name: {{ .name }}
 annotations:
-  helm.sh/hook: pre-upgrade,pre-rollback,post-upgrade
+  helm.sh/hook: {{ .events }}
   helm.sh/hook-weight: "-1"
   helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- end }}
@@ -20,11 +27,11 @@ annotations:
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {{- include "broker.hookAccess" . | nindent 2 }}
+metadata: {{- include "broker.hookAccess" $access | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {{- include "broker.hookAccess" . | nindent 2 }}
+metadata: {{- include "broker.hookAccess" $access | nindent 2 }}
 rules:
   - apiGroups: [apps]
     resources: [statefulsets, statefulsets/scale]
@@ -33,7 +40,7 @@ rules:
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {{- include "broker.hookAccess" . | nindent 2 }}
+metadata: {{- include "broker.hookAccess" $access | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }} }
 subjects:
   - { kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }} }
