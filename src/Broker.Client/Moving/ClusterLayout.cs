@@ -47,6 +47,14 @@ public sealed record ClusterLayout
     {
         ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token).ConfigureAwait(false);
         ListPartitionReassignmentsResponse limits = await client.Balancer.ReadLimitsAsync(token).ConfigureAwait(false);
+
+        // Metadata lists a moving partition's old and new replicas together. If its move ended between two requests, a
+        // plan would take them all for the target and raise the replication factor. So moves are listed twice.
+        IReadOnlyList<ReassignmentDescription> before =
+            await client.Admin.ListReassignmentsAsync(token).ConfigureAwait(false);
+        IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token).ConfigureAwait(false);
+        IReadOnlyList<ReassignmentDescription> after =
+            await client.Admin.ListReassignmentsAsync(token).ConfigureAwait(false);
         return new ClusterLayout
         {
             Pinned = limits.Pinned.SelectMany(
@@ -55,8 +63,8 @@ public sealed record ClusterLayout
             DiskThreshold = limits.DiskThreshold > 0 ? limits.DiskThreshold : BalanceLimits.Default.DiskThreshold,
             Brokers = cluster.Brokers,
             Draining = await client.Draining.FindAsync(cluster.Brokers, token).ConfigureAwait(false),
-            Topics = await client.Admin.ListTopicsAsync(token).ConfigureAwait(false),
-            Moves = await client.Admin.ListReassignmentsAsync(token).ConfigureAwait(false),
+            Topics = topics,
+            Moves = [.. after.UnionBy(before, move => (move.Topic, move.Partition))],
             Disks = await client.Disks.SurveyAsync(cluster.Brokers, token).ConfigureAwait(false),
         };
     }
