@@ -151,7 +151,7 @@ internal sealed class ControllerService
     private ImmutableSortedSet<BrokerId> Avoided(ClusterImage image) =>
     [
         .. image.Brokers.Keys.Where(broker => _sight.Seen(broker) is null || image.IsInMaintenance(broker)),
-        .. Disks.Crowded(image),
+        .. Disks.Avoided(image),
     ];
 
     private async Task<ControllerReply> AlterAsync(

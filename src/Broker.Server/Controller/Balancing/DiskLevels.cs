@@ -9,6 +9,7 @@ namespace Broker.Server.Controller.Balancing;
 internal sealed class DiskLevels(Func<ClusterImage, int> threshold)
 {
     private const int Margin = 5;
+    private const int AlmostFull = 95;
 
     private readonly ConcurrentDictionary<BrokerId, int> _levels = new();
 
@@ -21,6 +22,21 @@ internal sealed class DiskLevels(Func<ClusterImage, int> threshold)
         int emptiest = live.Select(LevelOf).DefaultIfEmpty().Min();
         int limit = Math.Min(99, Math.Max(threshold(image), emptiest + Margin));
         return new SortedSet<BrokerId>(live.Where(broker => LevelOf(broker) > limit));
+    }
+
+    /// <summary>
+    /// The crowded brokers that new partitions avoid. Until it is almost full, a broker is still used if three replicas
+    /// would otherwise share fewer racks.
+    /// </summary>
+    public IEnumerable<BrokerId> Avoided(ClusterImage image)
+    {
+        IReadOnlySet<BrokerId> crowded = Crowded(image);
+        RackMap racks = image.Racks;
+        BrokerId[] others =
+            [.. image.Brokers.Keys.Where(id => image.IsAlive(id) && !image.IsDraining(id) && !crowded.Contains(id))];
+        bool lacksRacks = others.Length >= 3 && racks.Count(others) < 3;
+        return crowded.Where(broker =>
+            !lacksRacks || LevelOf(broker) >= AlmostFull || others.Any(other => racks.AreTogether(other, broker)));
     }
 
     private int LevelOf(BrokerId broker) => _levels.GetValueOrDefault(broker);
