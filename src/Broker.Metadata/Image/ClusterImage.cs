@@ -104,7 +104,8 @@ public sealed record ClusterImage
         Brokers.TryGetValue(broker, out BrokerRegistration? found) && found.IsDraining;
 
     /// <summary>Whether a broker is to lead nothing, and to keep its replicas and its vote while it is down.</summary>
-    public bool IsInMaintenance(BrokerId broker) => ConfigsOf(broker).GetValueOrDefault(MaintenanceConfig) == "true";
+    public bool IsInMaintenance(BrokerId broker) =>
+        bool.TryParse(ConfigsOf(broker).GetValueOrDefault(MaintenanceConfig), out bool isOn) && isOn;
 
     /// <summary>What is set on that broker itself; for <see cref="BrokerId.None"/>, on all together.</summary>
     public ImmutableSortedDictionary<string, string> ConfigsOf(BrokerId broker) =>

@@ -4,7 +4,9 @@ namespace Broker.Model.Balancing;
 internal static class Evacuation
 {
     /// <summary>Moves every replica that has a destination, and returns the partitions that have none.</summary>
-    public static List<PlannedPartition> Run(ReplicaLayout layout, PlannedBroker leaving)
+    /// <param name="absent">Brokers that are expected back. A replica waits for one rather than share a rack.</param>
+    public static List<PlannedPartition> Run(
+        ReplicaLayout layout, PlannedBroker leaving, IReadOnlyList<PlannedBroker>? absent = null)
     {
         List<PlannedPartition> stuck = [];
         string explanation = $"Broker {leaving.Id} is being drained.";
@@ -12,10 +14,12 @@ internal static class Evacuation
         // The largest first, because small ones fit more easily.
         foreach (PlannedPartition partition in leaving.Partitions.OrderByDescending(each => each.Bytes).ToList())
         {
-            if (Destination(layout, partition, leaving, layout.Active) is { } destination)
-                layout.Move(partition, leaving, destination, MoveReason.Drain, explanation);
-            else
+            if (Destination(layout, partition, leaving, layout.Active) is not { } destination)
                 stuck.Add(partition);
+            else if (absent is null || KeepsRacks(destination) || !absent.Any(KeepsRacks))
+                layout.Move(partition, leaving, destination, MoveReason.Drain, explanation);
+
+            bool KeepsRacks(PlannedBroker to) => !partition.IsOn(to) && partition.RackGain(leaving, to) >= 0;
         }
 
         return stuck;

@@ -33,9 +33,10 @@ internal sealed class ReplicaLayout
         foreach (PlannedPartition partition in _partitions.Order(PlannedPartition.BySize))
             Count(partition);
 
-        // Where all disks are fairly full, the emptiest ones still take replicas.
+        // Where all disks are fairly full, the emptiest ones still take replicas, but none crosses the threshold.
         double emptiest = Active.Select(broker => broker.Usage).DefaultIfEmpty().Min();
-        Ceiling = Math.Max(limits.DiskTarget, emptiest + 0.02);
+        double ceiling = Math.Max(limits.DiskTarget, emptiest + 0.02);
+        Ceiling = emptiest < limits.DiskThreshold ? Math.Min(ceiling, limits.DiskThreshold) : ceiling;
     }
 
     public BalanceLimits Limits { get; }

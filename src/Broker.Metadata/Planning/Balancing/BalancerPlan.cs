@@ -20,17 +20,22 @@ internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Ho
     {
         ReplicaLayout layout = new ImageLayout(image, disks) { Limits = limits, Traffic = traffic }.Build(
             broker => broker.IsDraining, broker => image.IsInMaintenance(broker) || !disks.ContainsKey(broker));
+        PlannedBroker[] absent =
+            [.. layout.Brokers.Where(broker => broker is { IsActive: false, IsLeaving: false, Replicas: > 0 })];
+        PlannedBroker? blocked = null;
         foreach (PlannedBroker leaving in layout.Brokers.Where(broker => broker.IsLeaving))
-            Evacuation.Run(layout, leaving);
+        {
+            if (Evacuation.Run(layout, leaving, absent).Count > 0)
+                blocked ??= leaving;
+        }
 
         // Balancing around a broker that is away would be undone when it returns.
-        PlannedBroker? absent = layout.Brokers.FirstOrDefault(
-            broker => broker is { IsActive: false, IsLeaving: false, Replicas: > 0 });
-        if (absent is null)
+        if (absent.Length == 0)
             BalancePlanner.Balance(layout);
         else
             DiskRelief.Run(layout);
-        return new BalancerPlan(layout.Moves(), absent is null ? null : HoldOf(image, absent.Id), ObstacleOf(layout));
+        string? hold = absent.Length == 0 ? null : HoldOf(image, absent[0].Id);
+        return new BalancerPlan(layout.Moves(), hold, ObstacleOf(layout, blocked));
     }
 
     private static string HoldOf(ClusterImage image, BrokerId broker) =>
@@ -38,7 +43,7 @@ internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Ho
         : image.IsAlive(broker) ? $"Broker {broker} did not report its disk usage."
         : $"Broker {broker} is down and still has replicas.";
 
-    private static string? ObstacleOf(ReplicaLayout layout)
+    private static string? ObstacleOf(ReplicaLayout layout, PlannedBroker? blocked)
     {
         if (DiskRelief.Overfull(layout).MaxBy(broker => broker.Usage) is { } full)
         {
@@ -47,8 +52,8 @@ internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Ho
                 + "topics.";
         }
 
-        return layout.Brokers.FirstOrDefault(broker => broker is { IsLeaving: true, Replicas: > 0 }) is { } leaving
-            ? $"No broker can take {leaving.Replicas} replica(s) of draining broker {leaving.Id}. Add a broker, free "
+        return blocked is not null
+            ? $"No broker can take {blocked.Replicas} replica(s) of draining broker {blocked.Id}. Add a broker, free "
                 + "disk space or cancel the drain."
             : null;
     }

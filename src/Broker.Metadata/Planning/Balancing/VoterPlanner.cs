@@ -28,7 +28,9 @@ internal static class VoterPlanner
         if (lost.Count > 0)
             return new VoterReplacement(lost.Min(), isOdd ? best : null, isOdd && best is null, "is down");
 
-        if (!repairsRacks || !voters.All(image.IsAlive) || racks.Count([.. voters, .. candidates]) < 3)
+        // Of two voters, removing one would leave a single copy of the metadata.
+        bool isWhole = voters.Count >= 3 && voters.All(voter => image.IsAlive(voter) && !image.IsInMaintenance(voter));
+        if (!repairsRacks || !isWhole || racks.Count([.. voters, .. candidates]) < 3)
             return null;
 
         BrokerId crowded = staying.Reverse().MaxBy(VotersNear);

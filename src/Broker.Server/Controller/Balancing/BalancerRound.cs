@@ -57,7 +57,6 @@ internal sealed class BalancerRound
         bool isRegrouped = !members.SequenceEqual(_members);
         bool isFinished = Queue is { IsStarted: true, Count: 0 } && !Moves.HasOwn;
         bool isOutdated = isRegrouped || !crowded.IsSubsetOf(_crowded) || now - Queue.MadeAt >= MaxPlanAge;
-        (_members, _crowded) = (members, crowded);
         if (isRegrouped || isFinished)
             _unevenSince = null;
 
@@ -65,6 +64,9 @@ internal sealed class BalancerRound
         bool plans = isOutdated || ((isFinished || !Queue.IsStarted) && now - Queue.MadeAt >= interval);
         if (plans || Survey.IsOlderThan(interval, now))
             await Survey.TakeAsync(image, now, token);
+
+        // After the survey, which a status request may cancel: the next tick must still see the change.
+        (_members, _crowded) = (members, crowded);
         if (!plans)
             return;
 

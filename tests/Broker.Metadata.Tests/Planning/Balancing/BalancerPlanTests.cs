@@ -59,6 +59,32 @@ public sealed class BalancerPlanTests
     }
 
     [Fact]
+    public void A_drain_waits_for_the_restarting_broker_that_keeps_the_rack_spread()
+    {
+        BrokerId four = new(4);
+        ClusterImage image = Cluster.Of("a", "b", "c", "c", "a").Then(
+            new TopicCreated(
+                Cluster.Topic(1), "t", [Cluster.Ids(1, 2, 3), Cluster.Ids(1, 2, 4)],
+                ImmutableSortedDictionary<string, string>.Empty),
+            new BrokerDraining(Three, true));
+        Assert.Equal([1, 2, 4], Assert.Single(Make(image).Moves).To.Select(broker => broker.Value));
+
+        BalancerPlan plan = Make(image.Then(new BrokerFenced(four, image.Brokers[four].Process)));
+        Assert.Equal((0, "Broker 4 is down and still has replicas."), (plan.Moves.Count, plan.Hold));
+        Assert.Null(plan.Obstacle);
+    }
+
+    [Theory]
+    [InlineData("True", true)]
+    [InlineData("false", false)]
+    public void Maintenance_is_read_like_any_other_flag(string value, bool isOn)
+    {
+        ClusterImage image = Uneven.Then(new BrokerConfigsChanged(
+            Three, Uneven.ConfigsOf(Three).Add(ClusterImage.MaintenanceConfig, value)));
+        Assert.Equal(isOn, image.IsInMaintenance(Three));
+    }
+
+    [Fact]
     public void A_partition_with_a_lagging_replica_is_not_moved_for_balance() => Assert.Empty(Make(Uneven.Then(
         new LeadershipReported([.. Enumerable.Range(0, 4).Select(i => Cluster.Report(1, i, 1, 1, 1, 2))]))).Moves);
 

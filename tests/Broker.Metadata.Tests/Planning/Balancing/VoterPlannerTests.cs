@@ -40,6 +40,10 @@ public sealed class VoterPlannerTests
         Assert.Null(Next(Cluster.OfSize(5), [1, 2, 3, 4], lost: [], candidates: [5]));
     }
 
+    [Fact]
+    public void Two_voters_in_one_rack_are_not_reduced_to_one() =>
+        Assert.Null(Next(Racked, [1, 4], lost: [], candidates: [2, 3]));
+
     private static string? Next(ClusterImage image, int[] voters, int[] lost, int[] candidates) =>
         VoterPlanner.Next(image, Cluster.Ids(voters), Cluster.Ids(lost), Cluster.Ids(candidates), true) is { } next
             ? $"-{next.Old} +{next.New}".TrimEnd(' ', '+')
