@@ -47,9 +47,9 @@ internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Ho
     {
         if (DiskRelief.Overfull(layout).MaxBy(broker => broker.Usage) is { } full)
         {
-            return $"The disk of broker {full.Id} stays {Math.Round(100 * full.Usage)}% full, because its replicas are "
-                + "pinned or no other broker can take them. Add a broker, grow the disk, lower retention or unpin "
-                + "topics.";
+            return $"The disk of broker {full.Id} stays {Math.Round(100 * full.Usage)}% full, because its partitions "
+                + "are pinned, miss a replica or fit nowhere else. Start or add a broker, grow the disk, lower "
+                + "retention or unpin topics.";
         }
 
         return blocked is not null
