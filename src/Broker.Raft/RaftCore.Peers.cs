@@ -18,6 +18,12 @@ public sealed partial class RaftCore
     public Func<BrokerId, int> GraceTicks { get; set; } = static _ => 0;
 
     /// <summary>
+    /// Whether the higher id wins when two replicas with equal logs ask for pre-votes at once; otherwise the lower one
+    /// does. Replicas that disagree on this are safe, but may lose an election timeout.
+    /// </summary>
+    public Func<bool> PrefersHigherId { get; set; } = static () => false;
+
+    /// <summary>
     /// A peer's process is known to be gone (reset, then refused): nothing more is to be expected of it.
     /// </summary>
     public void PeerGone(BrokerId peer)

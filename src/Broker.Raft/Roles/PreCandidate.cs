@@ -54,12 +54,13 @@ internal sealed class PreCandidate(RaftCore core) : RoleState(core)
 
     /// <summary>
     /// Two that ask at once would split the vote. One of them gives way to the other: the shorter log, and among
-    /// equals the higher id. Whatever this decides is safe; at worst an election timeout is lost.
+    /// equals the id that the group does not prefer. Whatever this decides is safe;
+    /// at worst an election timeout is lost.
     /// </summary>
     public override void PreVoteGranted(in RaftMessage request)
     {
         bool equal = request.PrevTerm == Core.Log.LastTerm && request.PrevIndex == Core.Log.LastIndex;
-        if (!equal || request.From < Core.Self)
+        if (!equal || (Core.PrefersHigherId() ? request.From > Core.Self : request.From < Core.Self))
             Core.BecomeFollower(Core.CurrentTerm, BrokerId.None);
     }
 

@@ -26,6 +26,9 @@ internal sealed class GroupContext
     /// <summary>Entries that this broker has appended as a leader and not yet written.</summary>
     public required PeerMemory Unwritten { get; init; }
 
+    /// <summary>See <see cref="ReplicaHost.SpreadElections"/>. Set once, on any thread.</summary>
+    public bool SpreadsElections { get; set; }
+
     /// <summary>See <see cref="ReplicaHost.AvoidLeaders"/>. Replaced as a whole, on any thread.</summary>
     public BrokerId[] AvoidedLeaders { get; set; } = [];
 

@@ -51,6 +51,7 @@ internal sealed partial class GroupOwner
         _room = new DiskRoom(_core, context.Reserve, _leaderless, loop.Beats);
         _avoidance = new LeaderAvoidance(_core, context, _room, _leaderless, loop.Random);
         _core.DeclinesLeadership = _avoidance.DeclinesLeadership;
+        _core.PrefersHigherId = () => context.SpreadsElections && ElectionTies.GoToHigherId(replica.Id);
         _proposals = new GroupProposals(_core, Log, replica.Quota, context.Metrics);
         LogStarts = new LogStarts(this, _core, context);
         _core.AdmitsAppend = (peer, bytes) =>

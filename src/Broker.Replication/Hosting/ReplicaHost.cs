@@ -122,6 +122,12 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Lets half of the groups break ties in elections in favour of the higher broker id, so that a crashed broker's
+    /// leaderships are spread. Call it only once every broker does the same.
+    /// </summary>
+    public void SpreadElections() => _context.SpreadsElections = true;
+
     /// <summary>Starts the shared journal. Older releases cannot open the data directory afterwards.</summary>
     public void EnableSharedJournal() => _journal?.Enable();
 

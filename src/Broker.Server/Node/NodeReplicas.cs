@@ -91,7 +91,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _budgets.Register(parts.Metrics.Meter, parts.Health);
         control.Watch.Changed += _budgets.MetadataChanged;
         PaceAs(control);
-        EnableJournalAtItsLevel(control);
+        EnableFeaturesAtTheirLevels(control);
         Leaders = NewLeaders(control, logger);
         _host.ChooseSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
         Elections = NewElections(parts.Peers.Mesh, control);
@@ -247,7 +247,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         });
     }
 
-    private void EnableJournalAtItsLevel(NodeControl control)
+    private void EnableFeaturesAtTheirLevels(NodeControl control)
     {
         control.Watch.Changed += Check;
         Check();
@@ -256,6 +256,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
         {
             if (control.Watch.Image.Level >= FeatureLevel.SharedJournal)
                 _host.EnableSharedJournal();
+            if (control.Watch.Image.Level >= FeatureLevel.Balancer)
+                _host.SpreadElections();
         }
     }
 
