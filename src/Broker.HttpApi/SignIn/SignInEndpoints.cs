@@ -87,7 +87,7 @@ internal sealed class SignInEndpoints(HttpApiHost host) : IDisposable
             {
                 return (id, await tokens.CheckTokenAsync(id));
             }
-            catch (AuthenticationException identity)
+            catch (AuthenticationException identity) when (identity.Message != access.Message)
             {
                 throw new AuthenticationException($"{access.Message} (access token); {identity.Message} (ID token)");
             }

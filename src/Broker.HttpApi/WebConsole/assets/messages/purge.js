@@ -16,7 +16,7 @@ export const purge = (topic, purged, last) => openForm({
         h("p", {},
             last ? `Deletes the records of partition ${last.partition} up to and including offset ${last.offset}`
                 : "Deletes all records",
-            ", for every group and whether or not they were processed. This cannot be undone."),
+            ", for every group, processed or not. A search filter does not apply. This cannot be undone."),
         !last && numberInput("Partition", "partition", { placeholder: "All" }),
         input("Type its name to confirm", "name"),
     ],
