@@ -48,6 +48,8 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(ResetResult))]
 [JsonSerializable(typeof(Page<ReassignmentInfo>))]
 [JsonSerializable(typeof(NewReassignment))]
+[JsonSerializable(typeof(BalancerInfo))]
+[JsonSerializable(typeof(BalancerChange))]
 [JsonSerializable(typeof(Page<UserInfo>))]
 [JsonSerializable(typeof(NewPassword))]
 [JsonSerializable(typeof(Page<Acl>))]

@@ -42,6 +42,7 @@ internal static class ApiRoutes
         GroupEndpoints.Map(api);
         QueueEndpoints.Map(api);
         ReassignmentEndpoints.Map(api);
+        BalancerEndpoints.Map(api);
         UserEndpoints.Map(api);
         AclEndpoints.Map(api);
         QuotaEndpoints.Map(api);

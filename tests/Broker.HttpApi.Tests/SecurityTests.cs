@@ -25,6 +25,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["receive"] = "{'topic':'walk'}",
         ["acknowledge"] = "{'receipts':['x']}",
         ["redrive"] = "{}",
+        ["changeBalancer"] = "{'paused':true}",
         ["purge"] = "{}",
         ["alterQuotas"] = "{'user':'u','limits':{'producer_byte_rate':1}}",
     };

@@ -1,5 +1,6 @@
 /** @import { Content } from "../core/dom.js" */
 import { accessPage } from "../access/access.js";
+import { balancerPage } from "../balancer/balancer.js";
 import { brokerPage } from "../brokers/broker.js";
 import { brokerListPage } from "../brokers/list.js";
 import { h, redraw } from "../core/dom.js";
@@ -41,6 +42,7 @@ function open(lifetime, [section, name, part]) {
         case "groups": return name ? groupPage(lifetime, name) : groupListPage(lifetime, section);
         case "queues": return name ? queuePage(lifetime, name, part) : groupListPage(lifetime, section);
         case "brokers": return name ? brokerPage(lifetime, name, part) : brokerListPage(lifetime);
+        case "balancer": return balancerPage(lifetime);
         case "access": return accessPage(lifetime, name, part);
         case "raft": return name ? raftGroupPage(lifetime, name, part) : raftPage(lifetime);
         default: return () => empty("Page not found", link("/", "Go to the overview"));

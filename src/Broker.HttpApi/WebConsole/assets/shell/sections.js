@@ -12,6 +12,10 @@ export const SECTIONS = [
         icon: "M3 3h14v6H3zM3 11h14v6H3zM5 6h2M5 14h2",
     },
     {
+        name: "balancer", label: "Balancer", key: "m", needs: ["Describe"],
+        icon: "M3 6h13M13 3l3 3-3 3M17 14H4M7 11l-3 3 3 3",
+    },
+    {
         name: "raft", label: "Raft", key: "r", needs: ["Describe"],
         icon: "M8 3h4v4H8zM2 13h4v4H2zM14 13h4v4h-4zM9 7l-4 6M11 7l4 6",
     },
