@@ -14,7 +14,7 @@ internal sealed class KafkaListenerSecurity(SettingList settings, List<string> e
     private static readonly string[] Protocols = [Plaintext, "SSL", SaslPlaintext, SaslSsl];
 
     /// <param name="clients">The client listeners that <c>listeners</c> names, in lower case.</param>
-    public void Translate(string[] clients, string controller)
+    public void Translate(string[] clients, string controller, Dictionary<string, string> users)
     {
         SettingText? interBroker = settings.Find("inter.broker.listener.name");
         if ((settings.Find("listeners") ?? interBroker ?? settings.Find("controller.listener.names")) is not { } source)
@@ -41,7 +41,7 @@ internal sealed class KafkaListenerSecurity(SettingList settings, List<string> e
             settings.AddDefault(own, PeerKey, own.Value);
         SecurePeers(source, peers, map, logins);
         string[] saslClients = [.. clients.Where(name => map.GetValueOrDefault(name) is SaslSsl or SaslPlaintext)];
-        logins.DeriveUsers(saslClients, interBrokerName);
+        logins.DeriveUsers(saslClients, interBrokerName, users);
         MoveOverrides(map, clients, controller, peers);
 
         // Kafka's map may list unused names. With listeners.NAME.bind, plaintext by default, one may be a typo.

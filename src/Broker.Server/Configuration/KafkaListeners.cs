@@ -21,7 +21,7 @@ internal sealed class KafkaListeners(SettingList settings, List<string> errors, 
     private int? Id =>
         int.TryParse(settings.Find(Settings.BrokerId.Key)?.Value, CultureInfo.InvariantCulture, out int id) ? id : null;
 
-    public void Translate()
+    public void Translate(Dictionary<string, string> users)
     {
         List<Endpoint> bound = Parse("listeners");
         List<Endpoint> advertised = Parse("advertised.listeners");
@@ -41,7 +41,8 @@ internal sealed class KafkaListeners(SettingList settings, List<string> errors, 
 
         List<Endpoint> clients = bound.FindAll(each => each.Name != Controller);
         AddClientListeners(clients, advertised, voter);
-        new KafkaListenerSecurity(settings, errors, warnings).Translate([.. clients.Select(c => c.Name)], Controller);
+        new KafkaListenerSecurity(settings, errors, warnings)
+            .Translate([.. clients.Select(each => each.Name)], Controller, users);
         ApplyRoles(controller, clients.FirstOrDefault(), voter);
     }
 

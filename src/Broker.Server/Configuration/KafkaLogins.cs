@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>Takes Kafka's JAAS settings out of a list, and derives the first user and the peer secret.</summary>
+/// <summary>Takes Kafka's JAAS settings out of a list, and derives users and the peer secret.</summary>
 internal sealed partial class KafkaLogins
 {
     public const string Key = "sasl.jaas.config";
@@ -65,9 +65,9 @@ internal sealed partial class KafkaLogins
     }
 
     /// <param name="listeners">The client listeners that use SASL.</param>
-    public void DeriveUsers(string[] listeners, string? interBroker)
+    public void DeriveUsers(string[] listeners, string? interBroker, Dictionary<string, string> passwords)
     {
-        if (listeners.Length == 0 || _settings.Find("sasl.bootstrap.user") is not null)
+        if (listeners.Length == 0)
             return;
 
         // Users are valid on every listener here, so those that only brokers could use in Kafka are left out.
@@ -84,6 +84,15 @@ internal sealed partial class KafkaLogins
                where login is not null
                select (login.Value.User, login.Value.Password, each.Source),
         ];
+        users.ForEach(each => passwords.TryAdd(each.User, each.Password));
+        if (users.Count > 0 && outer.Length > 1 && _entries.Exists(each => outer.Contains(each.Listener)))
+        {
+            _warnings.Add("JAAS users can log in on every SASL listener, not only on the one that defines them: "
+                + $"{string.Join(", ", passwords.Keys)}.");
+        }
+
+        if (_settings.Find("sasl.bootstrap.user") is not null)
+            return;
         if (users.Count == 0)
         {
             // These keys mark a file from Kafka, whose users were defined somewhere else.
@@ -102,11 +111,6 @@ internal sealed partial class KafkaLogins
             users.OrderBy(each => !superUsers.Contains($"User:{each.User}")).First();
         _settings.AddDefault(source, "sasl.bootstrap.user", first);
         _settings.AddDefault(source, "sasl.bootstrap.password", password);
-        if (users.Select(each => each.User).Except([first]).ToArray() is { Length: > 0 } others)
-        {
-            _warnings.Add($"Of the JAAS users, only {first} can log in at first. Create the others with "
-                + $"'broker user set': {string.Join(", ", others)}.");
-        }
     }
 
     private static (string User, string Password)? LoginOf(JaasEntry entry) =>

@@ -18,8 +18,12 @@ internal static class KafkaSettings
     ];
 
     /// <param name="sources">In rising order of precedence.</param>
+    /// <param name="users">Receives the passwords that JAAS settings define.</param>
     public static IReadOnlyList<SettingText> Translate(
-        IEnumerable<IReadOnlyList<SettingText>> sources, List<string> errors, List<string> warnings)
+        IEnumerable<IReadOnlyList<SettingText>> sources,
+        Dictionary<string, string> users,
+        List<string> errors,
+        List<string> warnings)
     {
         var settings = new SettingList(sources.SelectMany(source => Rename(source, errors)));
         if (settings.Find(Settings.DataDirectory.Key) is { WrittenKey: "log.dirs" or "log.dir" } directories
@@ -29,7 +33,7 @@ internal static class KafkaSettings
         }
 
         ShareListenerSettings(settings, errors);
-        new KafkaListeners(settings, errors, warnings).Translate();
+        new KafkaListeners(settings, errors, warnings).Translate(users);
         return [.. settings.All.Where(setting => !Keys.Contains(setting.Key))];
     }
 

@@ -23,6 +23,9 @@ internal sealed class SettingValues(List<string> errors)
     /// <summary>The keys that were accepted but have no effect.</summary>
     public SortedSet<string> Ignored { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Passwords by user. They are not settings, so they are never described.</summary>
+    public Dictionary<string, string> JaasUsers { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The number of errors that are about an unknown key.</summary>
     public int UnknownKeys { get; private set; }
 

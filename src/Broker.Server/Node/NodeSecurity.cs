@@ -36,6 +36,7 @@ internal sealed partial class NodeSecurity
         TokenValidator? tokens = security.Tokens is { } oidc ? new(oidc, new SigningKeys(oidc, _time, _logger)) : null;
         Authenticator = new Authenticator(() => cluster().Image, BootstrapUser.Read(security), tokens)
         {
+            OtherUsers = security.JaasUsers,
             CatchUpAsync = async () => await cluster().BarrierAsync(CatchUpTimeout, CancellationToken.None),
         };
         Sessions = new UserSessions(() => cluster().Image);

@@ -50,6 +50,7 @@ public sealed class SecuredKafkaPropertiesTests
         BrokerOptions options = Load(Plain);
 
         Assert.Equal(("root", "r;\"=//"), (options.Security.BootstrapUser, options.Security.BootstrapPassword));
+        Assert.Equal(["ann", "root"], options.Security.JaasUsers!.Keys.Order());
         Assert.True(options.Security.RequiresPeerSecret && options.Authorization.IsEnabled);
         Assert.DoesNotContain(_warnings.Concat(options.Given.Values), text => text.Contains("short"));
         Assert.Equal(options.Security.PeerSecrets, Load(Plain + "node.id=2").Security.PeerSecrets);

@@ -24,6 +24,9 @@ internal sealed class SecurityOptions
 
     public string? BootstrapPasswordFile { get; init; }
 
+    /// <summary>The passwords of the users that Kafka's JAAS settings define.</summary>
+    public IReadOnlyDictionary<string, string>? JaasUsers { get; init; }
+
     public string[] PeerSecrets { get; init; } = [];
 
     public string? PeerSecretFile { get; init; }

@@ -42,6 +42,7 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
             Http = values.Get(Https) ? ReadTls(Http, OwnClientAuth(Http)) : null,
             ProbeBind = values.Address(ProbeBind),
             Tokens = usesTokens ? ReadTokens() : null,
+            JaasUsers = values.JaasUsers,
             BootstrapUser = Text(BootstrapUser),
             BootstrapPassword = Text(BootstrapPassword),
             BootstrapPasswordFile = Text(BootstrapPasswordFile),

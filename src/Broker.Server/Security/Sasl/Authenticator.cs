@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
@@ -33,7 +34,10 @@ internal sealed class Authenticator(
     /// <summary>A keyed hash of each verified password, so that a repeated login skips the key derivation.</summary>
     private readonly ConditionalWeakTable<ScramCredential, byte[]> _verified = [];
     private readonly Lazy<byte[]> _cacheKey = new(() => Encoding.UTF8.GetBytes(ScramMechanism.NewNonce()));
-    private readonly ScramCredential?[] _bootstrap = new ScramCredential?[ScramMechanism.All.Count + 1];
+    private readonly ConcurrentDictionary<(string User, int Mechanism), ScramCredential> _configured = [];
+
+    /// <summary>Passwords from JAAS settings. Like the bootstrap user's, each applies until one is stored.</summary>
+    public IReadOnlyDictionary<string, string>? OtherUsers { get; init; }
 
     /// <summary>Waits briefly for committed metadata, so that a password works everywhere once it is set.</summary>
     public Func<Task> CatchUpAsync { get; init; } = () => Task.CompletedTask;
@@ -55,11 +59,12 @@ internal sealed class Authenticator(
 
         const int Iterations = ScramMechanism.MinIterations;
         byte[] salt = SHA256.HashData(Encoding.UTF8.GetBytes($"{image().ClusterId} {mechanism} {user}"));
-        if (bootstrap is not { } first || first.User != user || StoredMechanism(user) is not null)
+        if (ConfiguredPassword(user) is not { } password)
             return new ScramCredential(user, mechanism.Id, Iterations, Convert.ToBase64String(salt), "", "");
 
-        return _bootstrap[mechanism.Id] ??=
-            Derive(user, mechanism, Iterations, salt, mechanism.SaltPassword(first.Password, salt, Iterations));
+        return _configured.GetOrAdd(
+            (user, mechanism.Id),
+            _ => Derive(user, mechanism, Iterations, salt, mechanism.SaltPassword(password, salt, Iterations)));
     }
 
     public async Task<Login> CheckPasswordAsync(string user, string password)
@@ -83,9 +88,7 @@ internal sealed class Authenticator(
     /// <summary>The login of a user whose password was verified.</summary>
     public Login LoginOf(string user) => new(new Principal(user))
     {
-        Source = user == bootstrap?.User && StoredMechanism(user) is null
-            ? LoginSource.BootstrapUser
-            : LoginSource.StoredUser,
+        Source = ConfiguredPassword(user) is null ? LoginSource.StoredUser : LoginSource.BootstrapUser,
     };
 
     public Task<Login> CheckTokenAsync(string token) =>
@@ -97,6 +100,10 @@ internal sealed class Authenticator(
         if (!CryptographicOperations.FixedTimeEquals(storedKey, Convert.FromBase64String(credential.StoredKey)))
             throw new AuthenticationException(InvalidCredentials);
     }
+
+    private string? ConfiguredPassword(string user) => StoredMechanism(user) is not null ? null
+        : bootstrap is { } first && first.User == user ? first.Password
+        : OtherUsers?.GetValueOrDefault(user);
 
     private ScramCredential PasswordCredential(string user) =>
         CredentialOf(user, StoredMechanism(user) ?? ScramMechanism.Sha256);

@@ -31,7 +31,8 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
                 + $"ssl.truststore.certificates={ca.Trim().Replace("\n", "\\\n  ")}\n"
                 + $"sasl.jaas.config={Login} username=\"admin\" ";
             (await RunAsync(sasl + "password=\"secret\";", "cluster", "health", "--watch")).Success();
-            Assert.Equal(1, (await RunAsync(sasl + "password=\"wrong\";", "topic", "list")).Code);
+            Assert.Equal(1, (await RunAsync(sasl + "password=\"a\";", "topic", "list")).Code);
+            (await RunAsync(sasl.Replace("\"admin\"", "ann") + "password=a;", "topic", "list")).Success();
 
             string ssl = $"bootstrap.servers=SSL://localhost:{ports[1]}\nssl.ca.pem={ca.Replace("\n", "\\n")}\n"
                 + $"ssl.certificate.pem={identity.Replace('\n', ' ')}\n";
@@ -85,7 +86,7 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
                 ["KAFKA_SSL_TRUSTSTORE_LOCATION"] = $"{_folder}/ca.crt",
                 ["KAFKA_SSL_CLIENT_AUTH"] = "required",
                 ["KAFKA_SASL_ENABLED_MECHANISMS"] = "PLAIN",
-                ["KAFKA_LISTENER_NAME_APP_PLAIN_SASL_JAAS_CONFIG"] = $"{Login} user_admin=\"secret\";",
+                ["KAFKA_LISTENER_NAME_APP_PLAIN_SASL_JAAS_CONFIG"] = $"{Login} user_admin=\"secret\" user_ann=\"a\";",
             },
         })!;
         broker.BeginOutputReadLine();
