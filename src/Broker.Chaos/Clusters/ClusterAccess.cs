@@ -22,7 +22,7 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
     {
         await Tool.RunAsync(cluster.Executable[0],
         [
-            .. cluster.Executable.Skip(1), "tls", "create", folder, "--renew",
+            .. cluster.Executable.Skip(1), "tls", "create", folder,
             .. cluster.Nodes.Select(
                 node => $"--broker={node.Addresses.ClientAdvertised.Host},{node.Addresses.PeerAdvertised.Host}"),
         ]);
