@@ -44,7 +44,7 @@ internal static class BalancerMonitor
 
     private static string? Maintenance(ClusterImage image) =>
         image.Brokers.Keys.Where(image.IsInMaintenance).ToList() is [var first, ..] brokers
-            ? $"broker {string.Join(", ", brokers)} is in maintenance, so it leads nothing and is not replaced if it "
-                + $"fails. End that with `broker cluster maintenance {first} --off`"
+            ? $"maintenance mode is on for broker(s) {string.Join(", ", brokers)}, which will not be replaced after a "
+                + $"failure. End it with `broker cluster maintenance {first} --off`"
             : null;
 }

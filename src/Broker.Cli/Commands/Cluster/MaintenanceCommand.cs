@@ -38,7 +38,8 @@ internal sealed class MaintenanceCommand : ClientCommand
             : !isOn ? $"broker {broker} is no longer in maintenance; its leaderships will return"
             : led.Length == 0 ? $"broker {broker} is in maintenance and leads no partition"
             : $"broker {broker} is in maintenance, but still leads {led.Length} partition(s) that no other replica can "
-                + $"lead now, such as {string.Join(", ", led.Take(5))}");
+                + $"lead now, such as {string.Join(", ", led.Take(5))}. Each needs another in-sync replica on a "
+                + "broker that is not in maintenance");
     }
 
     /// <summary>Returns the partitions that the broker still leads once the transfers have ended or stalled.</summary>

@@ -65,7 +65,8 @@ internal sealed class VoterRepair(
             .Where(broker => image.IsAlive(broker) && !image.IsDraining(broker) && !image.IsInMaintenance(broker))];
         if (observers.All(_refused.Contains))
             _refused.Clear();
-        BrokerId[] candidates = [.. observers.Except(_refused).OrderBy(crowded.Contains)];
+        BrokerId[] candidates =
+            [.. observers.Except(_refused).OrderBy(crowded.Contains).ThenByDescending(IsSettled)];
         return VoterPlanner.Next(image, voters, lost, candidates, voters.Concat(observers).All(IsSettled));
     }
 
