@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Interop.Tests.Clients;
 using Xunit;
 
 namespace Broker.Interop.Tests.Hosts;

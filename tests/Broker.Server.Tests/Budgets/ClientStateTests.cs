@@ -17,7 +17,7 @@ public sealed class ClientStateTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory(Timeout = 120_000)]
+    [Theory]
     [Trait("Tier", "Full")]
     [InlineData(StateKind.ShareMembers, "members", 50_000, 25)]
     [InlineData(StateKind.TransactionalIds, "transactional.ids", 10_000, 26)]
@@ -28,7 +28,7 @@ public sealed class ClientStateTests
         A_full_budget_refuses_only_new_entries_and_a_restart_changes_nothing(kind, budget, bytes, most);
 
     /// <param name="most">How many entries the budget holds if each is counted at the least that it needs.</param>
-    [Theory(Timeout = 120_000)]
+    [Theory]
     [InlineData(StateKind.Offsets, "groups", 20_000, 25)]
     [InlineData(StateKind.ConsumerMembers, "members", 50_000, 25)]
     [InlineData(StateKind.Producers, "producers", 10_000, 32)]
@@ -56,7 +56,7 @@ public sealed class ClientStateTests
         long Used() => cluster[1].Node.Budgets!.All.Single(each => each.Name == budget.Replace('.', '_')).Used;
     }
 
-    [Theory(Timeout = 120_000)]
+    [Theory]
     [InlineData(StateKind.PendingMembers, "members")]
     [InlineData(StateKind.ClassicMembers, "members")]
     [InlineData(StateKind.SharePartitions, "share.partitions")]
@@ -69,7 +69,7 @@ public sealed class ClientStateTests
         Assert.Equal(ErrorCode.None, await flood.AddAsync(StateKind.Offsets));
     }
 
-    [Theory(Timeout = 120_000)]
+    [Theory]
     [Trait("Tier", "Full")]
     [InlineData(StateKind.Offsets, "groups")]
     [InlineData(StateKind.TransactionalIds, "transactional.ids")]
@@ -88,7 +88,7 @@ public sealed class ClientStateTests
         Assert.Equal(ErrorCode.None, await flood.AddAsync(kind));
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Leaders_refuse_what_a_follower_has_no_memory_for()
     {
@@ -106,7 +106,7 @@ public sealed class ClientStateTests
         Assert.Equal(ErrorCode.None, await flood.AddAsync(StateKind.Producers));
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task Aborted_transactions_stop_new_ones_until_their_records_are_deleted()
     {
         await using TestCluster cluster = await StartAsync("aborted.transactions", 1000);
@@ -128,7 +128,7 @@ public sealed class ClientStateTests
         }
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task Open_transactions_stop_new_ones_until_they_end()
     {
         await using TestCluster cluster = await StartAsync("open.transactions", 150);
@@ -153,7 +153,7 @@ public sealed class ClientStateTests
         }
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task Deleting_a_topic_frees_everything_that_its_partitions_held()
     {
         await using TestCluster cluster = await StartAsync("total", -1);
@@ -193,16 +193,18 @@ public sealed class ClientStateTests
     private static async Task UntilWarningAsync(TestCluster cluster, bool isShown)
     {
         await using BrokerClient client = await cluster.ConnectAsync(Token);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        limit.CancelAfter(TimeSpan.FromMinutes(2));
         while (true)
         {
-            ClusterHealthReport report = await ClusterHealthCheck.RunAsync(client, Token);
+            ClusterHealthReport report = await ClusterHealthCheck.RunAsync(client, limit.Token);
             if (report.Severity == HealthSeverity.Note
                 && report.Warnings.Any(warning => warning.Condition == "budget_nearly_used") == isShown)
             {
                 return;
             }
 
-            await Task.Delay(50, Token);
+            await Task.Delay(50, limit.Token);
         }
     }
 }
