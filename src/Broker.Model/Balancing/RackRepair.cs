@@ -18,6 +18,14 @@ internal static class RackRepair
         }
     }
 
+    /// <summary>The partitions that another rack would spread better, but whose brokers lack the disk space.</summary>
+    public static int CountBlocked(ReplicaLayout layout) => layout.Partitions.Count(partition =>
+        partition.IsFree && partition.Replicas.Any(from => SharesRack(partition, from)
+            && layout.Active.Any(to => !partition.IsOn(to) && partition.RackGain(from, to) > 0)));
+
+    private static bool SharesRack(PlannedPartition partition, PlannedBroker replica) =>
+        replica.IsActive && partition.OthersIn(replica.Rack, replica) > 0;
+
     // The move that does most for even counts; among equals, one that leaves the leader alone.
     private static (PlannedBroker From, PlannedBroker To)? BestMove(ReplicaLayout layout, PlannedPartition partition)
     {
@@ -25,7 +33,7 @@ internal static class RackRepair
         long bestScore = long.MinValue;
         foreach (PlannedBroker from in partition.Replicas)
         {
-            if (!from.IsActive || partition.OthersIn(from.Rack, from) == 0)
+            if (!SharesRack(partition, from))
                 continue;
 
             foreach (PlannedBroker to in layout.Active)

@@ -35,8 +35,15 @@ internal sealed record BalancerPlan(IReadOnlyList<PlannedMove> Moves, string? Ho
         else
             DiskRelief.Run(layout);
         string? hold = absent.Length == 0 ? null : HoldOf(image, absent[0].Id);
-        return new BalancerPlan(layout.Moves(), hold, ObstacleOf(layout, blocked));
+        List<PlannedMove> moves = layout.Moves();
+        bool isFinal = hold is null && moves.Count == 0;
+        return new BalancerPlan(moves, hold, ObstacleOf(layout, blocked) ?? (isFinal ? RackObstacleOf(layout) : null));
     }
+
+    private static string? RackObstacleOf(ReplicaLayout layout) => RackRepair.CountBlocked(layout) is > 0 and var count
+        ? $"{count} partition(s) keep replicas in one rack, because the other racks lack the disk space. Add a broker "
+            + "or free disk space there."
+        : null;
 
     private static string HoldOf(ClusterImage image, BrokerId broker) =>
         image.IsInMaintenance(broker) ? $"Broker {broker} is in maintenance."

@@ -74,6 +74,22 @@ public sealed class BalancerPlanTests
         Assert.Null(plan.Obstacle);
     }
 
+    [Fact]
+    public void A_rack_that_is_too_full_to_repair_the_spread_is_reported()
+    {
+        ClusterImage image = Cluster.Of("a", "a", "b", "c").Then(
+            new TopicCreated(
+                Cluster.Topic(1), "t", [Cluster.Ids(1, 2, 3)], ImmutableSortedDictionary<string, string>.Empty),
+            new LeadershipReported([Cluster.Report(1, 0, 1, 1, 1, 2, 3)]));
+        BalancerPlan plan = Make(image);
+        Assert.Equal(MoveReason.Rack, Assert.Single(plan.Moves).Reason);
+        Assert.Null(plan.Obstacle);
+
+        plan = Make(image, fullDisk: 4, free: 240);
+        Assert.Empty(plan.Moves);
+        Assert.StartsWith("1 partition(s) keep replicas in one rack", plan.Obstacle, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("True", true)]
     [InlineData("false", false)]
@@ -88,11 +104,11 @@ public sealed class BalancerPlanTests
     public void A_partition_with_a_lagging_replica_is_not_moved_for_balance() => Assert.Empty(Make(Uneven.Then(
         new LeadershipReported([.. Enumerable.Range(0, 4).Select(i => Cluster.Report(1, i, 1, 1, 1, 2))]))).Moves);
 
-    private static BalancerPlan Make(ClusterImage image, int fullDisk = 0) => BalancerPlan.Make(
+    private static BalancerPlan Make(ClusterImage image, int fullDisk = 0, long free = 0) => BalancerPlan.Make(
         image,
         image.Brokers.Keys.Where(image.IsAlive).ToDictionary(
             broker => broker,
-            broker => new RoomReport(broker.Value == fullDisk ? 0 : 900, new Dictionary<PartitionId, long>())
+            broker => new RoomReport(broker.Value == fullDisk ? free : 900, new Dictionary<PartitionId, long>())
             {
                 Capacity = 1000,
             }),
