@@ -75,6 +75,7 @@ public static class BrokerRegistration
         AddPart(client => client.Quotas);
         AddPart(client => client.BrokerConfigs);
         AddPart(client => client.Draining);
+        AddPart(client => client.Balancer);
         AddPart(client => client.Replicas);
         AddPart(client => client.Disks);
         AddPart(client => client.Groups);

@@ -39,7 +39,7 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
     IDrainMarks Draining { get; }
 
     /// <inheritdoc cref="BrokerClient.Balancer"/>
-    IBalancerClient Balancer => throw new NotSupportedException("This client has no balancer operations.");
+    IBalancerClient Balancer { get; }
 
     /// <inheritdoc cref="BrokerClient.Replicas"/>
     IReplicaClient Replicas { get; }
