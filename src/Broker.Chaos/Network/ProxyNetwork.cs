@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
@@ -20,7 +19,7 @@ internal sealed class ProxyNetwork : INetwork
     private static readonly TimeSpan LosslessAge = TimeSpan.FromMilliseconds(500);
 
     private readonly PortReservation _ports = new();
-    private readonly ConcurrentDictionary<int, int> _processes = new();
+    private readonly Callers _callers = new();
     private readonly ImmutableArray<NodeAddresses> _addresses;
     private readonly List<TcpListener> _listeners = [];
     private readonly LinkGate _gate = new();
@@ -57,7 +56,7 @@ internal sealed class ProxyNetwork : INetwork
 
     public IReadOnlyList<string> Enter(int node) => [];
 
-    public void OnStarted(int node, int process) => _processes[node] = process;
+    public void OnStarted(int node, int process) => _callers.Track(node, process);
 
     /// <summary>From now on, client connections to these brokers close instead of delivering a response.</summary>
     /// <returns>The number of responses lost since the last call.</returns>
@@ -121,7 +120,8 @@ internal sealed class ProxyNetwork : INetwork
             await called.ConnectAsync(IPAddress.Loopback, route.Port, _closing.Token);
             int to = route.Node;
             var remote = (IPEndPoint)from.Client.RemoteEndPoint!;
-            int who = route.IsPeer ? Callers.Find(remote, _processes) : Callers.Unknown;
+            var local = (IPEndPoint)from.Client.LocalEndPoint!;
+            int who = route.IsPeer ? await _callers.FindAsync(remote.Port, local.Port) : Callers.Unknown;
             if (route.IsPeer && who == Callers.Unknown)
             {
                 // It would bypass every partition. The broker connects again.
