@@ -24,6 +24,8 @@ public sealed class MetadataQuorum
     private readonly Task _auditing;
     private readonly VoterSuspension _suspension;
     private readonly Task _suspending;
+    private readonly VoterAnnouncements _announcements;
+    private readonly Task _announcing;
     private readonly CancellationTokenSource _stopping = new();
     private Follower? _follower;
     private int _disposed;
@@ -43,6 +45,8 @@ public sealed class MetadataQuorum
         _auditing = _audit.RunAsync(_stopping.Token);
         _suspension = new VoterSuspension(options, environment, _seat, _survey);
         _suspending = _suspension.RunAsync(_stopping.Token);
+        _announcements = new VoterAnnouncements(options, environment, _feed, _seat, _survey);
+        _announcing = _announcements.RunAsync(_stopping.Token);
     }
 
     public MetadataLeadership Leadership => _feed.Leadership;
@@ -137,6 +141,7 @@ public sealed class MetadataQuorum
         await _stopping.CancelAsync();
         await _auditing;
         await _suspending;
+        await _announcing;
         if (_follower is { } follower)
         {
             await follower.DisposeAsync();
@@ -166,7 +171,8 @@ public sealed class MetadataQuorum
             {
                 PeerQuestion.Standing => DescribeStanding(),
                 PeerQuestion.ImageHash => await _audit.RespondAsync(request, cancellation),
-                PeerQuestion.Follow when _seat.IsActive => await NewsAsync(PeerCodec.ReadPoint(request), cancellation),
+                PeerQuestion.Follow when _seat.IsActive =>
+                    await NewsAsync(peer, PeerCodec.ReadPoint(request), cancellation),
                 PeerQuestion.Barrier when IsVoter => PeerCodec.Barrier(await LeaderBarrierAsync(cancellation)),
                 PeerQuestion.Seat => await ReportAsync(SeatCodec.ReadQuestion(request), cancellation),
                 PeerQuestion.Offer when _follower is not null => SeatCodec.Taken(
@@ -241,8 +247,9 @@ public sealed class MetadataQuorum
     }
 
     // Waits for news up to the time that was asked for; then says who leads, which is news enough.
-    private async ValueTask<byte[]> NewsAsync(FollowedPoint known, CancellationToken cancellation)
+    private async ValueTask<byte[]> NewsAsync(BrokerId observer, FollowedPoint known, CancellationToken cancellation)
     {
+        _announcements.Fetched(observer);
         TimeSpan patience = known.Patience < _options.LongestPoll ? known.Patience : _options.LongestPoll;
         using var expiry = new CancellationTokenSource(patience, _environment.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(

@@ -109,6 +109,23 @@ public sealed class VoterChangesTests
     }
 
     [Fact]
+    public async Task An_observer_whose_configured_voters_were_all_replaced_finds_a_quorum_that_already_has_a_leader()
+    {
+        await using TestQuorum quorum = await TestQuorum.StartAsync(1);
+        await quorum.FollowerAsync(2);
+        await quorum.ChangeAsync(by: 1, adds: true, 2);
+        await quorum.ChangeAsync(by: 2, adds: false, 1);
+        await quorum.UntilAsync(() => !Directory.Exists(quorum.DirectoryOf(1)));
+        await quorum[1].KillAsync();
+        await quorum.CommitAsync(Records.Numbered(1));
+
+        TestBroker observer = quorum.Start(1);
+
+        await quorum.UntilAsync(() => observer.IsOpen && Records.Number(observer.Quorum.Image) == 1);
+        Assert.Equal([new BrokerId(2)], observer.Quorum.Voters);
+    }
+
+    [Fact]
     public async Task A_voter_that_was_wiped_votes_again_when_it_was_removed_and_added()
     {
         await using TestQuorum quorum = await TestQuorum.StartAsync(3, Small);
