@@ -16,7 +16,7 @@ public sealed class LayeringTests
         "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Queues", "Groups",
         "Transactions",
         "Monitoring", "Services",
-        "Network", "Handlers",
+        "Network", "Handlers", "Routing",
         "Environment", "Recovery", "Node", "Http",
     ];
 

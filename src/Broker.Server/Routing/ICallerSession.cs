@@ -1,0 +1,108 @@
+using Broker.Model.Acls;
+
+namespace Broker.Server.Routing;
+
+/// <summary>
+/// One caller's access to the cluster. It authorizes each resource once, and again after the ACLs change; denials and
+/// changes are audited. Failures are results, not exceptions. Calls may overlap, and may complete on any thread,
+/// including I/O threads, so continuations must not block. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Disposal does not wait. It ends waiting receives and reads, releases <see cref="LockLifetime.Session"/> locks after
+/// the acknowledgements already made, aborts open transactions and deletes temporary queues. Writes in flight finish.
+/// </remarks>
+internal interface ICallerSession : IDisposable
+{
+    /// <summary>Authorizes, and then finds a topic or queue. It is found even if it was created just now.</summary>
+    /// <param name="operation">Read, Write or Describe.</param>
+    /// <param name="autoCreate">Creates a missing topic if auto.create.topics.enable and the ACLs allow it.</param>
+    ValueTask<Routed<Destination>> ResolveAsync(string name, AclOperation operation, bool autoCreate = false);
+
+    /// <summary>Returns why the caller may not receive from the share group, or null.</summary>
+    RouteError? AuthorizeGroup(string group);
+
+    /// <summary>
+    /// Records usage of a byte-rate quota, and returns how long the caller must now pause. The adapter counts the bytes
+    /// of its own protocol and enforces the pause.
+    /// </summary>
+    /// <param name="quota">ClientQuota.ProducerByteRate or ConsumerByteRate.</param>
+    /// <param name="bytes">0 only returns the pause.</param>
+    TimeSpan Charge(string quota, long bytes);
+
+    /// <summary>
+    /// Writes records, and completes once each is flushed by a majority or has failed. Each partition gets them in the
+    /// order of the calls, without duplicates, also across leader changes. Do not wait between calls: records that
+    /// arrive while earlier ones are in flight share a batch. An invalid record fails alone.
+    /// </summary>
+    /// <param name="records">Must not change until the task completes. The caller limits the bytes in flight.</param>
+    /// <returns>One result per record.</returns>
+    Task<ProduceResult[]> ProduceAsync(Destination topic, IReadOnlyList<OutgoingRecord> records);
+
+    /// <summary>Looks up one offset per partition, as a start for <see cref="ReadAsync"/>.</summary>
+    /// <param name="timestamp">
+    /// <see cref="ReadPosition.Earliest"/>, <see cref="ReadPosition.Latest"/>, or Unix milliseconds. The offset is -1
+    /// if no record is that recent.
+    /// </param>
+    /// <param name="partition">Null for all partitions, in order.</param>
+    Task<Routed<ReadPosition[]>> FindOffsetsAsync(
+        Destination topic, long timestamp, bool readCommitted = true, int? partition = null);
+
+    /// <summary>Reads records without a group, and returns as soon as a partition has any.</summary>
+    /// <param name="positions">
+    /// Advanced in place. Earlier entries fill the page first, so rotate them between calls. A partition that is not
+    /// listed is not read: compare with <see cref="FetchResult.Partitions"/>, and add new ones at offset 0.
+    /// </param>
+    /// <param name="stop">Ends the wait; the call then returns normally.</param>
+    Task<FetchResult> ReadAsync(
+        Destination topic, ReadPosition[] positions, FetchOptions options, CancellationToken stop);
+
+    /// <summary>
+    /// Like <see cref="ReadAsync"/>, but returns only the records that the group has not finished, including locked,
+    /// delayed and expired ones. It takes no locks and does not wait for records. Start at offset 0, and repeat until
+    /// <see cref="FetchResult.IsCaughtUp"/>.
+    /// </summary>
+    Task<FetchResult> BrowseAsync(Destination topic, string group, ReadPosition[] positions, FetchOptions options);
+
+    /// <summary>
+    /// Locks and returns records of any partition, as soon as there are any. The broker applies delays, expiry, the
+    /// delivery limit and dead-lettering. Locks end with a leader's term: the records are then delivered again.
+    /// </summary>
+    /// <param name="group">The share group; for a queue, its name.</param>
+    /// <param name="stop">
+    /// Ends the wait; the call then returns normally. Records that it does not return are unlocked and not counted.
+    /// </param>
+    Task<FetchResult> ReceiveAsync(Destination topic, string group, FetchOptions options, CancellationToken stop);
+
+    /// <summary>
+    /// Settles received records, and completes once that is committed. Do not wait between calls, but pass as many
+    /// receipts as are at hand. With timed locks, the receipts of one receive in one partition fail together.
+    /// </summary>
+    /// <returns>Per receipt, null or the error. INVALID_RECORD_STATE means that the lock had ended.</returns>
+    Task<RouteError?[]> AcknowledgeAsync(string group, IReadOnlyList<Receipt> receipts, Settlement settlement);
+
+    /// <summary>
+    /// Makes a share group read the topic from its current end, unless it already reads it. The group sees only
+    /// committed transactions unless it sets share.isolation.level. Needs Read on the group and the topic.
+    /// </summary>
+    Task<RouteError?> SubscribeAsync(Destination topic, string group);
+
+    /// <summary>The topics that a share group reads, or GROUP_ID_NOT_FOUND. Needs Describe on the group.</summary>
+    Task<Routed<string[]>> FindSubscriptionAsync(string group);
+
+    /// <summary>
+    /// Deletes a share group and its state. Needs Delete on the group. Only Kafka members make it fail with
+    /// NON_EMPTY_GROUP; a session that still receives creates the group again.
+    /// </summary>
+    Task<RouteError?> UnsubscribeAsync(string group);
+
+    /// <summary>
+    /// Creates a queue with one partition and no dead-letter topic, whose name starts with
+    /// <see cref="Destination.TemporaryPrefix"/>. It is deleted when the session is disposed or its broker is gone.
+    /// Needs Create on that topic, which a prefixed ACL can grant.
+    /// </summary>
+    Task<Routed<Destination>> CreateTemporaryQueueAsync();
+
+    /// <summary>Begins a transaction. Its transactional id is the broker's own, and needs no ACL.</summary>
+    /// <param name="timeout">Lowered to transaction.max.timeout.ms. The coordinator aborts it after this time.</param>
+    Task<Routed<ICallerTransaction>> BeginTransactionAsync(TimeSpan timeout);
+}

@@ -1,0 +1,51 @@
+using Broker.Model;
+using Broker.Protocol.Records;
+
+namespace Broker.Server.Routing;
+
+/// <summary>A record that was read or received. It owns its bytes.</summary>
+/// <param name="Timestamp">Unix milliseconds.</param>
+internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp)
+{
+    public ReadOnlyMemory<byte>? Key { get; init; }
+
+    public ReadOnlyMemory<byte>? Value { get; init; }
+
+    public int HeaderCount { get; init; }
+
+    public ReadOnlyMemory<byte> HeaderBytes { get; init; }
+
+    public RecordHeaderEnumerator Headers =>
+        new RecordView { HeaderBytes = HeaderBytes.Span, HeaderCount = HeaderCount }.Headers;
+
+    /// <summary>1 when it is first received. A browse reports the failed deliveries so far, and a read 0.</summary>
+    public int DeliveryCount { get; init; }
+
+    /// <summary>Set only by a receive.</summary>
+    public Receipt Receipt { get; init; }
+
+    /// <summary>Its approximate size in memory, which is what <see cref="FetchOptions.MaxBytes"/> limits.</summary>
+    public long Size => ((HeaderCount + 1L) * 96) + HeaderBytes.Length + (Key?.Length ?? 0) + (Value?.Length ?? 0);
+}
+
+/// <summary>Identifies a locked record, on any broker.</summary>
+/// <param name="Holder">The session that received it.</param>
+internal readonly record struct Receipt(TopicId Topic, int Partition, long Offset, Guid Holder);
+
+/// <summary>What becomes of a received record.</summary>
+internal enum Settlement
+{
+    Accept = 1,
+
+    /// <summary>Counts the delivery. The record returns after the backoff, or is dead-lettered at the limit.</summary>
+    Release = 2,
+
+    /// <summary>Makes it a dead letter, or discards it if the group has no dead-letter topic.</summary>
+    Reject = 3,
+
+    /// <summary>Extends a timed lock.</summary>
+    Renew = 4,
+
+    /// <summary>Makes it available at once, and does not count the delivery.</summary>
+    Return = 5,
+}

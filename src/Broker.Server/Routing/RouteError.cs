@@ -1,0 +1,18 @@
+using Broker.Protocol;
+
+namespace Broker.Server.Routing;
+
+/// <summary>Why a routed call failed, after the retries that its timeout allowed.</summary>
+/// <param name="Message">For the client.</param>
+internal sealed record RouteError(ErrorCode Code, string Message)
+{
+    /// <summary>The outcome is unknown, so repeating a write may duplicate it.</summary>
+    public bool MayHaveSucceeded { get; init; }
+}
+
+/// <summary>A value, or else the error.</summary>
+internal readonly record struct Routed<T>(T? Value, RouteError? Error)
+    where T : class
+{
+    public static implicit operator Routed<T>(RouteError error) => new(null, error);
+}
