@@ -34,4 +34,10 @@ public interface IPeerConnection : IAsyncDisposable
     /// be used any more; disposing the stream closes the connection.
     /// </summary>
     Stream DetachStream();
+
+    /// <summary>
+    /// Like <see cref="DetachStream"/>, but the connection stays on the I/O threads: an operation that begins in a
+    /// <see cref="RunQueueContext"/> resumes on the thread that sees the socket's event.
+    /// </summary>
+    Stream DetachPolledStream() => DetachStream();
 }

@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Numerics;
 using System.Runtime.CompilerServices;
-using Broker.Model;
 using Broker.Storage;
 
 namespace Broker.Replication;
@@ -16,24 +15,33 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
     : IPeerConnection
 {
     private readonly byte[] _prefix = new byte[PeerFrame.PrefixSize];
-    private volatile Stream? _stream;
+    private volatile BatchedTlsStream? _stream;
     private volatile bool _isEstablishedOrDisposed;
 
     public string Remote => inner.Remote;
 
     public bool HasUnreadData => inner.HasUnreadData;
 
-    public bool IsAuthenticated => _stream is SslStream { IsMutuallyAuthenticated: true };
+    public bool IsAuthenticated => _stream?.Tls is SslStream { IsMutuallyAuthenticated: true };
 
     /// <summary>Called if the other side closes the connection before its first frame.</summary>
     public Action? Rejected { get; init; }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask SendAsync(IReadOnlyList<PeerFrame> frames, CancellationToken token)
     {
         try
         {
-            Stream stream = _stream ??= await handshake(inner.DetachStream(), token);
-            await GatheredWrites.WriteAsync(stream, frames.SelectMany(frame => frame.Payload.Prepend(frame.Head)));
+            BatchedTlsStream stream = _stream ??= await OpenAsync(token);
+            for (int i = 0; i < frames.Count; i++)
+            {
+                stream.Add(frames[i].Head);
+                IReadOnlyList<ReadOnlyMemory<byte>> payload = frames[i].Payload;
+                for (int j = 0; j < payload.Count; j++)
+                    stream.Add(payload[j]);
+            }
+
+            await stream.SendAsync(token);
         }
         catch (Exception failure) when (failure is IOException or InvalidOperationException)
         {
@@ -47,7 +55,7 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
         SharedBuffer? body = null;
         try
         {
-            Stream stream = _stream ??= await handshake(inner.DetachStream(), token);
+            BatchedTlsStream stream = _stream ??= await OpenAsync(token);
             int read = await stream.ReadAtLeastAsync(_prefix, _prefix.Length, throwOnEndOfStream: false, token);
             if (read < _prefix.Length)
                 return read == 0 && _isEstablishedOrDisposed ? null : throw new EndOfStreamException("closed");
@@ -84,6 +92,9 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
         if (_stream is { } stream)
             await stream.DisposeAsync();
     }
+
+    private Task<BatchedTlsStream> OpenAsync(CancellationToken token) =>
+        BatchedTlsStream.OpenAsync(inner.DetachPolledStream(), () => inner.HasUnreadData, raw => handshake(raw, token));
 
     private PeerConnectionException Broken(Exception failure)
     {

@@ -74,12 +74,9 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
         }
     }
 
-    public Stream DetachStream()
-    {
-        byte[] ahead = _received[_from.._to];
-        Stream stream = socket.DetachStream();
-        return ahead.Length == 0 ? stream : new AheadStream(ahead, stream);
-    }
+    public Stream DetachStream() => AfterReceived(socket.DetachStream());
+
+    public Stream DetachPolledStream() => AfterReceived(new PolledStream(socket));
 
     public ValueTask DisposeAsync()
     {
@@ -87,6 +84,8 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
         socket.Dispose();
         return ValueTask.CompletedTask;
     }
+
+    private Stream AfterReceived(Stream rest) => _from == _to ? rest : new AheadStream(_received[_from.._to], rest);
 
     // False: closed between two frames.
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

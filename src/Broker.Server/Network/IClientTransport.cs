@@ -10,6 +10,9 @@ public interface IClientTransport : IDisposable
     /// <summary>The client's address without its port: what limits per address count by.</summary>
     string RemoteAddress { get; }
 
+    /// <summary>Whether bytes have arrived that were not received yet; false if the transport cannot tell.</summary>
+    bool HasUnreadData => false;
+
     /// <summary>Receives at least one byte, or 0 at the end of what the client sent.</summary>
     /// <exception cref="ClientLostException">The connection is broken or aborted.</exception>
     ValueTask<int> ReceiveAsync(Memory<byte> into);

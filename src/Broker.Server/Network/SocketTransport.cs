@@ -29,6 +29,8 @@ public sealed class SocketTransport : IClientTransport
 
     public string RemoteAddress { get; }
 
+    public bool HasUnreadData => _polled.HasUnreadData;
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {

@@ -15,6 +15,8 @@ internal sealed class FaultyTransport(IClientTransport inner, ActiveFaults fault
 
     public string RemoteAddress => inner.RemoteAddress;
 
+    public bool HasUnreadData => inner.HasUnreadData;
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {

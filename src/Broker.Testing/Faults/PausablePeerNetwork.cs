@@ -61,6 +61,8 @@ internal sealed class PausablePeerNetwork(IPeerNetwork inner, ActiveFaults fault
 
         public Stream DetachStream() => new PausableStream(network, inner.DetachStream());
 
+        public Stream DetachPolledStream() => new PausableStream(network, inner.DetachPolledStream());
+
         public ValueTask DisposeAsync() => inner.DisposeAsync();
 
         private async ValueTask SendLaterAsync(IReadOnlyList<PeerFrame> frames, CancellationToken token)

@@ -100,14 +100,17 @@ internal sealed class PeerLinks
         public ValueTask<ReceivedFrame?> ReceiveAsync(int maxLength, CancellationToken token) =>
             inner.ReceiveAsync(maxLength, token);
 
-        public Stream DetachStream()
+        public Stream DetachStream() => Track(inner.DetachStream());
+
+        public Stream DetachPolledStream() => Track(inner.DetachPolledStream());
+
+        public ValueTask DisposeAsync() => inner.DisposeAsync();
+
+        private Stream Track(Stream stream)
         {
-            Stream stream = inner.DetachStream();
             if (links.Admit(ends, stream) is not null)
                 stream.Dispose();
             return stream;
         }
-
-        public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 }

@@ -29,12 +29,24 @@ public sealed class TcpPeerConnectionTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public async Task Frames_of_all_sizes_arrive_whole_and_in_order(int seed)
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public async Task Frames_of_all_sizes_arrive_whole_and_in_order(int seed, bool usesTls)
     {
         (IPeerConnection sender, IPeerConnection receiver) = await ConnectAsync();
+        if (usesTls)
+        {
+            sender = new StreamPeerConnection(sender, TestTls.ConnectAsync);
+            receiver = new StreamPeerConnection(receiver, TestTls.AcceptAsync);
+
+            // Like a broker, the dialer reads a first frame. Closing with unread handshake messages would be a reset.
+            Task welcome = receiver.SendAsync([new PeerFrame().Begin(PeerFrameKind.Welcome).Seal()], Token).AsTask();
+            (await sender.ReceiveAsync(Limit, Token))!.Value.Release();
+            await welcome;
+        }
+
         var random = new Random(seed);
         var sent = Enumerable.Range(0, 200).Select(_ => RandomFrame(random)).ToList();
         Task sending = Task.Run(

@@ -1,15 +1,17 @@
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
-using Broker.Model;
+using System.Security.Cryptography.X509Certificates;
+using Broker.Replication;
 using Broker.Server.Security;
+using Broker.Server.Security.Tls;
 
 namespace Broker.Server.Network.Secure;
 
 /// <summary>TLS over another transport. <see cref="HandshakeAsync"/> precedes every send and receive.</summary>
 internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity listener) : IClientTransport
 {
-    private SslStream? _stream;
+    private BatchedTlsStream? _stream;
     private bool _hasReceived;
 
     public string RemoteAddress => inner.RemoteAddress;
@@ -18,9 +20,13 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
     /// <exception cref="ClientLostException">The handshake failed.</exception>
     public async Task<Principal> HandshakeAsync()
     {
+        TlsEndpoint endpoint = listener.Tls!;
         try
         {
-            _stream = (SslStream)await listener.Tls!.AcceptAsync(new TransportStream(inner), CancellationToken.None);
+            _stream = await BatchedTlsStream.OpenAsync(
+                new TransportStream(inner),
+                () => inner.HasUnreadData,
+                raw => endpoint.AcceptAsync(raw, CancellationToken.None));
         }
         catch (Exception e) when (e is AuthenticationException or IOException or ObjectDisposedException)
         {
@@ -30,8 +36,9 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
             throw new ClientLostException("the TLS handshake failed", e);
         }
 
-        Principal principal = listener.Tls.PrincipalOf(_stream.RemoteCertificate);
-        if (_stream.RemoteCertificate is not null)
+        X509Certificate? certificate = ((SslStream)_stream.Tls).RemoteCertificate;
+        Principal principal = endpoint.PrincipalOf(certificate);
+        if (certificate is not null)
             listener.Audit.Authenticated(principal, RemoteAddress, listener.Name, "SSL");
         return principal;
     }
@@ -57,11 +64,15 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
         }
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask SendAsync(List<ArraySegment<byte>> segments)
     {
+        foreach (ArraySegment<byte> segment in segments)
+            _stream!.Add(segment);
+
         try
         {
-            await GatheredWrites.WriteAsync(_stream!, segments.Select(segment => (ReadOnlyMemory<byte>)segment));
+            await _stream!.SendAsync(CancellationToken.None);
         }
         catch (Exception e) when (e is IOException or InvalidOperationException or AuthenticationException)
         {

@@ -16,6 +16,9 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
     /// <summary>A fatal TLS alert, by which Kafka clients recognize that they reached a TLS port.</summary>
     private static readonly byte[] Alert = [0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x46];
 
+    /// <summary>Each port has its own, so that a flood of clients does not delay the handshakes of brokers.</summary>
+    private readonly Turns _handshakeTurns = new(Math.Max(1, Environment.ProcessorCount / 2));
+
     public string Name => name;
 
     public CertificateStore Store => store;
@@ -36,7 +39,11 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
         int length = await raw.ReadAtLeastAsync(first, 2, cancellationToken: token);
         var stream = new AheadStream(first.AsMemory(0, length), raw);
         if (first is [0x16, 0x03, ..])
-            return await RunAsync(stream, (tls, reject) => tls.AuthenticateAsServerAsync(ServerOptions(reject), token));
+        {
+            return await RunAsync(
+                stream, (tls, reject) => tls.AuthenticateAsServerAsync(ServerOptions(reject), token), token);
+        }
+
         if (Peers is { AcceptsPlaintext: true })
             return stream;
 
@@ -45,21 +52,8 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
         throw new AuthenticationException($"plaintext was sent to a TLS port; check the sender's {key}");
     }
 
-    public Task<Stream> ConnectAsync(Stream raw, string host, CancellationToken token)
-    {
-        EndpointCertificates certificates = store.Current;
-        return RunAsync(raw, (tls, reject) => tls.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions
-            {
-                TargetHost = host,
-                ClientCertificateContext = certificates.Identity,
-                CertificateChainPolicy = certificates.Trust,
-                EnabledSslProtocols = options.Protocols,
-                AllowTlsResume = false,
-                RemoteCertificateValidationCallback = Validator(host, reject),
-            },
-            token));
-    }
+    public Task<Stream> ConnectAsync(Stream raw, string host, CancellationToken token) =>
+        RunAsync(raw, (tls, reject) => tls.AuthenticateAsClientAsync(ClientOptions(host, reject), token), token);
 
     /// <param name="reject">Receives the reason if the client's certificate is rejected.</param>
     public SslServerAuthenticationOptions ServerOptions(Action<string> reject)
@@ -76,13 +70,29 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
         };
     }
 
-    private static async Task<Stream> RunAsync(Stream raw, Func<SslStream, Action<string>, Task> handshake)
+    private SslClientAuthenticationOptions ClientOptions(string host, Action<string> reject)
     {
-        var tls = new SslStream(raw);
+        EndpointCertificates certificates = store.Current;
+        return new SslClientAuthenticationOptions
+        {
+            TargetHost = host,
+            ClientCertificateContext = certificates.Identity,
+            CertificateChainPolicy = certificates.Trust,
+            EnabledSslProtocols = options.Protocols,
+            AllowTlsResume = false,
+            RemoteCertificateValidationCallback = Validator(host, reject),
+        };
+    }
+
+    private async Task<Stream> RunAsync(
+        Stream raw, Func<SslStream, Action<string>, Task> handshake, CancellationToken token)
+    {
+        var steps = new HandshakeStream(raw, _handshakeTurns);
+        var tls = new SslStream(steps);
         string? rejection = null;
         try
         {
-            await handshake(tls, reason => rejection = reason);
+            await steps.RunAsync(() => handshake(tls, reason => rejection = reason), token);
             return tls;
         }
         catch (Exception e)

@@ -1,0 +1,100 @@
+using Broker.Replication;
+
+namespace Broker.Server.Security.Tls;
+
+/// <summary>
+/// The stream that a TLS handshake runs on. Signing and validating take milliseconds, so the steps between two reads
+/// run on the thread pool, never on an I/O thread, and each step takes one of a port's few turns. Thousands of
+/// reconnecting clients therefore cannot fill the pool ahead of Raft's timers, and a client that waits holds no turn.
+/// After the handshake the stream only forwards.
+/// </summary>
+internal sealed class HandshakeStream(Stream inner, Turns turns) : DuplexStream
+{
+    private bool _hasTurn;
+    private bool _hasEnded;
+
+    /// <summary>Runs the handshake, which must use this stream for one operation at a time.</summary>
+    public async Task RunAsync(Func<Task> handshake, CancellationToken token)
+    {
+        // Leaves the caller's run queue for all the steps.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            await EnterAsync(token);
+            await handshake();
+        }
+        finally
+        {
+            _hasEnded = true;
+            Leave();
+        }
+    }
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default) =>
+        _hasEnded ? inner.ReadAsync(buffer, token) : ReadStepAsync(buffer, token);
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default)
+    {
+        ValueTask writing = inner.WriteAsync(buffer, token);
+        return _hasEnded || writing.IsCompleted ? writing : WaitForWriteAsync(writing, token);
+    }
+
+    /// <summary>Only the alert of a failed handshake is written this way. It is best effort and never blocks.</summary>
+    public override void Write(byte[] buffer, int offset, int count) =>
+        _ = SendAlertAsync(buffer[offset..(offset + count)]);
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            inner.Dispose();
+        base.Dispose(disposing);
+    }
+
+    private async ValueTask<int> ReadStepAsync(Memory<byte> buffer, CancellationToken token)
+    {
+        Leave();
+        int count = await inner.ReadAsync(buffer, token);
+
+        // An empty read only waits for data, and at the end of the stream there is nothing to compute.
+        if (count > 0)
+            await EnterAsync(token);
+        return count;
+    }
+
+    private async ValueTask WaitForWriteAsync(ValueTask writing, CancellationToken token)
+    {
+        Leave();
+        await writing;
+        await EnterAsync(token);
+    }
+
+    private async Task EnterAsync(CancellationToken token)
+    {
+        await turns.EnterAsync(token);
+        _hasTurn = true;
+
+        // To the end of the pool's shared queue. A thread would otherwise run the step that it woke ahead of all that.
+        await Task.Yield();
+    }
+
+    private void Leave()
+    {
+        if (!_hasTurn)
+            return;
+
+        _hasTurn = false;
+        turns.Leave();
+    }
+
+    private async Task SendAlertAsync(byte[] alert)
+    {
+        try
+        {
+            await inner.WriteAsync(alert);
+        }
+        catch (Exception)
+        {
+            // Each transport fails in its own way, and the connection is being closed anyway.
+        }
+    }
+}
