@@ -73,6 +73,9 @@ public static class FeatureLevel
     /// <summary>Queue topics, backlog limits, and the partition counts with which share groups started.</summary>
     public const int Queues = 9;
 
+    /// <summary>Share state can hold acknowledgements until their transaction ends.</summary>
+    public const int TransactionalAcknowledgements = 9;
+
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 

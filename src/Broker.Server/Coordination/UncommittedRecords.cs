@@ -9,6 +9,8 @@ internal sealed class UncommittedRecords<TRecord>
 {
     private readonly Queue<(LogIndex Index, IReadOnlyList<TRecord> Records)> _entries = new();
 
+    public IEnumerable<TRecord> All => _entries.SelectMany(entry => entry.Records);
+
     public void Appended(LogIndex index, IReadOnlyList<TRecord> records)
     {
         if (records.Count > 0)

@@ -16,6 +16,10 @@ internal static class QueueHealth
             () => replicas.Led().Count(share => share.IsUnattended),
             "have jobs that no worker has fetched for 10 minutes; start the workers");
         Add(
+            "queue_held",
+            () => replicas.Led().Count(share => share.HasOldHolds),
+            "have jobs that an open transaction has held for 10 minutes; end the transaction or fence its producer");
+        Add(
             "dead_letters_blocked",
             () => replicas.Led().Count(share => share.AreDeadLettersBlocked),
             "cannot write their dead letters; `broker queue describe` shows the cause");

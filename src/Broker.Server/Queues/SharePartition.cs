@@ -19,6 +19,7 @@ internal sealed class SharePartition : Deadline
     private const int TimerSlackMs = 3;
     private const int MaxTimerMs = 60_000;
     private const int BudgetRetryMs = 500;
+    private const int MarkerFlushMs = 100;
     private const int HealthWindowMs = 600_000;
 
     private readonly Lock _gate = new();
@@ -95,6 +96,16 @@ internal sealed class SharePartition : Deadline
                     && Describe() is { InFlight: 0, OldestAgeMs: >= HealthWindowMs } state
                     && state.Backlog > state.Delayed;
             }
+        }
+    }
+
+    /// <summary>Whether a transaction has held records for a long time under this leader.</summary>
+    public bool HasOldHolds
+    {
+        get
+        {
+            lock (_gate)
+                return Uptime - _machine?.OldestHold >= HealthWindowMs;
         }
     }
 
@@ -252,6 +263,60 @@ internal sealed class SharePartition : Deadline
         }
     }
 
+    /// <summary>Applies a transaction's acknowledgements, in the step that appends <paramref name="write"/>.</summary>
+    /// <param name="entry">What the write must append: the holds, and all earlier changes. Null on an error.</param>
+    public (ErrorCode Code, string? Message) Hold(
+        string member,
+        ProducerId producer,
+        List<Acknowledgement> acknowledgements,
+        ShareWrite write,
+        out byte[]? entry)
+    {
+        entry = null;
+        using (Enter(out DeliveryMachine? machine))
+        {
+            if (machine is null)
+                return (_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.InvalidRecordState, null);
+
+            var holds = new RangeMap<Hold>();
+            if (machine.Hold(member, producer, acknowledgements, holds) is { Code: not ErrorCode.None } error)
+                return error;
+
+            entry = _isReplaced
+                ? LedgerCodec.Replace(Group, machine.Ledger)
+                : LedgerCodec.Update(Group, machine.Ledger, machine.Changes, producer, holds);
+            machine.Changes.Clear();
+            _isReplaced = false;
+
+            // A caller that made one of those changes may not have called Flush yet.
+            _lastWrite = _nextWrite?.Committed ?? write.Committed;
+            Charge();
+            WakeIfReady();
+            return default;
+        }
+    }
+
+    /// <summary>Call it in the step that appends a marker, so that this state follows the order of the log.</summary>
+    public void EndTransaction(ProducerId producer, bool isCommit)
+    {
+        using (Enter(out _))
+        {
+            if (_machine?.EndTransaction(producer, isCommit) == true)
+                Arm(0);
+            Charge();
+        }
+    }
+
+    /// <summary>Finishes the offset of a committed marker, which would count as a job until the next fetch.</summary>
+    public void SkipMarker(long offset)
+    {
+        lock (_gate)
+        {
+            if (_machine?.SkipIfNext(offset) == true)
+                Arm(MarkerFlushMs);
+        }
+    }
+
     /// <summary>Changes the machine, if there is one, and replicates the result in the background.</summary>
     public void Update(Action<DeliveryMachine> change)
     {
@@ -297,7 +362,7 @@ internal sealed class SharePartition : Deadline
             return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
             {
                 IsReset = machine?.Ledger.ConfigIndex == long.MaxValue,
-                InFlight = machine?.InFlight ?? 0,
+                InFlight = machine is null ? 0 : machine.InFlight + machine.Ledger.Held,
                 Delayed = machine?.Delayed ?? 0,
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
                 PendingDeadLetters = machine?.DeadLetters.Length ?? 0,

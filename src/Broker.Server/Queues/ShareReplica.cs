@@ -1,6 +1,7 @@
 using System.Buffers;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Budgets;
 using Broker.Server.Coordination;
@@ -25,7 +26,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     // These are null on a partition that no share group reads.
     private SortedDictionary<string, ShareLedger>? _committed;
-    private UncommittedRecords<byte[]>? _uncommitted;
+    private UncommittedRecords<Change>? _uncommitted;
     private Dictionary<string, SharePartition>? _led;
     private Term? _term;
 
@@ -147,7 +148,15 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     {
         Inner.Appended(entry, recovering);
         if (entry.Kind == EntryKind.ShareState)
-            (_uncommitted ??= new()).Appended(entry.Index, [entry.Payload.ToArray()]);
+        {
+            (_uncommitted ??= new()).Appended(entry.Index, [new Change(entry.Payload.ToArray(), default)]);
+        }
+        else if ((_uncommitted is not null || _committed is not null) && MarkerIn(entry) is { } marker)
+        {
+            (_uncommitted ??= new()).Appended(entry.Index, [new Change(null, marker)]);
+            foreach (SharePartition share in Led())
+                share.EndTransaction(marker.Producer, marker.IsCommit);
+        }
     }
 
     void IReplicaStateMachine.Truncated(LogIndex from, Offset nextOffset)
@@ -158,8 +167,14 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     void IReplicaStateMachine.Committed(LogIndex commit, Offset highWatermark)
     {
-        while (_uncommitted is not null && _uncommitted.TryTake(commit, out IReadOnlyList<byte[]> changes))
-            Apply(changes[0]);
+        while (_uncommitted is not null && _uncommitted.TryTake(commit, out IReadOnlyList<Change> changes))
+        {
+            if (changes[0].Encoded is { } encoded)
+                Apply(encoded);
+            else
+                Apply(changes[0].Marker);
+        }
+
         if (_committed is not null)
             partition.BacklogStart = new(_committed.GetValueOrDefault(topic)?.Start ?? 0);
         Inner.Committed(commit, highWatermark);
@@ -178,7 +193,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         {
             StepDown();
             Dictionary<string, SharePartition>? led = _committed?.ToDictionary(
-                each => each.Key, each => new SharePartition(this, each.Key, term, each.Value.Clone(), resources));
+                each => each.Key, each => new SharePartition(this, each.Key, term, WorkingCopy(each.Value), resources));
             lock (_gate)
                 (_led, _term) = (led, term);
             Refresh();
@@ -213,6 +228,39 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     /// <summary>Includes what the leader needs, so a follower that takes over needs no more.</summary>
     private static long SizeOf(string group) => 4096 + (2 * StateBudget.SizeOf(group));
 
+    private static Marker? MarkerIn(in LogEntry entry) =>
+        entry.Kind == EntryKind.Data
+        && RecordBatchHeader.Read(entry.Payload.Span) is { IsIdempotent: true, Attributes.IsControl: true } header
+        && TransactionMarker.Read(entry.Payload) is { } marker
+            ? new Marker(header.ProducerId, marker.IsCommit, entry.Offset)
+            : null;
+
+    /// <summary>A new leader can append markers before it is ready, but no other changes.</summary>
+    private ShareLedger WorkingCopy(ShareLedger committed)
+    {
+        ShareLedger copy = committed.Clone();
+        foreach (Change change in _uncommitted?.All ?? [])
+        {
+            if (change.Encoded is null)
+                copy.EndTransaction(change.Marker.Producer, change.Marker.IsCommit);
+        }
+
+        return copy;
+    }
+
+    private void Apply(Marker marker)
+    {
+        foreach (ShareLedger ledger in Ledgers.Values)
+        {
+            int before = ledger.Entries;
+            ledger.EndTransaction(marker.Producer, marker.IsCommit);
+            Budget.Add(ledger.Entries - before);
+        }
+
+        foreach (SharePartition share in Led())
+            share.SkipMarker(marker.Offset.Value);
+    }
+
     private void Apply(byte[] change)
     {
         Budget.Add(LedgerCodec.Apply(change, Ledgers));
@@ -246,4 +294,9 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         foreach (SharePartition each in Led())
             each.RefreshSoon();
     }
+
+    private readonly record struct Marker(ProducerId Producer, bool IsCommit, Offset Offset);
+
+    /// <param name="Encoded">A change to one ledger, or null for a marker.</param>
+    private readonly record struct Change(byte[]? Encoded, Marker Marker);
 }

@@ -8,7 +8,8 @@ namespace Broker.Server.Queues;
 /// Appends a share-partition's changes to the partition's log. It collects them only in the step that appends, so all
 /// acknowledgements that arrive until then share one entry. It can fail only when the leadership has ended.
 /// </summary>
-internal sealed class ShareWrite(Term term, Func<byte[]> takeChanges) : Proposal
+/// <param name="takeChanges">Runs on the group's loop. Null abandons the write.</param>
+internal sealed class ShareWrite(Term term, Func<byte[]?> takeChanges) : Proposal
 {
     private readonly TaskCompletionSource<bool> _committed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private SharedBuffer? _buffer;
@@ -29,13 +30,12 @@ internal sealed class ShareWrite(Term term, Func<byte[]> takeChanges) : Proposal
 
     protected override ProposalStep Prepare(in AppendPoint point)
     {
-        if (point.Term != term)
+        if (point.Term != term || takeChanges() is not { } changes)
         {
             Abandon();
             return ProposalStep.Done;
         }
 
-        byte[] changes = takeChanges();
         _buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + changes.Length);
         changes.CopyTo(_buffer.Span[EntryFrame.HeaderSize..]);
         var header = new EntryHeader

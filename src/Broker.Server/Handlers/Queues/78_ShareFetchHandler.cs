@@ -113,6 +113,7 @@ internal sealed class ShareFetchHandler(
         {
             response.DeliveryLimit = config.DeliveryCountLimit;
             response.HasDeadLetterTopic = config.DeadLetterTopic is not null;
+            response.SupportsTransactions = queues.SupportsTransactions;
         }
 
         foreach (SharePart part in parts.ById.Values)

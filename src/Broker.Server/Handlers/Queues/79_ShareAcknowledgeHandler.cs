@@ -2,12 +2,13 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Partitions.Transactions;
 using Broker.Server.Services;
 using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Handlers.Queues;
 
-/// <summary>ShareAcknowledge, versions 1 and 2. Version 2 adds lock renewal.</summary>
+/// <summary>ShareAcknowledge, versions 1 and 2. Version 2 adds lock renewal. Tagged fields name a transaction.</summary>
 internal sealed class ShareAcknowledgeHandler(QueueService queues, ShareSessions sessions, PartitionFinder finder)
     : MessageHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(ApiKey.ShareAcknowledge)
 {
@@ -27,6 +28,8 @@ internal sealed class ShareAcknowledgeHandler(QueueService queues, ShareSessions
             return true;
 
         using ShareRound round = queues.Begin(group!, member!);
+        if (request.TransactionalId is { } id)
+            round.Transaction = new TransactionClaim(id, request.ProducerId, request.ProducerEpoch, Joins: true);
         ShareParts parts = Decode(request, round);
         response.ErrorCode = await queues.RunAsync(context.Call, round);
         if (epoch == ShareSessions.FinalEpoch)

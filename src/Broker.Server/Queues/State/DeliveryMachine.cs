@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Configuration;
 
@@ -10,6 +11,7 @@ namespace Broker.Server.Queues.State;
 internal sealed class DeliveryMachine
 {
     private readonly LockTable _locks = new();
+    private readonly Dictionary<ProducerId, long> _heldSince = [];
     private readonly ReadySet _ready;
     private readonly DeliveryCounts _counts;
     private readonly int _maxEntries;
@@ -48,7 +50,7 @@ internal sealed class DeliveryMachine
 
     public long Delayed => _ready.DelayedAt(_now);
 
-    public int Entries => Ledger.Runs.Count + _ready.Timers;
+    public int Entries => Ledger.Entries + _ready.Timers;
 
     /// <summary>Whether the partition or the broker has used up its <see cref="ShareBudget"/>.</summary>
     public bool IsOverBudget { get; set; }
@@ -61,6 +63,9 @@ internal sealed class DeliveryMachine
 
     /// <summary>The uptime at which a record was last discarded or removed.</summary>
     public long? LastLoss { get; private set; }
+
+    /// <summary>The uptime of the oldest open transaction's first hold; 0 if it is from an earlier leader.</summary>
+    public long? OldestHold => Ledger.Holds.Keys.Min(producer => (long?)_heldSince.GetValueOrDefault(producer));
 
     public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
 
@@ -176,6 +181,15 @@ internal sealed class DeliveryMachine
         }
     }
 
+    /// <summary>Finishes an offset without a record, if fetches have examined exactly the offsets before it.</summary>
+    public bool SkipIfNext(long offset)
+    {
+        if (offset != _frontier)
+            return false;
+        Skip(offset, offset + 1);
+        return true;
+    }
+
     /// <summary>Acquires, delays or expires the ready records of a batch, until the fetch is full.</summary>
     /// <param name="records">The batch's deliverable records, in order.</param>
     public void Offer(in BatchExtent batch, ReadOnlySpan<ScheduledRun> records, Acquisition into)
@@ -203,13 +217,8 @@ internal sealed class DeliveryMachine
     /// <summary>Applies all of the acknowledgements or, with an error, none.</summary>
     public (ErrorCode Code, string? Message) Acknowledge(string member, List<Acknowledgement> acknowledgements)
     {
-        long previous = -1;
-        foreach (Acknowledgement each in acknowledgements)
-        {
-            if (Validate(member, each, previous) is { } error)
-                return error;
-            previous = each.Last;
-        }
+        if (Validate(member, acknowledgements, ignoreBelow: _logStart) is { } error)
+            return error;
 
         foreach (Acknowledgement each in acknowledgements)
         {
@@ -218,6 +227,68 @@ internal sealed class DeliveryMachine
         }
 
         return default;
+    }
+
+    /// <summary>Replaces locks with holds that last until the transaction ends: all, or with an error none.</summary>
+    /// <param name="added">Receives the holds, which the caller must append to the log in the same step.</param>
+    public (ErrorCode Code, string? Message) Hold(
+        string member, ProducerId producer, List<Acknowledgement> acknowledgements, RangeMap<Hold> added)
+    {
+        if (acknowledgements.Exists(each => each.Type is AcknowledgeType.Gap or AcknowledgeType.Renew))
+            return (ErrorCode.InvalidRequest, "A transaction can only accept, release or reject records.");
+
+        // Another member may have finished a record that is deleted by now, and its results must not be repeated.
+        if (Validate(member, acknowledgements, ignoreBelow: 0) is { } error)
+            return error;
+
+        _heldSince.TryAdd(producer, _uptime);
+        foreach (Acknowledgement each in acknowledgements)
+        {
+            foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(each.First, each.Last + 1))
+            {
+                RecordState released = Released(run.Value.Deliveries, backsOff: true);
+                RecordState committed = each.Type switch
+                {
+                    AcknowledgeType.Accept => RecordState.Finished,
+                    AcknowledgeType.Reject => new RecordState(RecordStatus.Rejected, run.Value.Deliveries),
+                    _ => released,
+                };
+                var hold = new Hold(committed, released, Discards: Config.DeadLetterTopic is null);
+                _locks.Remove(run);
+                Ledger.AddHold(producer, run.First, run.End, hold);
+                added.Set(run.First, run.End, hold);
+            }
+        }
+
+        return default;
+    }
+
+    /// <summary>Applies a marker. Returns whether records became available or dead letters.</summary>
+    public bool EndTransaction(ProducerId producer, bool isCommit)
+    {
+        if (!Ledger.Holds.TryGetValue(producer, out RangeMap<Hold>? holds))
+            return false;
+
+        bool hasWork = false;
+        foreach (OffsetRun<Hold> run in holds.Within(Ledger.Start, long.MaxValue))
+        {
+            (RecordState outcome, RecordState stored) = (run.Value.Outcome(isCommit), run.Value.Stored(isCommit));
+            hasWork |= stored != RecordState.Finished;
+            if (outcome == RecordState.Finished)
+                _counts.Add(DeliveryEvent.Accepted, run.Length);
+            else if (!outcome.IsDeadLetter)
+                _ready.Add(run.First, run.End, outcome.NotBefore);
+            else
+                NoteFailure(run.First, run.End, outcome.Status, stored);
+
+            // The marker implies this change. Writing it too makes the copy wait until the marker is committed.
+            if (stored.IsDeadLetter)
+                Changes.Set(run.First, run.End, stored);
+        }
+
+        _heldSince.Remove(producer);
+        Ledger.EndTransaction(producer, isCommit);
+        return hasWork;
     }
 
     /// <summary>Releases the records of a member that has left.</summary>
@@ -295,7 +366,21 @@ internal sealed class DeliveryMachine
         return end;
     }
 
-    private (ErrorCode, string?)? Validate(string member, in Acknowledgement each, long previous)
+    /// <param name="ignoreBelow">Offsets below it need no lock.</param>
+    private (ErrorCode, string?)? Validate(string member, List<Acknowledgement> acknowledgements, long ignoreBelow)
+    {
+        long previous = -1;
+        foreach (Acknowledgement each in acknowledgements)
+        {
+            if (Validate(member, each, previous, ignoreBelow) is { } error)
+                return error;
+            previous = each.Last;
+        }
+
+        return null;
+    }
+
+    private (ErrorCode, string?)? Validate(string member, in Acknowledgement each, long previous, long ignoreBelow)
     {
         if (each.First <= previous || each.Last < each.First || each.Last == long.MaxValue
             || each.Type is < AcknowledgeType.Gap or > AcknowledgeType.Renew)
@@ -305,7 +390,7 @@ internal sealed class DeliveryMachine
 
         if (each.Type == AcknowledgeType.Renew && !Config.RenewEnabled)
             return (ErrorCode.InvalidRecordState, "The group has share.renew.acknowledge.enable=false.");
-        if (_locks.HoldsAll(member, Math.Max(each.First, _logStart), each.Last + 1))
+        if (_locks.HoldsAll(member, Math.Max(each.First, ignoreBelow), each.Last + 1))
             return null;
 
         return each.Last >= _frontier && _locks.HeldBy(member) > 0
@@ -338,12 +423,21 @@ internal sealed class DeliveryMachine
     private void Release(in OffsetRun<RecordLock> run, bool backsOff)
     {
         _locks.Remove(run);
-        int deliveries = run.Value.Deliveries;
-        if (deliveries >= DeliveryLimit)
+        RecordState state = Released(run.Value.Deliveries, backsOff);
+        if (state.IsDeadLetter)
         {
-            Abandon(run.First, run.End, RecordStatus.Exhausted, deliveries);
+            Abandon(run.First, run.End, state.Status, state.Deliveries);
             return;
         }
+
+        Store(run.First, run.End, state);
+        _ready.Add(run.First, run.End, state.NotBefore);
+    }
+
+    private RecordState Released(int deliveries, bool backsOff)
+    {
+        if (deliveries >= DeliveryLimit)
+            return new RecordState(RecordStatus.Exhausted, deliveries);
 
         long backoff = (long)Math.Min(
             Math.ScaleB(Config.RetryBackoff.TotalMilliseconds, deliveries - 1),
@@ -351,11 +445,17 @@ internal sealed class DeliveryMachine
 
         // The clock is rounded down to a millisecond, so one is added.
         long notBefore = backsOff && backoff > 0 ? _now + backoff + 1 : 0;
-        Store(run.First, run.End, new RecordState(RecordStatus.Available, deliveries, notBefore));
-        _ready.Add(run.First, run.End, notBefore);
+        return new RecordState(RecordStatus.Available, deliveries, notBefore);
     }
 
     private void Abandon(long first, long end, RecordStatus reason, int deliveries)
+    {
+        RecordState state = Config.DeadLetterTopic is null ? RecordState.Finished : new(reason, deliveries);
+        Store(first, end, state);
+        NoteFailure(first, end, reason, state);
+    }
+
+    private void NoteFailure(long first, long end, RecordStatus reason, RecordState state)
     {
         DeliveryEvent kind = reason switch
         {
@@ -364,8 +464,6 @@ internal sealed class DeliveryMachine
             _ => DeliveryEvent.Expired,
         };
         _counts.Add(kind, end - first);
-        RecordState state = Config.DeadLetterTopic is null ? RecordState.Finished : new(reason, deliveries);
-        Store(first, end, state);
         if (state.IsDeadLetter)
             DeadLetters.Set(first, end, state);
         else

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Storage;
 
 namespace Broker.Server.Queues.State;
@@ -5,7 +6,8 @@ namespace Broker.Server.Queues.State;
 /// <summary>
 /// The stored form of a change to a ledger, in log entries and checkpoints: an operation byte, the group, the start
 /// offset, the config index, the number of runs, and for each run its distance from the previous one, its length and
-/// its state. Numbers are unsigned varints. A deletion ends after the group.
+/// its state. Numbers are unsigned varints. A deletion ends after the group. With <see cref="HoldsFlag"/>, the number
+/// of producers follows, and for each its id and its runs of holds.
 /// </summary>
 internal static class LedgerCodec
 {
@@ -13,23 +15,33 @@ internal static class LedgerCodec
     private const byte ReplaceCode = 2;
     private const byte DeleteCode = 3;
 
+    /// <summary>Added to the operation, so that a broker that knows no holds refuses the change.</summary>
+    private const byte HoldsFlag = 0x10;
+
     public static byte[] Update(string group, ShareLedger ledger, RangeMap<RecordState> changes) =>
-        Encode(UpdateCode, group, ledger, changes);
+        Encode(UpdateCode, group, ledger, changes, []);
+
+    /// <param name="holds">Only the new ones.</param>
+    public static byte[] Update(
+        string group, ShareLedger ledger, RangeMap<RecordState> changes, ProducerId producer, RangeMap<Hold> holds) =>
+        Encode(UpdateCode, group, ledger, changes, [KeyValuePair.Create(producer, holds)]);
 
     /// <param name="ledger">Null deletes the group's state.</param>
-    public static byte[] Replace(string group, ShareLedger? ledger) =>
-        Encode(ledger is null ? DeleteCode : ReplaceCode, group, ledger, ledger?.Runs);
+    public static byte[] Replace(string group, ShareLedger? ledger) => ledger is null
+        ? Encode(DeleteCode, group, null, null, [])
+        : Encode(ReplaceCode, group, ledger, ledger.Runs, ledger.Holds);
 
-    /// <returns>The change in the number of runs.</returns>
+    /// <returns>The change in <see cref="ShareLedger.Entries"/>.</returns>
     public static int Apply(byte[] change, IDictionary<string, ShareLedger> ledgers)
     {
         using var reader = new BinaryReader(new MemoryStream(change));
-        byte operation = reader.ReadByte();
+        byte code = reader.ReadByte();
+        int operation = code & ~HoldsFlag;
         if (operation is < UpdateCode or > DeleteCode)
-            throw new StorageException($"Share state operation {operation} is unsupported: upgrade this broker.");
+            throw new StorageException($"Share state operation {code} is unsupported: upgrade this broker.");
 
         string group = reader.ReadString();
-        int before = ledgers.TryGetValue(group, out ShareLedger? ledger) ? ledger.Runs.Count : 0;
+        int before = ledgers.TryGetValue(group, out ShareLedger? ledger) ? ledger.Entries : 0;
         if (operation == DeleteCode)
         {
             ledgers.Remove(group);
@@ -41,40 +53,83 @@ internal static class LedgerCodec
         if (operation == ReplaceCode || ledger is null)
             ledgers[group] = ledger = new ShareLedger(start);
         ledger.ConfigIndex = reader.Read7BitEncodedInt64();
-
-        long end = 0;
-        for (int left = reader.Read7BitEncodedInt(); left > 0; left--)
+        foreach (OffsetRun<RecordState> run in ReadRuns(reader, ReadState))
+            ledger.Set(run.First, run.End, run.Value);
+        for (int left = code == operation ? 0 : reader.Read7BitEncodedInt(); left > 0; left--)
         {
-            long first = end + reader.Read7BitEncodedInt64();
-            end = first + reader.Read7BitEncodedInt64();
-            ledger.Set(first, end, new RecordState(reader.Read7BitEncodedInt64()));
+            var producer = new ProducerId(reader.Read7BitEncodedInt64());
+            foreach (OffsetRun<Hold> run in ReadRuns(reader, ReadHold))
+                ledger.AddHold(producer, run.First, run.End, run.Value);
         }
 
         ledger.Set(0, start, RecordState.Finished);
-        return ledger.Runs.Count - before;
+        return ledger.Entries - before;
     }
 
-    private static byte[] Encode(byte operation, string group, ShareLedger? ledger, RangeMap<RecordState>? runs)
+    private static byte[] Encode(
+        byte operation,
+        string group,
+        ShareLedger? ledger,
+        RangeMap<RecordState>? runs,
+        IReadOnlyCollection<KeyValuePair<ProducerId, RangeMap<Hold>>> holds)
     {
         var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
-        writer.Write(operation);
+        writer.Write(holds.Count == 0 ? operation : (byte)(operation | HoldsFlag));
         writer.Write(group);
         if (ledger is null || runs is null)
             return bytes.ToArray();
 
         writer.Write7BitEncodedInt64(ledger.Start);
         writer.Write7BitEncodedInt64(ledger.ConfigIndex);
-        writer.Write7BitEncodedInt(runs.Count);
-        long end = 0;
-        foreach (OffsetRun<RecordState> run in runs)
+        WriteRuns(writer, runs, WriteState);
+        if (holds.Count > 0)
+            writer.Write7BitEncodedInt(holds.Count);
+        foreach ((ProducerId producer, RangeMap<Hold> held) in holds)
         {
-            writer.Write7BitEncodedInt64(run.First - end);
-            writer.Write7BitEncodedInt64(run.Length);
-            writer.Write7BitEncodedInt64(run.Value.Bits);
-            end = run.End;
+            writer.Write7BitEncodedInt64(producer.Value);
+            WriteRuns(writer, held, WriteHold);
         }
 
         return bytes.ToArray();
     }
+
+    private static void WriteRuns<T>(BinaryWriter writer, RangeMap<T> runs, Action<BinaryWriter, T> write)
+        where T : struct, IEquatable<T>
+    {
+        writer.Write7BitEncodedInt(runs.Count);
+        long end = 0;
+        foreach (OffsetRun<T> run in runs)
+        {
+            writer.Write7BitEncodedInt64(run.First - end);
+            writer.Write7BitEncodedInt64(run.Length);
+            write(writer, run.Value);
+            end = run.End;
+        }
+    }
+
+    private static IEnumerable<OffsetRun<T>> ReadRuns<T>(BinaryReader reader, Func<BinaryReader, T> read)
+    {
+        long end = 0;
+        for (int left = reader.Read7BitEncodedInt(); left > 0; left--)
+        {
+            long first = end + reader.Read7BitEncodedInt64();
+            end = first + reader.Read7BitEncodedInt64();
+            yield return new OffsetRun<T>(first, end, read(reader));
+        }
+    }
+
+    private static void WriteState(BinaryWriter writer, RecordState state) => writer.Write7BitEncodedInt64(state.Bits);
+
+    private static RecordState ReadState(BinaryReader reader) => new(reader.Read7BitEncodedInt64());
+
+    private static void WriteHold(BinaryWriter writer, Hold hold)
+    {
+        WriteState(writer, hold.OnCommit);
+        WriteState(writer, hold.OnAbort);
+        writer.Write(hold.Discards);
+    }
+
+    private static Hold ReadHold(BinaryReader reader) =>
+        new(ReadState(reader), ReadState(reader), reader.ReadBoolean());
 }

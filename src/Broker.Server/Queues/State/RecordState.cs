@@ -1,6 +1,6 @@
 namespace Broker.Server.Queues.State;
 
-/// <summary>The numbers are stored. The last three are pending dead letters.</summary>
+/// <summary>The numbers are stored. Rejected, Exhausted and Expired are pending dead letters.</summary>
 internal enum RecordStatus
 {
     Available = 0,
@@ -8,6 +8,9 @@ internal enum RecordStatus
     Rejected = 2,
     Exhausted = 3,
     Expired = 4,
+
+    /// <summary>Acknowledged in an open transaction.</summary>
+    Held = 5,
 }
 
 /// <summary>The durable state of a record, packed as it is stored. The default is a record never delivered.</summary>
@@ -27,5 +30,18 @@ internal readonly record struct RecordState(long Bits)
     /// <summary>The end of the retry backoff in Unix milliseconds, or 0.</summary>
     public long NotBefore => Bits >> 18;
 
-    public bool IsDeadLetter => Status > RecordStatus.Finished;
+    public bool IsDeadLetter => Status is RecordStatus.Rejected or RecordStatus.Exhausted or RecordStatus.Expired;
+}
+
+/// <summary>
+/// The states that a held record takes when its transaction ends. The leader decides both in advance, so that every
+/// replica can apply the marker without a config or a clock.
+/// </summary>
+/// <param name="Discards">The group has no dead-letter topic, so a dead letter is finished instead.</param>
+internal readonly record struct Hold(RecordState OnCommit, RecordState OnAbort, bool Discards)
+{
+    public RecordState Outcome(bool isCommit) => isCommit ? OnCommit : OnAbort;
+
+    public RecordState Stored(bool isCommit) =>
+        Discards && Outcome(isCommit).IsDeadLetter ? RecordState.Finished : Outcome(isCommit);
 }

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Server.Queues.State;
 
 /// <summary>
@@ -6,6 +8,13 @@ namespace Broker.Server.Queues.State;
 /// </summary>
 internal sealed class ShareLedger(long start)
 {
+    // The weights of holds in the memory budget, relative to a run.
+    private const int EntriesPerHold = 2;
+    private const int EntriesPerProducer = 6;
+
+    private readonly SortedDictionary<ProducerId, RangeMap<Hold>> _holds = [];
+    private int _holdEntries;
+
     /// <summary>The first unfinished offset.</summary>
     public long Start { get; private set; } = start;
 
@@ -16,6 +25,15 @@ internal sealed class ShareLedger(long start)
     public long ConfigIndex { get; set; }
 
     public RangeMap<RecordState> Runs { get; private init; } = new();
+
+    /// <summary>The acknowledgements of each producer's open transaction.</summary>
+    public IReadOnlyDictionary<ProducerId, RangeMap<Hold>> Holds => _holds;
+
+    /// <summary>The number of offsets in <see cref="Holds"/>.</summary>
+    public long Held => _holds.Values.Sum(holds => holds.Length);
+
+    /// <summary>The size in the units of <see cref="ShareBudget"/>.</summary>
+    public int Entries => Runs.Count + _holdEntries;
 
     public void Set(long first, long end, RecordState state)
     {
@@ -38,11 +56,47 @@ internal sealed class ShareLedger(long start)
         }
     }
 
+    public void AddHold(ProducerId producer, long first, long end, Hold hold)
+    {
+        first = Math.Max(first, Start);
+        if (first >= end)
+            return;
+
+        if (!_holds.TryGetValue(producer, out RangeMap<Hold>? holds))
+        {
+            _holds.Add(producer, holds = new());
+            _holdEntries += EntriesPerProducer;
+        }
+
+        int before = holds.Count;
+        holds.Set(first, end, hold);
+        _holdEntries += EntriesPerHold * (holds.Count - before);
+        Set(first, end, new RecordState(RecordStatus.Held, 0));
+    }
+
+    /// <summary>Applies a marker. A repeated one finds nothing to end.</summary>
+    public void EndTransaction(ProducerId producer, bool isCommit)
+    {
+        if (!_holds.Remove(producer, out RangeMap<Hold>? holds))
+            return;
+
+        _holdEntries -= EntriesPerProducer + (EntriesPerHold * holds.Count);
+        foreach (OffsetRun<Hold> run in holds)
+            Set(run.First, run.End, run.Value.Stored(isCommit));
+    }
+
     /// <summary>The state at an offset, and how far it extends.</summary>
     public OffsetRun<RecordState> At(long offset) =>
         !Runs.TryFind(offset, out OffsetRun<RecordState> run) ? new(offset, long.MaxValue, default)
         : run.First > offset ? new(offset, run.First, default)
         : run;
 
-    public ShareLedger Clone() => new(Start) { Finished = Finished, ConfigIndex = ConfigIndex, Runs = Runs.Clone() };
+    public ShareLedger Clone()
+    {
+        var copy = new ShareLedger(Start) { Finished = Finished, ConfigIndex = ConfigIndex, Runs = Runs.Clone() };
+        copy._holdEntries = _holdEntries;
+        foreach ((ProducerId producer, RangeMap<Hold> holds) in _holds)
+            copy._holds.Add(producer, holds.Clone());
+        return copy;
+    }
 }

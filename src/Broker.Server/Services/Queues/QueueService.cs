@@ -6,6 +6,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
+using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues;
 using Broker.Server.Security;
 using Broker.Server.Services.Fetching;
@@ -34,6 +35,8 @@ internal sealed class QueueService(
 
     public required ShareGroupService Groups { private get; init; }
 
+    public bool SupportsTransactions => cluster.Image.Level >= FeatureLevel.TransactionalAcknowledgements;
+
     public ShareRound Begin(string group, string member) => new(group, member, memory.Budget)
     {
         // Scrambled, so that callers who take turns do not each keep the same first partition.
@@ -50,19 +53,25 @@ internal sealed class QueueService(
                     : null);
 
     /// <summary>
-    /// Applies the acknowledgements before it first yields, and fetches while they are being committed. Returns the
-    /// error of <see cref="Check"/>; all other results are in the round's parts.
+    /// Applies the acknowledgements before it first yields, unless they are transactional, and fetches while they are
+    /// being committed. Returns the error of <see cref="Check"/>; all other results are in the round's parts.
     /// </summary>
     public async ValueTask<ErrorCode> RunAsync(CallContext call, ShareRound round, ShareLimits limits = default)
     {
         if (Check(call, round.Group) is { } refusal)
             return refusal.Code;
 
+        if (round.Transaction is { } transaction && Check(call, transaction) is { } denial)
+        {
+            foreach (SharePart part in round.Parts)
+                (part.AcknowledgeError, part.AcknowledgeMessage) = denial;
+        }
+
         foreach (SharePart part in round.Parts)
         {
             part.Error = Locate(call, round.Group, part);
             if (part.Acknowledgements.Count > 0 && part.AcknowledgeError == ErrorCode.None)
-                Acknowledge(round.Member, part);
+                Acknowledge(round, part);
         }
 
         List<SharePart> fetching = round.Parts.FindAll(static part => part is { Fetches: true, Share: not null });
@@ -92,7 +101,7 @@ internal sealed class QueueService(
         }
     }
 
-    private static void Acknowledge(string member, SharePart part)
+    private static void Acknowledge(ShareRound round, SharePart part)
     {
         if (part.Share is not { } share)
         {
@@ -100,7 +109,14 @@ internal sealed class QueueService(
             return;
         }
 
-        (part.AcknowledgeError, part.AcknowledgeMessage) = share.Acknowledge(member, part.Acknowledgements);
+        if (round.Transaction is { } claim)
+        {
+            part.InTransaction =
+                new TransactionalAcknowledgement(share, claim, round.Member, part.Acknowledgements).RunAsync();
+            return;
+        }
+
+        (part.AcknowledgeError, part.AcknowledgeMessage) = share.Acknowledge(round.Member, part.Acknowledgements);
         Task<bool> committed = share.Flush();
         if (part.AcknowledgeError != ErrorCode.None)
             return;
@@ -123,6 +139,19 @@ internal sealed class QueueService(
         for (int i = 0; i < parts.Count && bytes < minBytes; i++)
             bytes += await parts[i].Share!.Reader.ReadyBytesAsync(parts[i].Delivery, minBytes);
         return bytes >= minBytes;
+    }
+
+    private (ErrorCode Code, string? Message)? Check(in CallContext call, TransactionClaim transaction)
+    {
+        if (transaction.Id.Length == 0 || transaction.Producer.Value < 0 || transaction.Epoch < 0)
+            return (ErrorCode.InvalidRequest, "A transaction needs its transactional id, producer id and epoch.");
+        if (authorizer.Denial(call, AclOperation.Write, Resource.TransactionalId(transaction.Id)) is { } denial)
+            return denial;
+
+        const int Level = FeatureLevel.TransactionalAcknowledgements;
+        return FeatureLevelPlanner.Require(cluster.Image, Level, "An acknowledgement in a transaction") is { } old
+            ? (ErrorCode.UnsupportedVersion, old.Message)
+            : null;
     }
 
     private ErrorCode Locate(in CallContext call, string group, SharePart part)
@@ -252,6 +281,13 @@ internal sealed class QueueService(
         {
             if (part.Acknowledged is { } acknowledged)
                 part.AcknowledgeError = await OutcomeAsync(acknowledged, deadline);
+            if (part.InTransaction is { } joining)
+            {
+                bool isDone = await joining.WithinAsync(deadlines.Until(deadline), deadlines.Time, default);
+                (part.AcknowledgeError, part.AcknowledgeMessage) =
+                    isDone ? await joining : (ErrorCode.RequestTimedOut, null);
+            }
+
             if (part.Acquired is { } acquired && await OutcomeAsync(acquired, deadline) != ErrorCode.None)
                 part.Error = ErrorCode.NotLeaderOrFollower;
         }

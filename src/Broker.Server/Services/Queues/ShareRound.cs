@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Configuration;
+using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues;
 using Broker.Server.Queues.State;
 using Broker.Server.Services.Fetching;
@@ -25,6 +26,12 @@ internal sealed class ShareRound(string group, string member, MemoryBudget budge
 
     /// <summary>Replaces the default of share.auto.offset.reset for the state that this round creates.</summary>
     public bool DefaultsToEarliest { get; set; }
+
+    /// <summary>
+    /// The acknowledgements take effect when this transaction commits. After CONCURRENT_TRANSACTIONS they may be sent
+    /// again; after any other error the caller must abort the transaction. Each transaction needs its own epoch.
+    /// </summary>
+    public TransactionClaim? Transaction { get; set; }
 
     public ShareGroupConfig? Config { get; set; }
 
@@ -71,6 +78,9 @@ internal sealed class SharePart(TopicRef wanted, int index, ShareDelivery delive
 
     /// <summary>True once a quorum has confirmed the acknowledgements.</summary>
     public Task<bool>? Acknowledged { get; set; }
+
+    /// <summary>Replaces <see cref="Acknowledged"/> in a transaction.</summary>
+    public Task<(ErrorCode Code, string? Message)>? InTransaction { get; set; }
 
     /// <summary>True once a quorum has confirmed the leader that acquired the records.</summary>
     public Task<bool>? Acquired { get; set; }
