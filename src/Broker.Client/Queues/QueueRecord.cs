@@ -43,6 +43,14 @@ public sealed class QueueRecord<TKey, TValue>(
     /// <inheritdoc cref="AckType.Reject"/>
     public void Reject() => recordLock.Acknowledge(AckType.Reject);
 
+    /// <summary>Accepts the record if the transaction commits, and releases it if that aborts.</summary>
+    /// <inheritdoc cref="IBrokerTransaction.Acknowledge" path="/exception"/>
+    public void Accept(IBrokerTransaction transaction) => transaction.Acknowledge(recordLock, AckType.Accept);
+
+    /// <summary>Rejects the record if the transaction commits, and releases it if that aborts.</summary>
+    /// <inheritdoc cref="IBrokerTransaction.Acknowledge" path="/exception"/>
+    public void Reject(IBrokerTransaction transaction) => transaction.Acknowledge(recordLock, AckType.Reject);
+
     /// <summary>Accepts the record and returns the outcome. The token cancels only the wait.</summary>
     public Task<AckResult> AcceptAsync(CancellationToken token = default) => SendAsync(AckType.Accept, token);
 

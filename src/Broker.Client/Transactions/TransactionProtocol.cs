@@ -103,6 +103,13 @@ internal sealed class TransactionProtocol(ClientOptions options, ProducerOptions
         return new() { TransactionalId = _id, ProducerId = id, ProducerEpoch = epoch, GroupId = group };
     }
 
+    /// <summary>Collects the queue acknowledgements of the transaction that begins now.</summary>
+    public TransactionAcknowledgements NewAcknowledgements() =>
+        new(_id, _identity, options, Deadlines.After(options, Timeout)) { HasOwnEpoch = IsVersion2 };
+
+    /// <summary>A queue's leader adds its partition to the transaction itself.</summary>
+    public void NoteAcknowledgements() => _hasStarted = true;
+
     /// <summary>Commits or aborts; <paramref name="onDoubt"/> is called if an attempt's result is unknown.</summary>
     public async Task EndAsync(bool commit, Action? onDoubt, CancellationToken token)
     {

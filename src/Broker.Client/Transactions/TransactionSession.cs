@@ -27,9 +27,9 @@ internal sealed class TransactionSession(
     public async Task<IBrokerTransaction> BeginAsync(IConsumerControl? consumer, CancellationToken token)
     {
         GroupOffsets? offsets = consumer is null ? null : OffsetsOf(consumer);
-        Transaction transaction = new(this, offsets);
+        Transaction? transaction = null;
         await StepAsync(OpenAsync, CancellationToken.None).ConfigureAwait(false);
-        return transaction;
+        return transaction!;
 
         async Task OpenAsync()
         {
@@ -47,7 +47,7 @@ internal sealed class TransactionSession(
 
             queues.ClearRejection();
             admission.SetTransactionOpen(true);
-            _open = transaction;
+            _open = transaction = new(this, offsets, protocol.NewAcknowledgements());
         }
     }
 
@@ -94,12 +94,7 @@ internal sealed class TransactionSession(
         bool isEnding = false, isInDoubt = false;
         try
         {
-            await admission.FlushAsync(token).ConfigureAwait(false);
-            if (queues.Rejection is { } failure)
-                ExceptionDispatchInfo.Throw(failure);
-            PartitionOffset[] consumed = transaction.Offsets is { } offsets
-                ? await offsets.AddToTransactionAsync(protocol, token).ConfigureAwait(false)
-                : [];
+            PartitionOffset[] consumed = await FlushAsync(transaction, token).ConfigureAwait(false);
             isEnding = true;
             await protocol.EndAsync(commit: true, () => isInDoubt = true, token).ConfigureAwait(false);
             transaction.Offsets?.MarkCommitted(consumed, store: true);
@@ -117,12 +112,47 @@ internal sealed class TransactionSession(
         }
     }
 
+    /// <summary>Writes records, acknowledgements and offsets concurrently: none is visible before the commit.</summary>
+    private async Task<PartitionOffset[]> FlushAsync(Transaction transaction, CancellationToken token)
+    {
+        Task records = FlushRecordsAsync(token), acknowledgements = Task.CompletedTask;
+        if (transaction.Acknowledgements.Close())
+        {
+            protocol.NoteAcknowledgements();
+            acknowledgements = transaction.Acknowledgements.FlushAsync(token);
+        }
+
+        // In version 1, the two requests that add partitions would wait for each other.
+        if (!protocol.IsVersion2)
+            await records.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task<PartitionOffset[]> offsets = records.IsFaulted || records.IsCanceled || transaction.Offsets is null
+            ? Task.FromResult<PartitionOffset[]>([])
+            : transaction.Offsets.AddToTransactionAsync(protocol, token);
+
+        // Nothing may still use the producer's identity when the abort replaces it.
+        await Task.WhenAll(records, acknowledgements, offsets).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await records.ConfigureAwait(false);
+        await acknowledgements.ConfigureAwait(false);
+        return await offsets.ConfigureAwait(false);
+    }
+
+    private async Task FlushRecordsAsync(CancellationToken token)
+    {
+        await admission.FlushAsync(token).ConfigureAwait(false);
+        if (queues.Rejection is { } failure)
+            ExceptionDispatchInfo.Throw(failure);
+    }
+
     private async Task AbortAsync(Transaction transaction, bool isInDoubt)
     {
         if (_open != transaction)
             return;
         admission.SetTransactionOpen(false);
-        queues.Reject(new RequestException(ErrorCode.TransactionAbortable, "not sent", "the transaction was aborted"));
+        RequestException aborted = new(ErrorCode.TransactionAbortable, "not sent", "the transaction was aborted");
+        queues.Reject(aborted);
+        if (transaction.Acknowledgements.Close())
+            protocol.NoteAcknowledgements();
+        transaction.Acknowledgements.Abort(aborted);
         await admission.FlushAsync(CancellationToken.None).ConfigureAwait(false);
         queues.TakePostError();
         transaction.Offsets?.Rewind(isInDoubt);
@@ -150,13 +180,19 @@ internal sealed class TransactionSession(
         }
     }
 
-    private sealed class Transaction(TransactionSession session, GroupOffsets? offsets) : IBrokerTransaction
+    private sealed class Transaction(
+        TransactionSession session, GroupOffsets? offsets, TransactionAcknowledgements acknowledgements)
+        : IBrokerTransaction
     {
+        public TransactionAcknowledgements Acknowledgements => acknowledgements;
+
         public GroupOffsets? Offsets => offsets;
 
         public TimeSpan Timeout => session.Protocol.Timeout;
 
         public bool IsCommitted { get; set; }
+
+        public void Acknowledge(IRecordLock recordLock, AckType type) => acknowledgements.Add(recordLock, type);
 
         public Task CommitAsync(CancellationToken token = default) =>
             session.StepAsync(() => session.CommitAsync(this, token), CancellationToken.None);

@@ -39,6 +39,9 @@ internal sealed class QueueState(ClientOptions options, QueueConsumerOptions set
 
     public bool HasDeadLetterTopic { get; set; }
 
+    /// <summary>Other brokers would ignore the transaction in a request, and acknowledge at once.</summary>
+    public bool SupportsTransactions { get; set; }
+
     public string[] Topics { get; set; } = [];
 
     public (TopicId Topic, int Index)[] Assigned { get; set; } = [];

@@ -1,3 +1,6 @@
+using Broker.Client.Transactions;
+using Broker.Protocol;
+
 namespace Broker.Client.Queues.Consuming;
 
 /// <summary>
@@ -8,6 +11,8 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
 {
     /// <summary>Acknowledges offsets that have no record.</summary>
     public const AckType Gap = 0;
+
+    private const string LostLock = "its lock had ended, and another worker may have it";
 
     private CancellationTokenSource? _lost;
     private TaskCompletionSource<AckResult>? _done;
@@ -41,6 +46,9 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     /// <summary>The final acknowledgement.</summary>
     public AckType? Type { get; private set; }
 
+    /// <summary>The transaction that the final acknowledgement belongs to.</summary>
+    public TransactionAcknowledgements? Transaction { get; private set; }
+
     /// <summary>Set once, when the lock ends.</summary>
     public AckResult? Result { get; private set; }
 
@@ -70,9 +78,72 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
         lock (partition.State.Lock)
         {
             Acknowledge(type);
+            if (Transaction is not null)
+                return Task.FromResult(AckResult.LockLost);
+            Task<AckResult> done = SendAsync();
+            return type == AckType.Renew && _renewed is not null ? _renewed.Task : done;
+        }
+    }
+
+    /// <summary>Sends the queued acknowledgement without lingering.</summary>
+    public Task<AckResult> SendAsync()
+    {
+        lock (partition.State.Lock)
+        {
             if (Result is null && !IsSent)
                 partition.State.SendAcknowledgements();
-            return type == AckType.Renew && _renewed is not null ? _renewed.Task : Done;
+            return Done;
+        }
+    }
+
+    /// <summary>Acknowledges in a transaction. Returns false for a repetition.</summary>
+    public bool Join(TransactionAcknowledgements transaction, AckType type)
+    {
+        lock (partition.State.Lock)
+        {
+            if (Transaction == transaction && Type == type)
+                return false;
+            if (Type is not null)
+                throw AlreadyAcknowledged();
+            if (!partition.State.SupportsTransactions || !transaction.HasOwnEpoch)
+            {
+                throw new RequestException(
+                    ErrorCode.UnsupportedVersion,
+                    $"{partition.Name}: offset {first} can't be acknowledged in a transaction",
+                    "this needs feature level 9, which Apache Kafka lacks; after an upgrade, run "
+                    + "'broker cluster finalize' and create a new producer");
+            }
+
+            (Type, Transaction) = (type, transaction);
+            if (Result is null)
+            {
+                partition.Enqueue(this, isRenewal: false);
+                return true;
+            }
+
+            partition.State.Count(this);
+            FailTransaction(ErrorCode.InvalidRecordState, LostLock);
+            return true;
+        }
+    }
+
+    /// <summary>Fails the transaction, and turns the acknowledgement into a plain release.</summary>
+    public void LeaveTransaction(ErrorCode code, string? message)
+    {
+        FailTransaction(code, message);
+        (Type, Transaction, IsSent) = (AckType.Release, null, false);
+    }
+
+    /// <summary>The transaction is being aborted.</summary>
+    public void ReleaseIfUnsent()
+    {
+        lock (partition.State.Lock)
+        {
+            if (Transaction is null || Result is not null || IsSent)
+                return;
+            (Type, Transaction) = (AckType.Release, null);
+            partition.EnqueueRelease(this);
+            partition.State.SendAcknowledgements();
         }
     }
 
@@ -94,9 +165,10 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
             else
                 partition.State.Count(this);
         }
-        else if (Type != type)
+        else if (Type != type && !(Transaction is not null && type == AckType.Release))
         {
-            throw new InvalidOperationException($"{partition.Name}: offset {first} was already acknowledged: {Type}");
+            // An error handler may release a record that it has given to a transaction: the abort does that.
+            throw AlreadyAcknowledged();
         }
     }
 
@@ -112,6 +184,8 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
         if (Result is not null)
             return;
         Result = result;
+        if (result != AckResult.Confirmed)
+            FailTransaction(ErrorCode.InvalidRecordState, LostLock);
         partition.State.Count(this);
         _done?.SetResult(result);
         CompleteRenewal(result);
@@ -123,4 +197,13 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
 
     private static TaskCompletionSource<AckResult> NewSource() =>
         new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private InvalidOperationException AlreadyAcknowledged() =>
+        new($"{partition.Name}: offset {first} was already acknowledged: {Type}");
+
+    private void FailTransaction(ErrorCode code, string? message) => Transaction?.Fail(
+        new RequestException(code, $"{partition.Name}: offset {first} was not acknowledged", message)
+        {
+            Partition = partition.Name,
+        });
 }

@@ -1,3 +1,4 @@
+using Broker.Client.Transactions;
 using Broker.Model;
 using Broker.Protocol;
 
@@ -9,6 +10,7 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     private readonly Dictionary<long, RecordLock> _held = [];
     private readonly Unsent _finals = new();
     private readonly Unsent _renewals = new();
+    private readonly List<RecordLock> _transactional = [];
 
     public QueueState State => state;
 
@@ -26,6 +28,9 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
 
     public IReadOnlyCollection<RecordLock> Held => _held.Values;
 
+    /// <summary>The transaction of the oldest transactional acknowledgement that is still to be sent.</summary>
+    public TransactionAcknowledgements? NextTransaction => _transactional.Find(IsDue)?.Transaction;
+
     public bool HasUnsent(bool isRenewal) => (isRenewal ? _renewals : _finals).HasAny;
 
     public void Add(RecordLock record)
@@ -42,10 +47,28 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
 
     public void Enqueue(RecordLock record, bool isRenewal)
     {
-        (isRenewal ? _renewals : _finals).New.Add(record);
+        (isRenewal ? _renewals.New : record.Transaction is null ? _finals.New : _transactional).Add(record);
         if (record.IsRead && !isRenewal)
             state.Demand.NoteAcknowledged();
         state.ScheduleAcknowledgements();
+    }
+
+    /// <summary>Queues a release in place of an acknowledgement that its transaction never sent.</summary>
+    public void EnqueueRelease(RecordLock record)
+    {
+        _transactional.Remove(record);
+        _finals.New.Add(record);
+        state.ScheduleAcknowledgements();
+    }
+
+    /// <summary>One transaction's acknowledgements, in offset order.</summary>
+    public List<RecordLock> TakeUnsent(TransactionAcknowledgements transaction)
+    {
+        List<RecordLock> records = _transactional.FindAll(each => IsDue(each) && each.Transaction == transaction);
+        records.Sort((a, b) => a.First.CompareTo(b.First));
+        records.ForEach(record => record.IsSent = true);
+        _transactional.RemoveAll(record => record.IsSent || !IsDue(record));
+        return records;
     }
 
     /// <summary>The acknowledgements for one request, in offset order.</summary>
@@ -63,6 +86,12 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     /// <param name="renewedUntil">The locks' new expiry time, if the request was a renewal.</param>
     public void Apply(List<RecordLock> sent, ErrorCode code, string? message, long? renewedUntil)
     {
+        if (renewedUntil is null && code != ErrorCode.None && sent[0].Transaction is { } transaction)
+        {
+            RetryOrRelease(sent, transaction, code, message);
+            return;
+        }
+
         AckResult result = ResultOf(code, message);
         if (result == AckResult.Refused)
             state.Warn($"acknowledging {name}", message ?? ErrorText.MessageFor(code));
@@ -115,7 +144,10 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
             End(record, AckResult.LockLost);
         _finals.Clear();
         _renewals.Clear();
+        _transactional.Clear();
     }
+
+    private static bool IsDue(RecordLock record) => record is { Transaction: not null, Result: null };
 
     private static AckResult ResultOf(ErrorCode code, string? message) => code switch
     {
@@ -131,6 +163,28 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
             AckResult.Refused,
         _ => AckResult.Unknown,
     };
+
+    // A request that may have been applied is not repeated: the broker could not tell it from a second delivery's.
+    private void RetryOrRelease(
+        List<RecordLock> sent, TransactionAcknowledgements transaction, ErrorCode code, string? message)
+    {
+        long now = state.Options.Clock.GetTimestamp();
+        if (code == ErrorCode.ConcurrentTransactions && transaction.MayRetry && sent.All(each => now < each.ExpiresAt))
+        {
+            sent.ForEach(record => record.IsSent = false);
+            _transactional.AddRange(sent);
+        }
+        else
+        {
+            // In a request of their own, since the broker may refuse them too.
+            sent.ForEach(record => record.LeaveTransaction(code, message));
+            _finals.Retries.Enqueue([.. sent]);
+        }
+
+        foreach (RecordLock replaced in sent.Where(record => _held.GetValueOrDefault(record.First) != record))
+            replaced.Complete(AckResult.LockLost);
+        state.ScheduleAcknowledgements();
+    }
 
     private void End(RecordLock record, AckResult result)
     {

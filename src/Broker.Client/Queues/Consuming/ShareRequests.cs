@@ -47,7 +47,7 @@ internal static class ShareRequests
         }
     }
 
-    /// <param name="sent">A sorted, non-empty list for each partition.</param>
+    /// <param name="sent">A sorted, non-empty list for each partition, all of the same transaction or none.</param>
     public static ShareAcknowledgeRequest Acknowledge(
         QueueState state, int epoch, List<RecordLock>[] sent, bool isRenewal)
     {
@@ -58,6 +58,12 @@ internal static class ShareRequests
             ShareSessionEpoch = epoch,
             IsRenewAck = isRenewal,
         };
+        if (!isRenewal && sent is [[{ Transaction: { } transaction }, ..], ..])
+        {
+            request.TransactionalId = transaction.Id;
+            (request.ProducerId, request.ProducerEpoch) = transaction.Producer;
+        }
+
         foreach (var byTopic in sent.GroupBy(records => records[0].Partition.Topic))
         {
             var topic = request.Topics.Add();

@@ -1,6 +1,7 @@
 using Broker.Client.Connections;
 using Broker.Client.Metadata;
 using Broker.Client.Telemetry;
+using Broker.Client.Transactions;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
@@ -18,6 +19,7 @@ internal sealed class ShareSession(
     HostAndPort address, QueueState state, ConnectionPool pool, MetadataCache metadata, RecordDecoder decode)
 {
     private const int MaxAcknowledgementsInFlight = 2;
+    private const int MaxTransactionsInFlight = 16;
     private const int ClosingEpoch = -1;
     private const short FirstRenewVersion = 2;
 
@@ -43,7 +45,8 @@ internal sealed class ShareSession(
 
     public bool IsBusy => _calls.Count > 0;
 
-    public bool HasUnsent => Partitions.Values.Any(each => each.HasUnsent(false) || each.HasUnsent(true));
+    public bool HasUnsent => Partitions.Values.Any(
+        each => each.HasUnsent(false) || each.HasUnsent(true) || each.NextTransaction is not null);
 
     public bool CanFetch(long now) => !IsFetching && now >= NotBefore && Partitions.Values.Any(p => IsDue(p, now));
 
@@ -114,10 +117,11 @@ internal sealed class ShareSession(
 
     public void SendAcknowledgements(long now)
     {
+        int transactions = _calls.Count(call => call.Finals is [[{ Transaction: not null }, ..], ..]);
         foreach (bool isRenewal in (ReadOnlySpan<bool>)[true, false])
         {
-            if (_calls.Count - (IsFetching ? 1 : 0) >= MaxAcknowledgementsInFlight)
-                return;
+            if (_calls.Count - transactions - (IsFetching ? 1 : 0) >= MaxAcknowledgementsInFlight)
+                break;
             List<RecordLock>[] sent =
             [
                 .. Partitions.Values.Where(each => each.HasUnsent(isRenewal))
@@ -127,6 +131,13 @@ internal sealed class ShareSession(
                 Array.ForEach(sent, each => each[0].Partition.Apply(each, ErrorCode.UnsupportedVersion, null, now));
             else if (sent.Length > 0)
                 Acknowledge(sent, isRenewal, NextEpoch(), now);
+        }
+
+        // A request names one transaction, so these cannot be batched while they wait.
+        for (; transactions < MaxTransactionsInFlight && NextTransaction() is { } next; transactions++)
+        {
+            var sent = Partitions.Values.Select(each => each.TakeUnsent(next)).Where(records => records.Count > 0);
+            Acknowledge([.. sent], isRenewal: false, NextEpoch(), now);
         }
     }
 
@@ -174,6 +185,9 @@ internal sealed class ShareSession(
 
     private static bool IsDue(SessionPartition partition, long now) => partition.IsWanted && now >= partition.NotBefore;
 
+    private TransactionAcknowledgements? NextTransaction() =>
+        Partitions.Values.Select(each => each.NextTransaction).FirstOrDefault(each => each is not null);
+
     private int NextEpoch()
     {
         int epoch = _epoch;
@@ -211,6 +225,7 @@ internal sealed class ShareSession(
         Check(response.ErrorCode, response.ErrorMessage, response.ThrottleTimeMs, response.AcquisitionLockTimeoutMs);
         (IsFetching, _isPolling, HasBacklog) = (false, false, partitions.Any(each => each.Locks.Count > 0));
         (state.DeliveryLimit, state.HasDeadLetterTopic) = (response.DeliveryLimit, response.HasDeadLetterTopic);
+        state.SupportsTransactions |= response.SupportsTransactions;
         long expiresAt = received + Deadlines.Ticks(_options, state.LockDuration), now = _options.Clock.GetTimestamp();
         foreach ((SessionPartition partition, var data, List<RecordLock> locks, Exception? corruption) in partitions)
         {
