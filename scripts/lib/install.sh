@@ -47,13 +47,6 @@ need_prometheus() {
     command -v promtool >/dev/null || need_packages promtool
 }
 
-# Like Prometheus. The benchmarks start their own nodes.
-need_rabbitmq() {
-    [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] && return
-    [ ! -d /run/systemd/system ] || as_root systemctl mask rabbitmq-server.service >&2
-    need_packages rabbitmq-server
-}
-
 # Like Prometheus. Where it cannot be installed, its tests are skipped, except in CI.
 need_postgresql() {
     command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || (

@@ -1,80 +1,103 @@
-"""Three broker processes of one build, and librdkafka clients for them."""
+"""Three broker processes of one build: in plaintext, with TLS, behind a delaying proxy, or on one core."""
 
 import contextlib
 import json
-import shutil
+import os
 import tempfile
 import time
-from collections import Counter
 from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
 
-from brokers import Cluster
-from chaos import LOAD, leader_of
+from brokers import Cluster, ClusterError, free_ports
 
-from .rig import Figures, Rig, cpu_seconds
+from .clients import Clients
+from .rig import Rig, child
 
-UNBATCHED = "-X batch.num.messages=1 -X linger.ms=0"
-SPREAD = "-X linger.ms=0 -X sticky.partitioning.linger.ms=0"
+ROUND_TRIP_MICROSECONDS = 2000
+Config = dict[str, Any]
 
 
-class Deployment:
-    def __init__(self, rig: Rig, executable: str, cluster: Cluster) -> None:
-        self.rig, self.executable, self.cluster = rig, executable, cluster
-        self.written: Counter[str] = Counter()
-        self._topics: set[str] = set()
-        self._is_warm = False
+class Deployment(Clients):
+    def __init__(self, rig: Rig, executable: str, cluster: Cluster, settings: list[str]) -> None:
+        super().__init__(rig, cluster.bootstrap, settings)
+        self.executable, self.cluster = executable, cluster
         started = time.monotonic()
         cluster.start()
         self.start_seconds = time.monotonic() - started
-        self._check_running()
+        self.check_running()
 
-    def _check_running(self) -> None:
+    @property
+    def pids(self) -> list[int]:
+        return list(self.cluster.pids)
+
+    def check_running(self) -> None:
         # Raises the end of the log of a broker that has exited.
         for broker in self.cluster.brokers.values():
-            broker.wait_ready()
+            if broker.ended():
+                broker.wait_ready()
 
-    def topic(self, partitions: int, name: str = "shared") -> str:
-        topic = f"{name}-{partitions}"
-        if topic not in self._topics:
-            self.rig.run(*self.client("create", topic, f"--partitions {partitions}"))
-            leader_of(self.cluster, topic, partitions - 1)
-            self._topics.add(topic)
-        return topic
 
-    def client(self, mode: str, topic: str, options: str) -> list[str]:
-        return [LOAD, mode, "-b", self.cluster.bootstrap, "-t", topic, "-X", "socket.nagle.disable=true",
-                *options.split()]
+def unused_ports(configs: list[Config], count: int) -> list[int]:
+    """The brokers have not bound their ports yet, so the kernel could offer those again."""
+    taken = json.dumps(configs)
+    return [port for port in free_ports(count + 20) if f':{port}"' not in taken][:count]
 
-    def load(self, mode: str, topic: str, options: str, *more: object) -> Figures:
-        self._check_running()
-        pids = self.cluster.pids
-        before = cpu_seconds(pids)
-        result: Figures = json.loads(self.rig.run(*self.client(mode, topic, options), *more))
-        self.written[topic] += int(result.get("acked", 0))
-        return result | {"cpu_us": 1e6 * (cpu_seconds(pids) - before) / (result.get("acked") or result["msgs"])}
 
-    def produce(self, topic: str, records: int, options: str = "") -> Figures:
-        return self.load("produce", topic, f"-n {self.rig.records(records)} {options}")
-
-    def paced(self, partitions: int, rate: int, seconds: int = 8) -> Figures:
-        return self.load("paced", self.topic(partitions), f"-r {rate} -d {self.rig.seconds(seconds)} {SPREAD}")
-
-    def warm_up(self) -> None:
-        if not self._is_warm:
-            self._is_warm = True
-            self.produce(self.topic(12), 100_000, UNBATCHED)
-            self.paced(100, 2000, 15)
-            self.produce(self.topic(12), 400_000)
+def secure(rig: Rig, executable: str, folder: Path, configs: list[Config]) -> list[str]:
+    """Returns the clients' settings."""
+    rig.run(executable, "tls", "create", folder, *["--broker", "localhost,127.0.0.1"] * len(configs))
+    for config in configs:
+        config |= {"listener.security.protocol.map": "client:SSL", "security.inter.broker.protocol": "SSL",
+                   "ssl.keystore.location": f"{folder}/broker-{config['broker.id']}.pem",
+                   "ssl.truststore.location": f"{folder}/ca.crt"}
+    return ["security.protocol=SSL", f"ssl.ca.location={folder}/ca.crt"]
 
 
 @contextlib.contextmanager
-def deploy(rig: Rig, executable: str, http_api: bool) -> Iterator[Deployment]:
-    folder = tempfile.mkdtemp(dir=rig.folder)
-    settings = {"group.initial.rebalance.delay.ms": 0} | ({"http.api.enable": True} if http_api else {})
-    cluster = Cluster.configure(folder, 3, fresh_ports=True, overrides=settings)
-    cluster.launcher = [*rig.launcher, executable]
+def delayed(rig: Rig, configs: list[Config]) -> Iterator[None]:
+    """Advertises the ports of a proxy to clients and to other brokers."""
+    endpoints = [endpoint for config in configs for endpoint in (config["listeners"]["client"], config["peer"])]
+    routes = []
+    for endpoint, port in zip(endpoints, unused_ports(configs, len(endpoints)), strict=True):
+        endpoint["advertised"] = f"127.0.0.1:{port}"
+        routes.append(f"{port}:{endpoint['bind'].split(':')[1]}")
+    for config in configs:
+        config["metadata.voters"] = [f"{each['broker.id']}@{each['peer']['advertised']}" for each in configs]
+    with child(rig.folder / "delay-proxy", ROUND_TRIP_MICROSECONDS // 2, *routes) as proxy:
+        if not proxy.stdout or proxy.stdout.readline() != "ready\n":
+            raise ClusterError(f"the proxy did not start: {proxy.communicate()[1]}")
+        yield
+
+
+@contextlib.contextmanager
+def one_core() -> Iterator[None]:
+    """Confines the processes that start in the block."""
+    cores = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {max(cores)})
     try:
-        yield Deployment(rig, executable, cluster)
+        yield
     finally:
-        cluster.kill()
-        shutil.rmtree(folder)
+        os.sched_setaffinity(0, cores)
+
+
+@contextlib.contextmanager
+def deploy(rig: Rig, executable: str, kind: str, workloads: list[str]) -> Iterator[Deployment]:
+    with contextlib.ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=rig.folder)))
+        overrides = {"group.initial.rebalance.delay.ms": 0} | ({"http.api.enable": True} if "http" in workloads else {})
+        cluster = Cluster.configure(folder, 3, fresh_ports=True, overrides=overrides)
+        cluster.launcher = [*rig.launcher, executable]
+        configs = [broker.config for broker in cluster.brokers.values()]
+        settings = secure(rig, executable, folder / "tls", configs) if kind == "tls" else []
+        if kind == "rtt":
+            stack.enter_context(delayed(rig, configs))
+        if kind == "one-core":
+            stack.enter_context(one_core())
+        if kind == "amqp":
+            for config, port in zip(configs, unused_ports(configs, len(configs)), strict=True):
+                config["amqp.bind"] = f"127.0.0.1:{port}"
+        for broker, config in zip(cluster.brokers.values(), configs, strict=True):
+            Path(broker.config_file).write_text(json.dumps(config))
+        stack.callback(cluster.kill)
+        yield Deployment(rig, executable, cluster, settings)

@@ -1,7 +1,8 @@
-"""A private three-node cluster of Debian's RabbitMQ on loopback, and the workloads that it can run."""
+"""A private three-node cluster of RabbitMQ on loopback, and the workloads that it can run."""
 
 import contextlib
 import json
+import os
 import secrets
 import subprocess
 import tempfile
@@ -10,12 +11,13 @@ from pathlib import Path
 
 from brokers import ClusterError, free_ports, wait_for
 
+from . import amqp
 from .rig import Figures, Rig, child
 
-SERVER = "/usr/lib/rabbitmq/bin/rabbitmq-server"
+LOOPBACK_ONLY = "-kernel inet_dist_use_interface {127,0,0,1}"
 BOTH = ["stream", "quorum"]
 QUEUE_TYPES = {"bulk-1": BOTH, "paced-1": BOTH, "read-1": BOTH, "slow-paced-1": ["quorum"], "queue": ["quorum"],
-               "failover": ["quorum"]}
+               "amqp": ["quorum"], "failover": ["quorum"]}  # failover leaves a node down
 
 
 class Node:
@@ -40,7 +42,7 @@ class Node:
                  "LOG_BASE": "logs", "PID_FILE": "pid"}
         return [*(f"RABBITMQ_{key}={self.folder / path}" for key, path in paths.items()), "RABBITMQ_LOGS=-",
                 f"RABBITMQ_NODENAME={self.name}", f"RABBITMQ_DIST_PORT={self.distribution}",
-                "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-kernel inet_dist_use_interface {127,0,0,1}"]
+                f"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS={LOOPBACK_ONLY}"]
 
     def wait_for_log(self, text: str) -> None:
         def is_logged() -> bool:
@@ -53,8 +55,8 @@ class Node:
 
 
 class RabbitCluster:
-    def __init__(self, rig: Rig, nodes: list[Node]) -> None:
-        self._rig, self._nodes = rig, nodes
+    def __init__(self, rig: Rig, nodes: list[Node], control: list[str]) -> None:
+        self._rig, self._nodes, self._control = rig, nodes, control
         self._bulk: dict[str, Figures] = {}
 
     def measure(self, workload: str, queue_type: str) -> Figures:
@@ -68,9 +70,21 @@ class RabbitCluster:
         if workload == "queue":
             return self._load(queue_type, "end-to-end", records)
         if workload == "failover":
-            return self._load(queue_type, "failover", 2000)
+            return self._load(queue_type, "failover", 2000) | {"kills": 1}
+        if workload == "amqp":
+            self._declare_quorum_queue("jobs")
+            return amqp.end_to_end(rig, f"amqp://guest:guest@127.0.0.1:{self._nodes[0].amqp}", "/queues/jobs")
         with rig.slow_disk() if workload == "slow-paced-1" else contextlib.nullcontext():
-            return self._load(queue_type, "paced", 1000 * rig.seconds(8))
+            return self._load(queue_type, "paced", 1000 * rig.paced_seconds)
+
+    def _declare_quorum_queue(self, name: str) -> None:
+        """AMQP 1.0 has no standard way to declare a queue. The first node becomes its leader."""
+        members = self._rig.run(*self._control, "eval", f"""
+            {{new, Queue}} = rabbit_amqqueue:declare(rabbit_misc:r(<<"/">>, queue, <<"{name}">>), true, false,
+                [{{<<"x-queue-type">>, longstr, <<"quorum">>}}], none, <<"guest">>),
+            length(maps:get(nodes, amqqueue:get_type_state(Queue))).""").strip()
+        if members != "3":
+            raise ClusterError(f"the quorum queue has {members} members instead of 3")
 
     def _load(self, queue_type: str, mode: str, records: int) -> Figures:
         leader = self._nodes[0]
@@ -83,23 +97,27 @@ class RabbitCluster:
 
 
 @contextlib.contextmanager
-def deploy(rig: Rig) -> Iterator[RabbitCluster]:
+def deploy(rig: Rig, prefix: Path) -> Iterator[RabbitCluster]:
+    """The prefix is a conda environment with rabbitmq-server."""
+    programs = prefix / "lib/rabbitmq/sbin"
     with contextlib.ExitStack() as stack:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=rig.folder, ignore_cleanup_errors=True)))
         (home / ".erlang.cookie").touch(0o600)
         (home / ".erlang.cookie").write_text(secrets.token_hex())
         mapper, *ports = free_ports(10)
-        shared = [*rig.launcher, f"HOME={home}", f"ERL_EPMD_PORT={mapper}", "ERL_EPMD_ADDRESS=127.0.0.1"]
+        shared = [*rig.launcher, f"PATH={prefix}/bin:{os.environ['PATH']}", f"HOME={home}", f"ERL_EPMD_PORT={mapper}",
+                  "ERL_EPMD_ADDRESS=127.0.0.1"]
         stack.enter_context(child(*shared, "epmd"))
         seed, *others = nodes = [Node(home, number, ports[number::3]) for number in range(3)]
         for starting in ([seed], others):
             for node in starting:
                 environment = node.configure(seed)
                 log = stack.enter_context(node.log.open("w"))
-                stack.enter_context(
-                    child(*shared, *environment, SERVER, cwd=home, stdout=log, stderr=subprocess.STDOUT))
+                stack.enter_context(child(*shared, *environment, programs / "rabbitmq-server",
+                                          cwd=home, stdout=log, stderr=subprocess.STDOUT))
             for node in starting:
                 node.wait_for_log("Server startup complete")
         for node in others:
             seed.wait_for_log(f"rabbit on node {node.name} up")
-        yield RabbitCluster(rig, nodes)
+        yield RabbitCluster(rig, nodes, [*shared, f"RABBITMQ_CTL_ERL_ARGS={LOOPBACK_ONLY}",
+                                         f"{programs}/rabbitmqctl", "-n", seed.name])

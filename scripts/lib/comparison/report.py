@@ -1,15 +1,14 @@
-"""The table and the chart of docs/benchmarks.md."""
+"""The terminal's table, with the baseline and the targets, and the table of docs/benchmarks.md, without them."""
 
-import math
 from pathlib import Path
 
 from brokers import ROOT
 
-from .results import ROWS, SYSTEMS, Results, Row
+from .figures import ROWS, SYSTEMS, UNITS, Row, rows_of
+from .results import Results, replace_text
 
-DOCS = Path(ROOT, "docs")
+PAGE, STORED = Path(ROOT, "docs/benchmarks.md"), Path(ROOT, "docs/benchmarks/comparison.json")
 BEGIN, END = "<!-- measured: begin -->", "<!-- measured: end -->"
-COLORS = {True: "#2171b5", False: "#d9730d", None: "#9aa3ad"}
 
 
 def number(value: float) -> str:
@@ -17,68 +16,65 @@ def number(value: float) -> str:
     return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
 
 
-def cell(results: Results, row: Row, system: str) -> str:
+def figure(results: Results, row: Row, system: str, with_range: bool) -> str:
     median, values = results.median(row, system), results.values(row, system)
-    failed = sum((failure["workload"], failure["system"]) == (row.workload, system) for failure in results.failures)
     if median is None:
-        return "failed" if failed else ""
-    spread = f" ({number(min(values))}–{number(max(values))})" if system == "current" and len(values) > 1 else ""
-    return number(median) + spread + (f", {failed} failed" if failed else "")
+        return ""
+    low, high = number(min(values)), number(max(values))
+    return number(median) + (f" ({low}–{high})" if with_range and low != high else "")
 
 
-def table(results: Results) -> str:
-    lines = [["workload", *SYSTEMS.values(), "current ÷ baseline", "target", "result"],
-             ["---", *["--:"] * (len(SYSTEMS) + 1), "---", "---"]]
+def failed(results: Results, workload: str, system: str) -> str:
+    count = sum((failure["workload"], failure["system"]) == (workload, system) for failure in results.failures)
+    return f"failed {count}×" if count else ""
+
+
+def markdown(header: list[str], lines: list[list[str]]) -> str:
+    """Leaves out empty columns."""
+    columns = [index for index in range(len(header)) if any(line[index] for line in lines)]
+    return "\n".join(f"| {' | '.join(line[index] for index in columns)} |"
+                     for line in (header, ["---"] * len(header), *lines)) if lines else ""
+
+
+def terminal_table(results: Results) -> str:
+    lines = []
     for row in ROWS:
-        cells = [cell(results, row, system) for system in SYSTEMS]
+        cells = [figure(results, row, system, True) or failed(results, row.workload, system) for system in SYSTEMS]
         ratio = results.ratio(row)
-        verdict = {True: "met", False: "**missed**", None: ""}[results.is_met(row)]
-        if verdict and row.reference not in ("baseline", None):
-            verdict += f" ({results.ratio(row, row.reference):.2f}×)"
         if any(cells):
-            lines.append([row.name, *cells, f"{ratio:.2f}×" if ratio else "", row.target_text, verdict])
-    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
+            lines.append([row.name, *cells, f"{ratio:.2f}× {row.reference}" if ratio and row.reference else "",
+                          row.target_text, {True: "met", False: "**missed**", None: ""}[results.is_met(row)]])
+    return markdown(["figure", *SYSTEMS.values(), "ratio", "target", "result"], lines)
 
 
-def chart(results: Results) -> str:
-    """Bars on a logarithmic axis. Costs are inverted, so that right is always better."""
-    def doublings(row: Row, ratio: float) -> float:
-        return math.log2(ratio) * (1 if row.is_rate else -1)
+def page_table(results: Results) -> str:
+    def cell(workload: str, system: str) -> str:
+        # A row without a reference that follows others is derived from them.
+        shown = [row for index, row in enumerate(rows_of(workload)) if row.reference or index == 0]
+        parts = [f"{text} {UNITS[row.metric]}".replace(" %", "%").replace(" ×", "×")
+                 for row in shown if (text := figure(results, row, system, row is shown[0]))]
+        return "; ".join(filter(None, [*parts, failed(results, workload, system)]))
 
-    bars = [(row, doublings(row, ratio)) for row in ROWS if row.reference and (ratio := results.ratio(row))]
-    extent = [-1, 3, *(gain for _, gain in bars)]
-    low, high, bottom = math.floor(min(extent)), math.ceil(max(extent)), 60 + 20 * len(bars)
+    lines = [[f"`{workload}`", *(cell(workload, system) for system in SYSTEMS)]
+             for workload in dict.fromkeys(row.workload for row in ROWS)]
+    return markdown(["workload", *SYSTEMS.values()], [line for line in lines if any(line[1:])])
 
-    def x(gain: float) -> int:
-        return round(210 + 480 * (gain - low) / (high - low))
 
-    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="760" height="{bottom + 28}" font-family="sans-serif" '
-             'font-size="12">', '<rect width="100%" height="100%" fill="white"/>',
-             '<text x="210" y="22" font-size="14" font-weight="bold">Times better than the baseline</text>',
-             '<path d="M570 33v14" stroke="black" stroke-width="2"/><text x="578" y="44">target</text>']
-    for at, color, label in zip((210, 330, 450), COLORS.values(), ("target met", "missed", "other"), strict=True):
-        parts.append(f'<path d="M{at} 34h12v12h-12z" fill="{color}"/><text x="{at + 17}" y="44">{label}</text>')
-    for step in range(low, high + 1):
-        parts.append(f'<path d="M{x(step)} 56V{bottom}" stroke="{"#ddd" if step else "#555"}"/>'
-                     f'<text x="{x(step)}" y="{bottom + 16}" text-anchor="middle">{2**step:g}×</text>')
-    for y, (row, gain) in zip(range(60, bottom, 20), bars, strict=True):
-        target = row.target if row.reference == "baseline" else None
-        color = COLORS[results.is_met(row) if target else None]
-        parts.append(f'<text x="200" y="{y + 11}" text-anchor="end">{row.name}</text>'
-                     f'<path d="M{x(0)} {y}H{x(gain)}v14H{x(0)}z" fill="{color}"/>'
-                     f'<text x="748" y="{y + 11}" text-anchor="end">{2**gain:.2f}×</text>')
-        if target:
-            parts.append(f'<path d="M{x(doublings(row, target))} {y - 2}v18" stroke="black" stroke-width="2"/>')
-    return "\n".join([*parts, "</svg>\n"])
+def provenance(results: Results) -> str:
+    """One line for each combination of command, commit and machine; each but the largest names its workloads."""
+    groups: dict[str, set[str]] = {}
+    for key, run in results.runs.items():
+        about = f"`{run['command']}` at commit {run['commit']}, on {run['machine']}. {run['note']}".strip()
+        groups.setdefault(about, set()).add(key.split("/")[0])
+    ordered = sorted(groups, key=lambda about: -len(groups[about]))
+    return "\n".join(f"- {', '.join(f'`{name}`' for name in sorted(groups[about]))}: {about}" if index else f"- {about}"
+                     for index, about in enumerate(ordered))
 
 
 def publish(results: Results) -> None:
-    results.write(DOCS / "benchmarks/comparison.json")
-    (DOCS / "benchmarks/comparison.svg").write_text(chart(results), encoding="utf-8")
-    about = (f"`{results.command}` at commit {results.commit}, on {results.machine}. Rounds: {results.rounds}; "
-             f"[all samples](benchmarks/comparison.json). {results.note}").strip()
-    image = "![Each figure as a ratio to the baseline](benchmarks/comparison.svg)"
-    page = DOCS / "benchmarks.md"
-    text = page.read_text(encoding="utf-8")
+    """Merges the results into the stored ones, and rewrites the page from those."""
+    stored = results.for_users().merged_over(Results.read(STORED) if STORED.exists() else Results())
+    stored.write(STORED)
+    text = PAGE.read_text(encoding="utf-8")
     before, after = text[:text.index(BEGIN)], text[text.index(END):]
-    page.write_text(f"{before}{BEGIN}\n{about}\n\n{image}\n\n{table(results)}\n{after}", encoding="utf-8")
+    replace_text(PAGE, f"{before}{BEGIN}\n{page_table(stored)}\n\nMeasured with:\n\n{provenance(stored)}\n{after}")

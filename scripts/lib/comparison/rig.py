@@ -2,10 +2,10 @@
 
 import contextlib
 import os
+import shutil
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -29,27 +29,16 @@ def child(*command: object, **options: Any) -> Iterator[subprocess.Popen[str]]:
                 os.killpg(process.pid, signal.SIGKILL)
 
 
-def cpu_seconds(pids: list[int]) -> float:
-    # The id that clock_getcpuclockid(3) returns. /proc counts only hundredths of a second.
-    return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
-
-
-def largest_resident_mib(pids: list[int]) -> float:
-    pages = max(int(Path(f"/proc/{pid}/statm").read_text().split()[1]) for pid in pids)
-    return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
-
-
-@dataclass
+@dataclass(frozen=True)
 class Rig:
     folder: Path
     scale: float
+    paced_seconds: int
     replicas: int
+    kills: int
     driver: str
-
-    @property
-    def timeout(self) -> int:
-        """For one client, in seconds."""
-        return round(30 + 60 * self.scale)
+    # For one client, in seconds.
+    timeout: int
 
     def records(self, standard: int) -> int:
         return max(1, round(standard * self.scale / 100)) * 100
@@ -58,24 +47,33 @@ class Rig:
         return max(1, round(standard * self.scale))
 
     def output(self, process: subprocess.Popen[str], text: str = "") -> str:
-        output, errors = process.communicate(text, self.timeout)
+        try:
+            output, errors = process.communicate(text, self.timeout)
+        except subprocess.TimeoutExpired:
+            # The exception's own text has the command line, which may hold a password.
+            raise ClusterError(f"a client did not finish within {self.timeout} s") from None
         if process.returncode:
-            raise ClusterError(f"a client exited with {process.returncode}: {(errors or output).strip()[:600]}")
+            raise ClusterError(f"a client exited with {process.returncode}: {(errors or output).strip()[-600:]}")
         return output
 
     def run(self, *command: object, text: str = "") -> str:
         with child(*command) as process:
             return self.output(process, text)
 
-    def prepare_disk(self) -> None:
-        source = Path(__file__).with_name("slow-flush.c")
-        self.run("gcc", "-O2", "-Wall", "-Werror", "-shared", "-fPIC", "-o", self.folder / "slow-flush.so", source)
+    def require_space(self, gigabytes: float) -> None:
+        if shutil.disk_usage(self.folder).free < gigabytes * 1e9:
+            raise ClusterError(f"{self.folder.parent} needs {gigabytes:.1f} GB free; lower --scale or set TMPDIR")
+
+    def prepare(self) -> None:
+        for source, *options in (("slow-flush", "-shared", "-fPIC"), ("delay-proxy",)):
+            self.run("gcc", "-O2", "-Wall", "-Werror", *options, "-o", self.folder / source,
+                     Path(__file__).with_name(f"{source}.c"))
         (self.folder / "flush-delay").write_bytes(bytes(4))
 
     @property
     def launcher(self) -> list[str]:
         """The prefix of a server's command line that subjects it to slow_disk()."""
-        return ["env", f"LD_PRELOAD={self.folder}/slow-flush.so", f"FLUSH_DELAY_FILE={self.folder}/flush-delay"]
+        return ["env", f"LD_PRELOAD={self.folder}/slow-flush", f"FLUSH_DELAY_FILE={self.folder}/flush-delay"]
 
     @contextlib.contextmanager
     def slow_disk(self) -> Iterator[None]:

@@ -3,84 +3,112 @@
 import contextlib
 import os
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from chaos import say
 
-from . import deployment, rabbitmq
+from . import deployment, kafka, rabbitmq
+from .figures import UNITS, rows_of
 from .report import number
-from .results import ROWS, UNITS, Results
+from .results import Results
 from .rig import Figures, Rig
-from .workloads import NOT_IN_BASELINE, WITHOUT_WARM_UP, WORKLOADS
+from .workloads import CLUSTERS, FIRST_ROUND_ONLY, NEED_PIDS, NOT_IN_BASELINE, PORTABLE, WITHOUT_WARM_UP
 
 
 @dataclass
 class Rounds:
     rig: Rig
     executables: dict[str, str]
+    rabbitmq_prefix: Path | None
+    kafka_cluster: kafka.Kafka | None
     results: Results
-    output: Path
+    save: Callable[[], None]
 
-    def run(self, systems: list[str], workloads: list[str], rounds: int, time_limit: float) -> None:
+    def run(self, workloads: list[str], rounds: int, time_limit: float) -> None:
         deadline = time.monotonic() + time_limit
         for index in range(rounds):
             self.results.rounds += 1
             started = time.monotonic()
-            for system in reversed(systems) if index % 2 else systems:
-                self._turn(system, [name for name in workloads if name != "restart"])
+            self._run_builds([name for name in workloads if name not in FIRST_ROUND_ONLY], reverse=index % 2 == 1)
+            if self.rabbitmq_prefix:
+                self._run_rabbitmq(self.rabbitmq_prefix, workloads)
+            if self.kafka_cluster:
+                self._run_kafka(self.kafka_cluster, workloads)
             duration = time.monotonic() - started
-            if index == 0 and "restart" in workloads:
-                for system in self.executables:
-                    self._turn(system, ["restart"])
+            if index == 0:
+                self._run_builds([name for name in workloads if name in FIRST_ROUND_ONLY], reverse=False)
             if index + 1 < rounds and time.monotonic() + duration > deadline:
                 say("stopping: another round would exceed --time-limit")
                 return
 
-    def _turn(self, system: str, workloads: list[str]) -> None:
-        os.sync()  # so that no system pays for the previous one's writes
-        with self._surviving("start", system):
-            if system == "rabbitmq":
-                self._run_rabbitmq([name for name in workloads if name in rabbitmq.QUEUE_TYPES])
-            else:
-                self._run_brokers(
-                    system, [name for name in workloads if system == "current" or name not in NOT_IN_BASELINE])
-
-    def _run_brokers(self, system: str, pending: list[str]) -> None:
-        while pending:
-            with deployment.deploy(self.rig, self.executables[system], http_api="http" in pending) as brokers:
+    def _run_builds(self, workloads: list[str], reverse: bool) -> None:
+        for kind, offered in CLUSTERS.items():
+            for system in reversed(self.executables) if reverse else self.executables:
+                pending = [(name, system) for name in offered
+                           if name in workloads and (system == "current" or name not in NOT_IN_BASELINE)]
                 while pending:
-                    name = pending.pop(0)
-                    with self._surviving(name, system):
-                        if name not in WITHOUT_WARM_UP:
-                            brokers.warm_up()
-                        self._record(name, system, WORKLOADS[name](brokers))
-                    if len(brokers.cluster.pids) < 3:
-                        break  # the remaining workloads get a new cluster
+                    self._run_cluster(kind, self.executables[system], pending)
 
-    def _run_rabbitmq(self, workloads: list[str]) -> None:
-        if not workloads:
+    def _run_cluster(self, kind: str, executable: str, pending: list[tuple[str, str]]) -> None:
+        names = [name for name, _ in pending]
+        with self._cluster(pending), deployment.deploy(self.rig, executable, kind, names) as brokers:
+            while pending and len(brokers.pids) == 3:  # otherwise the remaining workloads get a new cluster
+                name, system = pending.pop(0)
+                with self._workload(name, system):
+                    if name not in WITHOUT_WARM_UP:
+                        brokers.warm_up()
+                    self._record(name, system, CLUSTERS[kind][name](brokers))
+
+    def _run_rabbitmq(self, prefix: Path, workloads: list[str]) -> None:
+        pending = [(name, queue_type) for name, types in rabbitmq.QUEUE_TYPES.items() if name in workloads
+                   for queue_type in types]
+        if not pending:
             return
-        with rabbitmq.deploy(self.rig) as cluster:
-            for name in workloads:
-                for queue_type in rabbitmq.QUEUE_TYPES[name]:
-                    with self._surviving(name, queue_type):
-                        self._record(name, queue_type, cluster.measure(name, queue_type))
-                    os.sync()  # streams leave their writes in the page cache
+        with self._cluster(pending), rabbitmq.deploy(self.rig, prefix) as cluster:
+            while pending:
+                name, queue_type = pending.pop(0)
+                with self._workload(name, queue_type):
+                    self._record(name, queue_type, cluster.measure(name, queue_type))
+                os.sync()  # streams leave their writes in the page cache
+
+    def _run_kafka(self, cluster: kafka.Kafka, workloads: list[str]) -> None:
+        pending = [(name, "kafka") for name in PORTABLE
+                   if name in workloads and (cluster.pids or name not in NEED_PIDS)]
+        if not pending:
+            return
+        with self._cluster(pending), kafka.connect(self.rig, cluster) as clients:
+            while pending:
+                name, system = pending.pop(0)
+                with self._workload(name, system):
+                    clients.warm_up()
+                    self._record(name, system, PORTABLE[name](clients))
 
     def _record(self, workload: str, system: str, figures: Figures) -> None:
         self.results.add(workload, system, figures)
         shown = [f"{number(figures[row.metric])} {UNITS[row.metric]}"
-                 for row in ROWS if row.workload == workload and row.metric in figures]
-        say(f"round {self.results.rounds}  {system:9}{workload:16}{', '.join(shown)}")
+                 for row in rows_of(workload) if row.metric in figures]
+        say(f"round {self.results.rounds}  {system:9}{workload:19}{'; '.join(shown)}")
 
     @contextlib.contextmanager
-    def _surviving(self, workload: str, system: str) -> Iterator[None]:
+    def _cluster(self, pending: list[tuple[str, str]]) -> Iterator[None]:
+        """If the cluster fails, so do the workloads that wait for it."""
+        os.sync()  # so that no system pays for the previous one's writes
+        try:
+            yield
+        except Exception as error:
+            say(f"FAILED: the cluster: {type(error).__name__}: {error}")
+            while pending:
+                self.results.fail(*pending.pop(0), f"its cluster failed: {error}".splitlines()[0])
+            self.save()
+
+    @contextlib.contextmanager
+    def _workload(self, workload: str, system: str) -> Iterator[None]:
         try:
             yield
         except Exception as error:
             reason = f"{type(error).__name__}: {error}"
-            self.results.failures.append({"workload": workload, "system": system, "error": reason})
+            self.results.fail(workload, system, reason)
             say(f"FAILED: {workload} on {system}: {reason}")
-        self.results.write(self.output)
+        self.save()

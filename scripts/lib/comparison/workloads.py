@@ -3,39 +3,99 @@
 import contextlib
 import http.client
 import json
+import os
 import random
 import statistics
+import subprocess
 import time
 from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 from brokers import ClusterError, wait_for
-from chaos import leader_of
 
-from .deployment import UNBATCHED, Deployment
-from .rig import RECORD_BYTES, Figures, child, cpu_seconds, largest_resident_mib
+from . import amqp
+from .clients import UNBATCHED, Clients
+from .deployment import Deployment
+from .failover import failover
+from .rig import RECORD_BYTES, Figures, child
+from .usage import CpuMeter, largest_resident_mib
 
+Workload = Callable[[Deployment], Figures]
 SMALL_BATCHES = "-X batch.size=16384"
 JAVA_DEFAULTS = f"-i --spread {SMALL_BATCHES} -X max.in.flight=5 -X linger.ms=5 -X queue.buffering.max.kbytes=32768"
 
 
-def java_like(brokers: Deployment) -> Figures:
+def java_like(brokers: Clients) -> Figures:
     # Timed from the first acknowledgement: librdkafka waits up to a second or two before it requests a producer id.
     result = brokers.produce(brokers.topic(12), 150_000, JAVA_DEFAULTS)
-    return {"msgs_s": result["msgs_s_after_first"], "cpu_us": result["cpu_us"]}
+    return result | {"msgs_s": result["msgs_s_after_first"]}
 
 
-def read(brokers: Deployment, partitions: int) -> Figures:
+def read(brokers: Clients, partitions: int) -> Figures:
     topic, records = brokers.topic(partitions), brokers.rig.records(1_000_000)
-    if brokers.written[topic] < records:
-        brokers.load("produce", topic, f"-n {records - brokers.written[topic]}")
-    brokers.load("consume", topic, f"-n {brokers.rig.records(300_000)}")
+    brokers.fill(topic, records)
+    if partitions == 1:
+        brokers.load("consume", topic, f"-n {brokers.rig.records(300_000)}")
     result = brokers.load("consume", topic, f"-n {records}")
     return result | {"msgs_s": result["msgs_s_after_first"]}
 
 
-def compressed(brokers: Deployment, codec: str) -> Figures:
+def read_small(brokers: Clients) -> Figures:
+    topic = brokers.topic(12, "small")
+    if not brokers.written[topic]:
+        PORTABLE["small-12"](brokers)
+    result = brokers.load("consume", topic, f"-n {brokers.written[topic]}")
+    return result | {"msgs_s": result["msgs_s_after_first"]}
+
+
+def mixed(brokers: Clients) -> Figures:
+    """Small writes, which start half a second after 50 MB/s to other partitions and end before those."""
+    rig, small = brokers.rig, brokers.topic(1)
+    rate = 50_000_000 // RECORD_BYTES
+    with child(*brokers.client("paced", brokers.topic(12, "other"), f"-r {rate} -d {rig.paced_seconds + 1}")) as other:
+        time.sleep(0.5)
+        result = brokers.load("paced", small, f"-r 500 -d {rig.paced_seconds} -X linger.ms=0")
+        return result | {"other_mb_s": json.loads(rig.output(other))["mb_s"]}
+
+
+def join_groups(stack: contextlib.ExitStack, commands: list[list[str]]) -> list[subprocess.Popen[str]]:
+    """Starts consumers, and waits until they have reached the end of their topic."""
+    consumers = [stack.enter_context(child(*command)) for command in commands]
+    if not all(consumer.stderr and "ready\n" in consumer.stderr for consumer in consumers):
+        raise ClusterError("a consumer did not join its group")
+    return consumers
+
+
+def group_members(brokers: Clients, topic: str, groups: int, records: int) -> list[list[str]]:
+    options = f"--subscribe -n {records} --deadline {brokers.rig.timeout} -X enable.auto.commit=true"
+    return [brokers.client("consume", topic, f"{options} -X group.id={topic}-{group}") for group in range(groups)]
+
+
+def ten_groups_live(brokers: Clients) -> Figures:
+    rig, rate = brokers.rig, 10_000
+    topic, records = brokers.topic(12, "live"), rate * rig.seconds(5)
+    with contextlib.ExitStack() as stack:
+        consumers = join_groups(stack, group_members(brokers, topic, 10, records))
+        meter = CpuMeter(brokers.pids)
+        brokers.load("paced", topic, f"-r {rate} -d {rig.seconds(5)}")
+        for consumer in consumers:
+            rig.output(consumer)
+        return meter.figures(10 * records)
+
+
+def ten_groups(brokers: Clients) -> Figures:
+    rig, topic, records = brokers.rig, brokers.topic(12, "backlog"), brokers.rig.records(400_000)
+    brokers.fill(topic, records)
+    rig.run(*brokers.client("consume", topic, "--subscribe -n 1"))  # the first group creates the offsets topic
+    meter = CpuMeter(brokers.pids)
+    with contextlib.ExitStack() as stack:
+        consumers = [stack.enter_context(child(*command)) for command in group_members(brokers, topic, 10, records)]
+        slowest = min(json.loads(rig.output(consumer))["msgs_s_after_first"] for consumer in consumers)
+    return {"msgs_s": 10 * slowest} | meter.figures(10 * records)
+
+
+def compressed(brokers: Clients, codec: str) -> Figures:
     content = brokers.rig.folder / "orders.json"
     if not content.exists():
         draw = random.Random(1)
@@ -48,18 +108,15 @@ def compressed(brokers: Deployment, codec: str) -> Figures:
     return brokers.load("produce", brokers.topic(12), f"-X compression.type={codec}", "--content", content)
 
 
-def end_to_end(brokers: Deployment) -> Figures:
+def end_to_end(brokers: Clients) -> Figures:
     """From each record's scheduled send time to its arrival in each of three groups, after a second of warm-up."""
     rig, rate, partitions = brokers.rig, 1000, 12
-    topic, seconds = brokers.topic(partitions, "groups"), 1 + rig.seconds(8)
+    topic, seconds = brokers.topic(partitions, "groups"), 1 + rig.paced_seconds
     files = [rig.folder / f"end-to-end-{group}" for group in range(3)]
-    options = f"--subscribe -n {rate * seconds} --deadline {rig.timeout} -X enable.auto.commit=true"
+    members = group_members(brokers, topic, len(files), rate * seconds)
     with contextlib.ExitStack() as stack:
-        consumers = [stack.enter_context(child(
-            *brokers.client("consume", topic, f"{options} -X group.id={file.name}"), "--times", file))
-            for file in files]
-        if not all(consumer.stderr and "ready\n" in consumer.stderr for consumer in consumers):
-            raise ClusterError("a consumer did not join its group")
+        consumers = join_groups(
+            stack, [[*member, "--times", str(file)] for member, file in zip(members, files, strict=True)])
         started = brokers.load("paced", topic, f"-r {rate} -d {seconds} --spread -X linger.ms=0")["started"]
         for consumer in consumers:
             rig.output(consumer)
@@ -75,38 +132,38 @@ def end_to_end(brokers: Deployment) -> Figures:
     return {"p50_ms": percentiles[49], "p99_ms": percentiles[98]}
 
 
-def transactions(brokers: Deployment) -> Figures:
-    brokers.produce(brokers.topic(1), 10_000, "--transaction 100")
-    return brokers.produce(brokers.topic(1), 40_000, "--transaction 100")
+def transactions(brokers: Clients, records: int) -> Figures:
+    brokers.produce(brokers.topic(1), records // 4, "--transaction 100")
+    return brokers.produce(brokers.topic(1), records, "--transaction 100")
 
 
 def commits(brokers: Deployment) -> Figures:
     # Joining 64 groups waits for the coordinators. The first second of commits is a warm-up.
-    output = brokers.rig.run(brokers.rig.driver, "groups", brokers.cluster.bootstrap, 64, 1, brokers.topic(1),
+    output = brokers.rig.run(brokers.rig.driver, "groups", brokers.bootstrap, 64, 1, brokers.topic(1),
                              text=f"commit 1\ncommit {brokers.rig.seconds(5)}\n")
     return {"commits_s": float(output.split()[-1])}
 
 
-def more_partitions(brokers: Deployment) -> Figures:
+def more_partitions(brokers: Clients) -> Figures:
     few, many = (brokers.produce(brokers.topic(count), 400_000)["cpu_us"] for count in (12, 120))
     return {"growth": many / few}
 
 
-def more_connections(brokers: Deployment) -> Figures:
+def more_connections(brokers: Clients) -> Figures:
     def cost(producers: int) -> float:
         each = brokers.rig.records(6000) * 30 // producers
         command = brokers.client("produce", brokers.topic(12), f"-n {each} {SMALL_BATCHES}")
-        before = cpu_seconds(brokers.cluster.pids)
+        meter = CpuMeter(brokers.pids)
         with contextlib.ExitStack() as stack:
             for producer in [stack.enter_context(child(*command)) for _ in range(producers)]:
                 brokers.rig.output(producer)
-        return cpu_seconds(brokers.cluster.pids) - before
+        return meter.seconds
 
     few, many = cost(3), cost(30)
     return {"growth": many / few}
 
 
-def more_retained(brokers: Deployment) -> Figures:
+def more_retained(brokers: Clients) -> Figures:
     topic = brokers.topic(1, "retained")
     _, small, _, large = (brokers.produce(topic, units * 80_000)["cpu_us"] for units in (1, 1, 8, 1))
     return {"growth": large / small}
@@ -114,12 +171,12 @@ def more_retained(brokers: Deployment) -> Figures:
 
 def slow_disk(brokers: Deployment, workload: str) -> Figures:
     with brokers.rig.slow_disk():
-        return WORKLOADS[workload](brokers)
+        return PORTABLE[workload](brokers)
 
 
 def queue(brokers: Deployment) -> Figures:
     output = brokers.rig.run(
-        brokers.executable, "perf", "end-to-end", brokers.topic(1, "queue"), "--queue", "-b", brokers.cluster.bootstrap,
+        brokers.executable, "perf", "end-to-end", brokers.topic(1, "queue"), "--queue", "-b", brokers.bootstrap,
         "-n", brokers.rig.records(600_000), "-s", "1KiB", "--report-interval", 0, "--format", "json")
     return {"msgs_s": json.loads(output)["groups"][0]["recordsPerSecond"]}
 
@@ -148,30 +205,39 @@ def http_produce(brokers: Deployment) -> Figures:
     return {"mb_s": len(addresses) * requests * batch * RECORD_BYTES / 1e6 / (time.monotonic() - started)}
 
 
-def failover(brokers: Deployment) -> Figures:
-    topic = brokers.topic(1, "failover")
-    leader = brokers.cluster[leader_of(brokers.cluster, topic)]
-    command = brokers.client("paced", topic, "-r 1000 -d 2 --after 1 -X linger.ms=0")
-    return {"gap_ms": json.loads(brokers.rig.run(*command, "-k", f"kill -9 {leader.pid}"))["gap_ms"]}
+def amqp_queue(brokers: Deployment) -> Figures:
+    brokers.rig.run(brokers.executable, "queue", "create", "jobs", "-p", 1, "-r", 3, "-b", brokers.bootstrap)
+    leader = brokers.cluster[brokers.wait_in_sync("jobs")]
+    return amqp.end_to_end(brokers.rig, f"amqp://{leader.config['amqp.bind']}", "jobs")
+
+
+def start(brokers: Deployment) -> Figures:
+    return {"seconds": brokers.start_seconds, "mib": largest_resident_mib(brokers.pids),
+            "file_mb": os.path.getsize(brokers.executable) / 1e6}
 
 
 def restart(brokers: Deployment) -> Figures:
+    def idle_percent() -> float:
+        time.sleep(4 + brokers.rig.seconds(6))  # for the elections, and until the groups hibernate
+        meter, seconds = CpuMeter(brokers.pids), brokers.rig.seconds(4)
+        time.sleep(seconds)
+        return 100 * meter.seconds / seconds / len(brokers.pids)
+
     for first in range(0, brokers.rig.replicas, 1000):
         brokers.topic(min(1000, brokers.rig.replicas - first), f"idle-{first}")
-    brokers.cluster.wait_whole()
-    time.sleep(brokers.rig.seconds(10))  # until the groups hibernate
+    figures = {"replicas": brokers.rig.replicas, "idle_percent": idle_percent(),
+               "mib": largest_resident_mib(brokers.pids)}
     broker = brokers.cluster[1]
     broker.kill()
-    time.sleep(brokers.rig.seconds(10))  # until the others have taken over
+    figures["degraded_percent"] = idle_percent()
     started = time.monotonic()
     broker.start()
     wait_for("the restarted broker", 180, broker.is_ready)
-    return {"seconds": time.monotonic() - started}
+    return figures | {"seconds": time.monotonic() - started}
 
 
-WORKLOADS: dict[str, Callable[[Deployment], Figures]] = {
-    "start": lambda brokers: {"seconds": brokers.start_seconds},
-    "cold": lambda brokers: brokers.produce(brokers.topic(1), 400_000),
+# These need only the Kafka protocol.
+PORTABLE: dict[str, Callable[[Clients], Figures]] = {
     "bulk-1": lambda brokers: brokers.produce(brokers.topic(1), 800_000),
     "bulk-12": lambda brokers: brokers.produce(brokers.topic(12), 800_000),
     "batch-16k": lambda brokers: brokers.produce(brokers.topic(12), 200_000, SMALL_BATCHES),
@@ -181,22 +247,47 @@ WORKLOADS: dict[str, Callable[[Deployment], Figures]] = {
     "paced-100": lambda brokers: brokers.paced(100, 2000),
     "read-1": lambda brokers: read(brokers, 1),
     "read-12": lambda brokers: read(brokers, 12),
-    "memory": lambda brokers: {"mib": largest_resident_mib(brokers.cluster.pids)},
+    "memory": lambda brokers: {"mib": largest_resident_mib(brokers.pids)},
+    "small-12": lambda brokers: brokers.produce(brokers.topic(12, "small"), 2_000_000, "-s 100"),
+    "small-read-12": read_small,
+    "mixed": mixed,
+    "groups-10": ten_groups,
+    "groups-10-live": ten_groups_live,
+    "end-to-end": end_to_end,
+    "transactions": lambda brokers: transactions(brokers, 40_000),
     "lz4": lambda brokers: compressed(brokers, "lz4"),
     "zstd": lambda brokers: compressed(brokers, "zstd"),
-    "http": http_produce,
-    "slow-paced-1": lambda brokers: slow_disk(brokers, "paced-1"),
-    "slow-paced-100": lambda brokers: slow_disk(brokers, "paced-100"),
-    "slow-batch-16k": lambda brokers: slow_disk(brokers, "batch-16k"),
-    "commits": commits,
-    "end-to-end": end_to_end,
-    "transactions": transactions,
     "connections-10x": more_connections,
     "retained-10x": more_retained,
     "partitions-10x": more_partitions,
-    "queue": queue,
-    "failover": failover,  # leaves a broker down
-    "restart": restart,  # runs once, on a cluster of its own
+    "paced-1000": lambda brokers: brokers.paced(1000, 2000),
 }
-WITHOUT_WARM_UP = {"start", "cold", "restart"}
-NOT_IN_BASELINE = {"http", "queue"}
+NEED_PIDS = {"memory", "groups-10-live", "connections-10x", "retained-10x", "partitions-10x"}
+
+
+def variants(kind: str, *names: str) -> dict[str, Workload]:
+    return {f"{kind}-{name}": PORTABLE[name] for name in names}
+
+
+# By kind of cluster. Each kind gets a new one.
+CLUSTERS: dict[str, dict[str, Workload]] = {
+    "plain": {"start": start, "cold": lambda brokers: brokers.produce(brokers.topic(1), 400_000), **PORTABLE},
+    "tls": variants("tls", "bulk-12", "paced-1", "paced-100", "read-12", "mixed", "paced-1000"),
+    "rtt": {**variants("rtt", "bulk-12", "paced-1"), "rtt-transactions": lambda brokers: transactions(brokers, 10_000)},
+    "one-core": variants("one-core", "bulk-12", "unbatched", "read-12"),
+    "other": {
+        "http": http_produce,
+        "queue": queue,
+        "commits": commits,
+        "slow-paced-1": lambda brokers: slow_disk(brokers, "paced-1"),
+        "slow-paced-100": lambda brokers: slow_disk(brokers, "paced-100"),
+        "slow-batch-16k": lambda brokers: slow_disk(brokers, "batch-16k"),
+    },
+    "amqp": {"amqp": amqp_queue},
+    "failover": {"failover": failover},
+    "restart": {"restart": restart},
+}
+WORKLOADS = [name for workloads in CLUSTERS.values() for name in workloads]
+WITHOUT_WARM_UP = {"start", "cold", "amqp", "failover", "restart"}
+FIRST_ROUND_ONLY = {"failover", "restart"}
+NOT_IN_BASELINE = {"amqp"}

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 struct options options = {
-    .topic = "bench", .acks = "all", .records = 500000, .size = 1024, .rate = 1000, .seconds = 10,
+    .acks = "all", .records = 500000, .size = 1024, .rate = 1000, .seconds = 10,
     .command_after = 4, .deadline = 300, .partition = RD_KAFKA_PARTITION_UA, .partitions = 1, .replicas = 3,
 };
 
@@ -18,6 +18,7 @@ static const char USAGE[] =
     "usage: scripts/load MODE -b HOST:PORT,... -t TOPIC [options]        prints one line of JSON\n"
     "\n"
     "  create    creates the topic: --partitions N --replicas N --config NAME=VALUE\n"
+    "  delete    deletes the topic\n"
     "  produce   unthrottled: -n RECORDS\n"
     "  paced     at a fixed rate, latency from the intended send time: -r PER_SECOND -d SECONDS;\n"
     "            after SIGUSR1 the rest is unthrottled\n"
@@ -235,12 +236,14 @@ int main(int argc, char **argv) {
         fputs(USAGE, stdout);
         return 0;
     }
-    int (*const verbs[MODES])(void) = {create, produce, produce, consume, verify};
-    static const char *const names[MODES] = {"create", "produce", "paced", "consume", "verify"};
+    int (*const verbs[MODES])(void) = {create, produce, produce, consume, verify, delete};
+    static const char *const names[MODES] = {"create", "produce", "paced", "consume", "verify", "delete"};
     for (options.mode = 0; options.mode < MODES && strcmp(mode, names[options.mode]);) options.mode++;
     if (options.mode == MODES) fail("unknown mode \"%s\"\n%s", mode, USAGE);
     if (options.mode == CONSUME) options.records = 0;
     read_arguments(argc - 1, argv + 1);
+    if (!options.topic && options.mode == DELETE) fail("delete needs -t TOPIC");
+    if (!options.topic) options.topic = "bench";
     if (!options.brokers) fail("-b HOST:PORT is missing");
     if (options.size < 24) fail("-s must be at least 24, to hold the record id");
     if (options.mode == PACED) options.records = options.rate * options.seconds;

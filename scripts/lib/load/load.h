@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-enum mode { CREATE, PRODUCE, PACED, CONSUME, VERIFY, MODES };
+enum mode { CREATE, PRODUCE, PACED, CONSUME, VERIFY, DELETE, MODES };
 
 struct options {
     const char *brokers, *topic, *acks, *command, *acked_file, *content_file, *times_file;
@@ -54,6 +54,7 @@ void latencies_add(struct latencies *set, double seconds);
 void latencies_print(struct latencies *set);
 
 int create(void);
+int delete(void);
 int produce(void);
 int consume(void);
 int verify(void);
