@@ -13,7 +13,7 @@ namespace Broker.Replication;
 /// </remarks>
 internal sealed class CleanPoints
 {
-    private static readonly PeerMethod Method = new(3);
+    private static readonly PeerMethod Method = PeerMethods.GetCleanPoints;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly PeerMesh _mesh;

@@ -23,8 +23,8 @@ internal sealed class Rebuilds
 {
     private const int AtOnce = 4;
 
-    private static readonly PeerMethod GiveBase = new(1);
-    private static readonly PeerMethod GivePiece = new(2);
+    private static readonly PeerMethod GiveBase = PeerMethods.GetSnapshot;
+    private static readonly PeerMethod GivePiece = PeerMethods.GetSegmentPiece;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly PeerMesh _mesh;

@@ -14,8 +14,8 @@ internal sealed class ReplicaLookups
 {
     private const int ConcurrentCalls = 4;
 
-    private static readonly PeerMethod State = new(185);
-    private static readonly PeerMethod LogStart = new(186);
+    private static readonly PeerMethod State = PeerMethods.ReplicaState;
+    private static readonly PeerMethod LogStart = PeerMethods.LogStart;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly PeerMesh _mesh;

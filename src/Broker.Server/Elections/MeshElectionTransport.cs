@@ -9,8 +9,8 @@ namespace Broker.Server.Elections;
 /// <summary>Wishes as calls between brokers, over the connections that replication has anyway.</summary>
 internal sealed class MeshElectionTransport(PeerMesh mesh, PeerMethod method) : IElectionTransport
 {
-    public static readonly PeerMethod Transfer = new(103);
-    public static readonly PeerMethod AcceptStateLoss = new(187);
+    public static readonly PeerMethod Transfer = PeerMethods.TransferLeadership;
+    public static readonly PeerMethod AcceptStateLoss = PeerMethods.AcceptStateLoss;
 
     /// <summary>Answers what other brokers ask from now on.</summary>
     public void Serve(

@@ -12,7 +12,7 @@ namespace Broker.Server.Groups;
 /// <summary>Collects the readers of some topics from all group coordinators, and serves other brokers' calls.</summary>
 internal sealed class MeshTopicReaders(IClusterView cluster, PeerMesh mesh, GroupCoordinators groups) : ITopicReaders
 {
-    private static readonly PeerMethod Method = new(205);
+    private static readonly PeerMethod Method = PeerMethods.TopicReaders;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     public void Serve() => mesh.Handle(Method, async (_, body, _) =>

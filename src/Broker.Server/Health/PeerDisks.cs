@@ -33,7 +33,7 @@ internal sealed class PeerDisks(PeerMesh mesh, Func<IEnumerable<BrokerId>> broke
     public const int ExchangeSamples = 5;
 
     private const int LifetimeSamples = 50;
-    private static readonly PeerMethod Method = new(180);
+    private static readonly PeerMethod Method = PeerMethods.DiskState;
 
     private readonly Lock _gate = new();
     private readonly SortedDictionary<BrokerId, (DiskStatus Status, long Expires)> _reports = [];

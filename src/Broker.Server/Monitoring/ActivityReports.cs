@@ -13,9 +13,9 @@ namespace Broker.Server.Monitoring;
 internal sealed partial class ActivityReports(
     PeerMesh mesh, TopicActivity topics, Func<ConnectionQuery, ConnectionReport> connections)
 {
-    private static readonly PeerMethod TopicsMethod = new(152);
-    private static readonly PeerMethod LagsMethod = new(153);
-    private static readonly PeerMethod ConnectionsMethod = new(154);
+    private static readonly PeerMethod TopicsMethod = PeerMethods.TopicActivity;
+    private static readonly PeerMethod LagsMethod = PeerMethods.ConsumerLags;
+    private static readonly PeerMethod ConnectionsMethod = PeerMethods.Connections;
 
     /// <summary>Longer than the calls that a broker makes to measure lag.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);

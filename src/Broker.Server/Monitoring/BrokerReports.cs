@@ -12,8 +12,8 @@ namespace Broker.Server.Monitoring;
 /// </summary>
 internal sealed partial class BrokerReports(PeerMesh mesh, Func<BrokerUsage> measure, MetadataElections elections)
 {
-    public static readonly PeerMethod UsageMethod = new(150);
-    private static readonly PeerMethod ElectionsMethod = new(151);
+    public static readonly PeerMethod UsageMethod = PeerMethods.Usage;
+    private static readonly PeerMethod ElectionsMethod = PeerMethods.MetadataElections;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
     public static BrokerUsage? DecodeUsage(ReadOnlySpan<byte> response) =>

@@ -14,7 +14,7 @@ namespace Broker.Server.Monitoring;
 /// </summary>
 internal sealed partial class BudgetMonitor : IDisposable
 {
-    private static readonly PeerMethod Method = new(190);
+    private static readonly PeerMethod Method = PeerMethods.StateBudgets;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);

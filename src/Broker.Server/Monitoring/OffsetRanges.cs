@@ -10,7 +10,7 @@ namespace Broker.Server.Monitoring;
 internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions partitions)
 {
     private const int PartitionsPerCall = 2000;
-    private static readonly PeerMethod Method = new(130);
+    private static readonly PeerMethod Method = PeerMethods.OffsetRanges;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
     public void Serve() => mesh.Handle(Method, (_, body, _) => new(JsonSerializer.SerializeToUtf8Bytes(

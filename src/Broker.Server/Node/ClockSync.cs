@@ -16,7 +16,7 @@ namespace Broker.Server.Node;
 internal sealed class ClockSync : IPeerObserver
 {
     private const int ResponseBytes = 2 * sizeof(long);
-    private static readonly PeerMethod Method = new(200);
+    private static readonly PeerMethod Method = PeerMethods.ClusterTime;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 

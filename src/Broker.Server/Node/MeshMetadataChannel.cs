@@ -8,7 +8,7 @@ namespace Broker.Server.Node;
 /// <param name="addressOf">Where a broker listens for its peers; null if that is not known.</param>
 internal sealed class MeshMetadataChannel(PeerMesh mesh, Func<BrokerId, HostAndPort?> addressOf) : IMetadataPeerChannel
 {
-    private static readonly PeerMethod Question = new(101);
+    private static readonly PeerMethod Question = PeerMethods.MetadataQuorum;
 
     public async ValueTask<Stream> OpenAsync(BrokerId voter, CancellationToken cancellation)
     {

@@ -11,7 +11,7 @@ namespace Broker.Server.Node;
 /// <summary>A broker's connections with its peers, and what they tell of them.</summary>
 internal sealed class NodePeers : IAsyncDisposable
 {
-    private static readonly PeerMethod Presence = new(102);
+    private static readonly PeerMethod Presence = PeerMethods.Presence;
 
     private readonly PeerBook _book;
     private readonly PeerDiscovery _discovery;

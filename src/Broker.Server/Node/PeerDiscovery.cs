@@ -14,7 +14,7 @@ namespace Broker.Server.Node;
 internal sealed class PeerDiscovery : IPeerObserver, IDisposable
 {
     private const int MaxAddressBytes = 512;
-    private static readonly PeerMethod Method = new(110);
+    private static readonly PeerMethod Method = PeerMethods.Discovery;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly PeerMesh _mesh;

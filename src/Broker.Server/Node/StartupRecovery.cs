@@ -17,7 +17,7 @@ namespace Broker.Server.Node;
 /// <summary>Carries out a pending <see cref="RecoveryRequest"/> before the broker opens its metadata log.</summary>
 internal sealed partial class StartupRecovery
 {
-    private static readonly PeerMethod GetInventory = new(120);
+    private static readonly PeerMethod GetInventory = PeerMethods.GetInventory;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 

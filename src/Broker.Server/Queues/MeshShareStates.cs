@@ -12,7 +12,7 @@ namespace Broker.Server.Queues;
 internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, ShareReplicas replicas, TimeProvider time)
     : IShareStates
 {
-    private static readonly PeerMethod Method = new(160);
+    private static readonly PeerMethod Method = PeerMethods.ShareState;
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
     private static readonly ShareStateResult NotLeader = new(ErrorCode.NotLeaderOrFollower);

@@ -19,7 +19,7 @@ internal sealed partial class FormerLeaderAnnouncer(
     // Repeats reach peers that were disconnected or have restarted.
     private const int RoundsPerRepeat = 3;
 
-    private static readonly PeerMethod Method = new(195);
+    private static readonly PeerMethod Method = PeerMethods.FormerLeader;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private bool _hasChanges = true;

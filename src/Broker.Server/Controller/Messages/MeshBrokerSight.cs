@@ -11,7 +11,7 @@ namespace Broker.Server.Controller.Messages;
 internal sealed class MeshBrokerSight(
     PeerMesh mesh, BrokerId self, ProcessIncarnation process, Func<RoomReport> own, TimeSpan patience) : IBrokerSight
 {
-    private static readonly PeerMethod Method = new(104);
+    private static readonly PeerMethod Method = PeerMethods.BrokerSight;
 
     /// <summary>Answers what other brokers ask from now on.</summary>
     public void Serve() => mesh.Handle(

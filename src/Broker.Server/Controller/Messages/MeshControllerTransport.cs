@@ -7,7 +7,7 @@ namespace Broker.Server.Controller.Messages;
 /// <summary>Controller requests as calls between brokers, over the connections that replication has anyway.</summary>
 internal sealed class MeshControllerTransport(PeerMesh mesh) : IControllerTransport
 {
-    public static readonly PeerMethod Method = new(100);
+    public static readonly PeerMethod Method = PeerMethods.Controller;
 
     /// <summary>Answers what other brokers ask from now on.</summary>
     public static void Serve(PeerMesh mesh, ControllerService service) => mesh.Handle(

@@ -15,7 +15,7 @@ namespace Broker.Server.Groups.Share;
 /// </summary>
 internal sealed class ShareRegistrar(IClusterView cluster, GroupCoordinators groups)
 {
-    private static readonly PeerMethod Method = new(170);
+    private static readonly PeerMethod Method = PeerMethods.RegisterShareGroup;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private PeerMesh? _mesh;

@@ -8,7 +8,7 @@ namespace Broker.Server.Handlers.Departing;
 /// <summary>Clients' requests as calls between brokers, over the connections that replication has anyway.</summary>
 internal sealed class MeshBrokers(PeerMesh mesh) : IOtherBrokers
 {
-    private static readonly PeerMethod Method = new(107);
+    private static readonly PeerMethod Method = PeerMethods.ForwardRequest;
 
     /// <summary>Answers what other brokers pass on from now on.</summary>
     public static void Serve(PeerMesh mesh, IRequestDispatcher dispatcher, ILogger logger)

@@ -10,7 +10,7 @@ namespace Broker.Server.Transactions.Ending;
 /// <param name="here">Writes those of partitions that this broker leads.</param>
 internal sealed class MeshMarkerTransport(BrokerId self, PeerMesh mesh, MarkersHere here) : IMarkerTransport
 {
-    private static readonly PeerMethod Method = new(106);
+    private static readonly PeerMethod Method = PeerMethods.WriteMarkers;
 
     /// <summary>Answers what other brokers ask from now on.</summary>
     public void Serve() => mesh.Handle(

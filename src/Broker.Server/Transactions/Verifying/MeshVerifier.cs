@@ -15,7 +15,7 @@ namespace Broker.Server.Transactions.Verifying;
 internal sealed class MeshVerifier(
     IClusterView cluster, PeerMesh mesh, Func<VerificationAsk, Task<VerificationReply>> here) : ITransactionVerifier
 {
-    private static readonly PeerMethod Method = new(105);
+    private static readonly PeerMethod Method = PeerMethods.VerifyTransaction;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     /// <summary>Answers what other brokers ask from now on.</summary>

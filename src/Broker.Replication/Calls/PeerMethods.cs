@@ -1,0 +1,43 @@
+namespace Broker.Replication;
+
+/// <summary>
+/// The numbers of all calls between brokers. They are part of the peer protocol, so none is ever changed or reused.
+/// The class that handles a call defines its request and response.
+/// </summary>
+public static class PeerMethods
+{
+    public static readonly PeerMethod GetSnapshot = new(1);
+    public static readonly PeerMethod GetSegmentPiece = new(2);
+    public static readonly PeerMethod GetCleanPoints = new(3);
+
+    public static readonly PeerMethod Controller = new(100);
+    public static readonly PeerMethod MetadataQuorum = new(101);
+    public static readonly PeerMethod Presence = new(102);
+    public static readonly PeerMethod TransferLeadership = new(103);
+    public static readonly PeerMethod BrokerSight = new(104);
+    public static readonly PeerMethod VerifyTransaction = new(105);
+    public static readonly PeerMethod WriteMarkers = new(106);
+    public static readonly PeerMethod ForwardRequest = new(107);
+    public static readonly PeerMethod Discovery = new(110);
+    public static readonly PeerMethod GetInventory = new(120);
+    public static readonly PeerMethod OffsetRanges = new(130);
+    public static readonly PeerMethod Usage = new(150);
+    public static readonly PeerMethod MetadataElections = new(151);
+    public static readonly PeerMethod TopicActivity = new(152);
+    public static readonly PeerMethod ConsumerLags = new(153);
+    public static readonly PeerMethod Connections = new(154);
+    public static readonly PeerMethod ShareState = new(160);
+
+    /// <summary>Called only below feature level 9.</summary>
+    public static readonly PeerMethod AppendDeadLetters = new(161);
+
+    public static readonly PeerMethod RegisterShareGroup = new(170);
+    public static readonly PeerMethod DiskState = new(180);
+    public static readonly PeerMethod ReplicaState = new(185);
+    public static readonly PeerMethod LogStart = new(186);
+    public static readonly PeerMethod AcceptStateLoss = new(187);
+    public static readonly PeerMethod StateBudgets = new(190);
+    public static readonly PeerMethod FormerLeader = new(195);
+    public static readonly PeerMethod ClusterTime = new(200);
+    public static readonly PeerMethod TopicReaders = new(205);
+}
