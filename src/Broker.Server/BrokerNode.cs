@@ -12,6 +12,7 @@ using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
 using Broker.Server.Recovery;
+using Broker.Server.Routing;
 using Broker.Server.Services;
 using Broker.Server.Timing;
 using Broker.Storage;
@@ -331,8 +332,9 @@ public sealed class BrokerNode
         parts.Listeners.Serve(handlers, Security, work, _shutdown.Options.RequestTimeout);
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
+        IRouter router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
         Access = new NodeAccess(
-            services, parts.Peers.Mesh, tunnels, parts.Metrics.ServeActivity(parts, control, replicas));
+            services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas));
     }
 
     // First the leaderships that clients wait for; when they have found the new leaders, all others; then the metadata

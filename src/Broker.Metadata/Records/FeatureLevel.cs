@@ -82,6 +82,9 @@ public static class FeatureLevel
     /// <summary>The peer lane over which the HTTP API reaches other brokers.</summary>
     public const int ClientTunnels = 8;
 
+    /// <summary>The peer lane of routed calls, and queue locks that last as long as a session.</summary>
+    public const int RoutingLanes = 9;
+
     /// <summary>A committed offset stores its topic's id.</summary>
     public const int OffsetTopicIds = 9;
 

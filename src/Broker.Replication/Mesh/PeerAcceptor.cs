@@ -86,6 +86,8 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
                 handedOver = HandOver(peer, connection, directory.Streams);
             else if (hello is { Lane: PeerLane.Tunnel, From: { } opener })
                 handedOver = HandOver(opener, connection, context.IsOfThisCluster(opener) ? directory.Tunnels : null);
+            else if (hello is { Lane: PeerLane.Routing })
+                await directory.RoutingLanes!(connection);
             else if (hello is { } greeted)
                 await RunAsync(connection, greeted);
         }
@@ -188,6 +190,8 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From)
         ?? (hello.Lane == PeerLane.Metadata && directory.Streams is null
             ? "the metadata quorum is not running on this broker"
+            : hello.Lane == PeerLane.Routing && (directory.RoutingLanes is null || !context.IsOfThisCluster(hello.From))
+            ? "the broker does not serve clients yet"
             : null);
 
     // With the incarnation, the caller could pose as this broker. Where brokers may lack credentials, the cluster id

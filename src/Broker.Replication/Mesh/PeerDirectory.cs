@@ -33,6 +33,12 @@ internal sealed class PeerDirectory(
         set => Volatile.Write(ref field, value);
     }
 
+    public Func<IPeerConnection, Task>? RoutingLanes
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The process that this broker has dialled and is connected with.</summary>
     public PeerIdentity? SessionWith(BrokerId broker) => sessionWith(broker);
 

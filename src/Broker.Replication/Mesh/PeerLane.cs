@@ -14,4 +14,7 @@ public enum PeerLane
 
     /// <summary>A Kafka connection on behalf of an HTTP caller, as raw bytes.</summary>
     Tunnel = 3,
+
+    /// <summary>The calls of all sessions that one broker routes to another, multiplexed.</summary>
+    Routing = 4,
 }

@@ -139,6 +139,15 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     public async Task<Stream> OpenTunnelAsync(BrokerId broker, HostAndPort address, CancellationToken token) =>
         (await new PeerDialer(_context).DialAsync(broker, address, PeerLane.Tunnel, token)).Connection.DetachStream();
 
+    /// <summary>Accepts routing lanes from now on. The mesh closes each when its task ends or the mesh stops.</summary>
+    public void AcceptRoutingLanes(Func<IPeerConnection, Task> serve) => _directory.RoutingLanes = serve;
+
+    /// <summary>Opens a routing lane. The caller disposes the connection.</summary>
+    /// <exception cref="PeerConnectionException">The broker is unreachable or refused the connection.</exception>
+    public async Task<IPeerConnection> OpenRoutingLaneAsync(
+        BrokerId broker, HostAndPort address, CancellationToken token) =>
+        (await new PeerDialer(_context).DialAsync(broker, address, PeerLane.Routing, token)).Connection;
+
     public async ValueTask DisposeAsync()
     {
         PeerLinks[] links;

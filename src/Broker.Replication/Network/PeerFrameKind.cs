@@ -25,4 +25,7 @@ public enum PeerFrameKind : byte
 
     /// <summary>The dialer's response to a challenge.</summary>
     Proof = 12,
+
+    /// <summary>Ends the wait of a call on the routing lane, which still gets its response.</summary>
+    Cancel = 13,
 }

@@ -28,6 +28,9 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     /// <summary>For requests forwarded to a new leader. Each is copied several times, on both brokers.</summary>
     internal int ForwardingBytes => Share(96, MaxReplicatedBatchBytes);
 
+    /// <summary>For the unanswered writes on one routing lane, and as much for its undecoded responses.</summary>
+    internal int LaneBytes => Share(96, 32 * MiB);
+
     internal int BufferPoolBytes => Share(16, 256 * MiB);
 
     /// <summary>For decoded requests and for responses, apart from their records.</summary>

@@ -41,13 +41,12 @@ internal sealed class NodeQueues
             Budgets = budgets,
             Deadlines = deadlines,
             Decompression = decompression,
-            DeadLetters = new DeadLetterSender(cluster, mesh, partitions, authorizer, deadlines),
+            DeadLetters = new DeadLetterSender(partitions, authorizer, deadlines),
             Traffic = new QueueTraffic(options.Metrics.MaxSeries, BrokerMeter.Other),
             Logger = loggers.CreateLogger("Broker.Groups"),
         };
         States = new MeshShareStates(cluster, mesh, Replicas, deadlines.Time);
         States.Serve();
-        _resources.DeadLetters.Serve();
         var readers = new MeshTopicReaders(cluster, mesh, groups);
         readers.Serve();
         Cleaner = new QueueCleaner(Replicas, host, readers, _resources, options.Topics.RetentionCheckInterval);
@@ -59,6 +58,10 @@ internal sealed class NodeQueues
     public QueueCleaner Cleaner { get; }
 
     public MeshShareStates States { get; }
+
+    public DeadLetterSender DeadLetters => _resources.DeadLetters;
+
+    public DiskReads Decompression => _resources.Decompression;
 
     public QueueTraffic Traffic => _resources.Traffic;
 

@@ -136,10 +136,10 @@ internal sealed class NodeServices
 
     public QuotaLimiter QuotaLimiter => field ??= new(Cluster, Time, Options.Resources.QuotaBuckets);
 
+    public CoordinatorTopics CoordinatorTopics =>
+        field ??= new(Cluster, Controller, Voters, LiveOptions, Ids, Loggers.CreateLogger("Broker.Handlers"));
+
     private ShareGroupFinder ShareGroupFinder => field ??= new(Cluster, Groups, Authorizer);
 
     private LoggerConfigs LoggerConfigs => field ??= new(Loggers as LoggerLevels, Options.Id);
-
-    private CoordinatorTopics CoordinatorTopics =>
-        field ??= new(Cluster, Controller, Voters, LiveOptions, Ids, Loggers.CreateLogger("Broker.Handlers"));
 }

@@ -10,15 +10,15 @@ namespace Broker.Server.Queues;
 /// <summary>Takes apart the record batches that a read returned.</summary>
 internal static class StoredBatches
 {
-    public static IEnumerable<ReadOnlyMemory<byte>> In(LogSlices slices)
+    public static IEnumerable<ReadOnlyMemory<byte>> In(LogSlices slices) => slices.Pieces.SelectMany(In);
+
+    /// <param name="piece">Whole batches.</param>
+    public static IEnumerable<ReadOnlyMemory<byte>> In(ReadOnlyMemory<byte> piece)
     {
-        foreach (ReadOnlyMemory<byte> piece in slices.Pieces)
+        for (int at = 0, size; at < piece.Length; at += size)
         {
-            for (int at = 0, size; at < piece.Length; at += size)
-            {
-                size = (int)RecordBatchHeader.Read(piece.Span[at..]).SizeInBytes;
-                yield return piece.Slice(at, size);
-            }
+            size = (int)RecordBatchHeader.Read(piece.Span[at..]).SizeInBytes;
+            yield return piece.Slice(at, size);
         }
     }
 

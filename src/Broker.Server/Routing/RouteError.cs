@@ -6,6 +6,8 @@ namespace Broker.Server.Routing;
 /// <param name="Message">For the client.</param>
 internal sealed record RouteError(ErrorCode Code, string Message)
 {
+    public static RouteError Stopping { get; } = new(ErrorCode.BrokerNotAvailable, "This broker is stopping.");
+
     /// <summary>The outcome is unknown, so repeating a write may duplicate it.</summary>
     public bool MayHaveSucceeded { get; init; }
 }

@@ -82,7 +82,7 @@ internal sealed class Authorizer(
 
     private int Evaluate(in CallContext call, Resource resource)
     {
-        if (!options.IsEnabled)
+        if (!options.IsEnabled || call.IsAuthorized)
             return Everything;
 
         Identity identity = IdentityOf(call.Principal);

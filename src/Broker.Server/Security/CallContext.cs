@@ -10,4 +10,7 @@ internal readonly record struct CallContext(
 {
     /// <summary>How long the call may wait for a quorum.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The routing layer has authorized the call, so services do not check it again.</summary>
+    public bool IsAuthorized { get; init; }
 }

@@ -13,6 +13,12 @@ internal sealed class RandomIds(Random random)
             return TopicId.New(random);
     }
 
+    public Guid NewGuid()
+    {
+        lock (_gate)
+            return RandomGuid.Next(random);
+    }
+
     public int NewSessionId()
     {
         lock (_gate)

@@ -24,6 +24,9 @@ internal sealed class Acquisition(string member)
     /// <summary>Expires the records that it reaches instead of locking them.</summary>
     public bool Expires { get; set; }
 
+    /// <summary>Its locks do not expire. They end when the member acknowledges them or leaves.</summary>
+    public bool NeverExpires { get; set; }
+
     public bool IsFull => Count >= Target;
 
     public void Add(long first, long end, int deliveries)

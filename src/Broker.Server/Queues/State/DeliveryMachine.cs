@@ -166,6 +166,10 @@ internal sealed class DeliveryMachine
             ceiling = Math.Min(ceiling, Math.Min(locks, (ready + rivals) / (rivals + 1)));
         }
 
+        // Locks that never expire could shut out a later member for good, so most of the free ones are left.
+        if (into.NeverExpires && _locks.HeldBy(into.Member) is var own)
+            ceiling = Math.Min(ceiling, Math.Max(1, (Config.MaxRecordLocks - InFlight + own) / 4) - own);
+
         into.IsThrottled = false;
         into.Ceiling = (int)Math.Max(0, ceiling);
         into.Target = Math.Min(into.Ceiling, maxRecords);
@@ -359,7 +363,8 @@ internal sealed class DeliveryMachine
             return first;
 
         end = Math.Min(end, first + into.Target - into.Count);
-        _locks.Add(first, end, new RecordLock(into.Member, deliveries + 1, LockExpiry));
+        long expiry = into.NeverExpires ? long.MaxValue : LockExpiry;
+        _locks.Add(first, end, new RecordLock(into.Member, deliveries + 1, expiry));
         into.Add(first, end, deliveries + 1);
         if (deliveries > 0)
             _counts.Add(DeliveryEvent.Redelivered, end - first);
@@ -409,7 +414,7 @@ internal sealed class DeliveryMachine
 
         _locks.Remove(run);
         if (type == AcknowledgeType.Renew)
-            _locks.Add(run.First, run.End, run.Value with { Expiry = LockExpiry });
+            _locks.Add(run.First, run.End, run.Value with { Expiry = Math.Max(run.Value.Expiry, LockExpiry) });
         else if (type == AcknowledgeType.Release)
             _ready.Add(run.First, run.End);
         else if (type == AcknowledgeType.Reject)

@@ -32,6 +32,9 @@ internal sealed class BrokerSeat : Machine
     public BrokerSeat(ClusterWorld world, BrokerId id)
         : base(world, id, NewDisk(world.Queue)) => _world = world;
 
+    /// <summary>Null while it is down.</summary>
+    public BrokerNode? Node => _node;
+
     /// <summary>What it knows of the cluster; null while it is down or has not joined.</summary>
     public IClusterView? Cluster => IsUp ? _node?.Cluster : null;
 

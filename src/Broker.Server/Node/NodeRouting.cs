@@ -1,0 +1,56 @@
+using Broker.Replication;
+using Broker.Server.Network.Tunnels;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Lanes;
+using Broker.Server.Routing.Reading;
+using Broker.Server.Routing.Subscriptions;
+using Broker.Server.Routing.Writing;
+
+namespace Broker.Server.Node;
+
+/// <summary>Composes the routing layer, and serves its lanes.</summary>
+internal static class NodeRouting
+{
+    public static IRouter Start(
+        NodeServices services, PeerMesh mesh, ClientTunnels tunnels, NodeQueues queues, NodeWork work)
+    {
+        var local = new LocalCalls(
+            services.ProduceService,
+            new LocalReads(services.Cluster, services.FetchService, services.PartitionService, services.ShareReplicas),
+            new LocalQueues(services.QueueService),
+            queues.DeadLetters,
+            services.TransactionService,
+            services.ShareGroupService,
+            services.GroupService,
+            services.Loggers.CreateLogger("Broker.Handlers"));
+        var checks = new EntryChecks(services.Options.Security.RequiresAuthentication, services.Authorizer.IsEnabled);
+        var lanes = new PeerLanes(mesh, services.Cluster, checks, services.Options.Resources.LaneBytes, services.Time);
+        var pool = new TunnelPool(tunnels, services.Time);
+        var fallback = new TunnelCalls(services.Cluster, pool, mesh);
+        var leaders = new LeaderCalls(services.Cluster, local, lanes, fallback, services.Deadlines);
+        var subscriptions =
+            new ShareSubscriptions(leaders, services.CoordinatorTopics.Offsets, services.ConfigAlteration);
+        var router = new Router(lanes, pool)
+        {
+            Leaders = leaders,
+            Authorizer = services.Authorizer,
+            Quotas = services.QuotaLimiter,
+            Metadata = services.MetadataService,
+            Options = services.LiveOptions,
+            Ids = services.Ids,
+            Decompression = queues.Decompression,
+            Producers = new ProducerPool(services.TransactionService, services.Deadlines),
+            TransactionalIds =
+                new TransactionalIds(leaders, services.CoordinatorTopics.Transactions, services.LiveOptions),
+            Lines = new ReceiveLines(services.Time),
+            Subscriptions = subscriptions,
+            TemporaryQueues = new TemporaryQueues(services.Cluster, services.TopicService, subscriptions, services.Ids),
+        };
+        lanes.Serve(local);
+        fallback.Serve(queues.DeadLetters);
+        queues.DeadLetters.Route = router.AppendDeadLettersAsync;
+        work.Add(router.RunAsync);
+        return router;
+    }
+}

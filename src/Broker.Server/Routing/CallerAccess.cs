@@ -1,0 +1,60 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Security;
+using Broker.Server.Services.Share;
+
+namespace Broker.Server.Routing;
+
+/// <summary>Authorizes one session's calls, and remembers the grants until the ACLs change. Thread-safe.</summary>
+internal sealed class CallerAccess(CallContext caller, IClusterView cluster, Authorizer authorizer)
+{
+    private const int MaxGrants = 16;
+
+    private readonly List<(AclOperation, Resource)> _granted = [];
+    private object? _acls;
+
+    public CallContext Caller => caller;
+
+    /// <summary>For the calls that this class has authorized.</summary>
+    public CallContext Authorized => caller with { IsAuthorized = true };
+
+    public RouteError? Authorize(AclOperation operation, Resource resource)
+    {
+        if (!authorizer.IsEnabled)
+            return null;
+
+        lock (_granted)
+        {
+            object acls = cluster.Image.Access.Acls;
+            if (!ReferenceEquals(acls, _acls) || _granted.Count == MaxGrants)
+                _granted.Clear();
+            _acls = acls;
+            if (_granted.Contains((operation, resource)))
+                return null;
+            if (authorizer.Denial(caller, operation, resource) is { } denial)
+                return new(denial.Code, $"{caller.Principal} lacks {operation} on {resource}.");
+            _granted.Add((operation, resource));
+            return null;
+        }
+    }
+
+    public RouteError? AuthorizeGroup(AclOperation operation, string group) =>
+        Authorize(operation, Resource.Group(group))
+        ?? (string.IsNullOrWhiteSpace(group) || group.Length > ShareGroupFinder.MaxIdLength
+            ? new(ErrorCode.InvalidGroupId, $"A group id needs 1 to {ShareGroupFinder.MaxIdLength} characters.")
+            : null);
+
+    /// <summary>Create on the cluster covers every topic.</summary>
+    public RouteError? AuthorizeCreation(string topic) =>
+        authorizer.Allows(caller, AclOperation.Create, Resource.Cluster)
+            ? null
+            : Authorize(AclOperation.Create, Resource.Topic(topic));
+
+    /// <summary>Authorizes, and returns the topic's current metadata.</summary>
+    public Routed<TopicImage> Find(Destination topic, AclOperation operation) =>
+        Authorize(operation, Resource.Topic(topic.Name)) is { } denial ? denial
+        : cluster.Image.FindTopic(topic.Id) is { } found ? new Routed<TopicImage>(found, null)
+        : new RouteError(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' was deleted.");
+}

@@ -1,0 +1,263 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Reading;
+using Broker.Server.Routing.Writing;
+using Broker.Server.Security;
+
+namespace Broker.Server.Routing;
+
+/// <inheritdoc cref="ICallerSession"/>
+/// <param name="seed">Selects the partition of records without a key.</param>
+internal sealed class CallerSession(Router router, CallerAccess access, LockLifetime locks, uint seed) : ICallerSession
+{
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
+    private static readonly RouteError Closed = new(ErrorCode.InvalidRequest, "The session is closed.");
+
+    private readonly LockHolder _holder = new(router.Ids.NewGuid(), locks);
+    private readonly CancellationTokenSource _closing = new();
+
+    /// <summary>The calls that must finish before the session's locks, transactions and queues are released.</summary>
+    private readonly ActiveCalls _calls = new();
+
+    private readonly Lock _gate = new();
+    private readonly List<CallerTransaction> _transactions = [];
+    private readonly List<string> _temporaryQueues = [];
+    private RecordWriter? _writer;
+    private int _isDisposed;
+
+    private LeaderCalls Leaders => router.Leaders;
+
+    private ClusterImage Image => Leaders.Cluster.Image;
+
+    private RouteError? LevelError =>
+        FeatureLevelPlanner.Require(Image, FeatureLevel.RoutingLanes, "This operation") is { } old
+            ? new(ErrorCode.UnsupportedVersion, old.Message)
+            : null;
+
+    public async ValueTask<Routed<Destination>> ResolveAsync(
+        string name, AclOperation operation, bool autoCreate = false)
+    {
+        // First, so that a denied caller cannot learn which topics exist.
+        if (access.Authorize(operation, Resource.Topic(name)) is { } denial)
+            return denial;
+        if (Image.FindTopic(name) is null)
+        {
+            if (TopicNames.Check(name) is { } invalid)
+                return new RouteError(ErrorCode.InvalidTopicException, invalid.Message);
+            if (autoCreate && await router.Metadata.DescribeAsync(access.Caller, [name], autoCreate: true)
+                is [{ Error: ErrorCode.TopicAuthorizationFailed } denied])
+            {
+                return new RouteError(denied.Error, $"{access.Caller.Principal} lacks Create on Topic:{name}.");
+            }
+
+            if (Image.FindTopic(name) is null)
+                await Leaders.Cluster.BarrierAsync(CatchUpTimeout, CancellationToken.None);
+        }
+
+        return Image.FindTopic(name) is { } topic
+            ? new Routed<Destination>(new(name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue), null)
+            : new RouteError(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
+    }
+
+    public RouteError? AuthorizeGroup(string group) => access.AuthorizeGroup(AclOperation.Read, group);
+
+    public TimeSpan Charge(string quota, long bytes) =>
+        router.Quotas.IsActive ? router.Quotas.Charge(access.Caller, quota, bytes) : TimeSpan.Zero;
+
+    public async Task<ProduceResult[]> ProduceAsync(Destination topic, IReadOnlyList<OutgoingRecord> records)
+    {
+        RecordWriter writer;
+        lock (_gate)
+            writer = _writer ??= new RecordWriter(Leaders, access, router.Producers, router.Options, seed);
+        if (!router.Writes.TryEnter())
+            return WriteRequest.Failed(records.Count, RouteError.Stopping);
+        try
+        {
+            return await writer.WriteAsync(topic, records);
+        }
+        finally
+        {
+            router.Writes.Leave();
+        }
+    }
+
+    public async Task<Routed<ReadPosition[]>> FindOffsetsAsync(
+        Destination topic, long timestamp, bool readCommitted = true, int? partition = null)
+    {
+        (TopicImage? found, RouteError? error) = access.Find(topic, AclOperation.Describe);
+        if (found is null)
+            return error!;
+        if ((uint)(partition ?? 0) >= found.Partitions.Count)
+            return new RouteError(ErrorCode.UnknownTopicOrPartition, $"'{topic.Name}' has no partition {partition}.");
+
+        ReadPosition[] wanted = partition is { } only
+            ? [new(only, timestamp)]
+            : [.. Enumerable.Range(0, found.Partitions.Count).Select(index => new ReadPosition(index, timestamp))];
+        var call = new RoutedCall(CallKind.ListOffsets, access.Authorized, topic.Id, wanted);
+        PartResult[] parts = await Leaders.RetryAsync(call with { ReadCommitted = readCommitted });
+        return Array.Find(parts, static part => part.Error != ErrorCode.None) is not { } failed
+                ? new Routed<ReadPosition[]>([.. parts.Select(part => new ReadPosition(part.Index, part.Offset))], null)
+            : failed.IsRetriable && Image.FindTopic(topic.Id) is not null
+                ? new RouteError(ErrorCode.LeaderNotAvailable, $"{topic.Name}-{failed.Index} has no reachable leader.")
+            : failed.Failure!;
+    }
+
+    public Task<FetchResult> ReadAsync(
+        Destination topic, ReadPosition[] positions, FetchOptions options, CancellationToken stop) =>
+        PollAsync(new TopicPoll(Leaders, access, topic, null, positions, options, NewPage(options)), stop);
+
+    public Task<FetchResult> BrowseAsync(
+        Destination topic, string group, ReadPosition[] positions, FetchOptions options)
+    {
+        options = options with { Wait = TimeSpan.Zero };
+        return LevelError is { } error
+            ? Task.FromResult(new FetchResult([], error))
+            : PollAsync(new TopicPoll(Leaders, access, topic, group, positions, options, NewPage(options)), default);
+    }
+
+    public Task<FetchResult> ReceiveAsync(
+        Destination topic, string group, FetchOptions options, CancellationToken stop)
+    {
+        var poll = new QueuePoll(Leaders, access, topic, group, _holder, router.Lines, options, NewPage(options));
+        return locks == LockLifetime.Session && LevelError is { } error
+            ? Task.FromResult(new FetchResult([], error))
+            : PollAsync(poll, stop);
+    }
+
+    public async Task<RouteError?[]> AcknowledgeAsync(
+        string group, IReadOnlyList<Receipt> receipts, Settlement settlement)
+    {
+        if (!_calls.TryEnter())
+            return [.. receipts.Select(_ => Closed)];
+        try
+        {
+            _holder.CountRecords(settlement == Settlement.Renew ? 0 : -receipts.Count);
+            var acknowledger = new Acknowledger(Leaders, access, locks);
+            RouteError?[] errors = await acknowledger.SendAsync(group, receipts, settlement);
+
+            // The caller has given up these records, and their locks would never expire.
+            if (Array.Exists(errors, static error => error is not (null or { Code: ErrorCode.InvalidRecordState }
+                or { Code: ErrorCode.InvalidRequest })))
+            {
+                _holder.ReleaseAll(Leaders, access.Authorized);
+            }
+
+            return errors;
+        }
+        finally
+        {
+            _calls.Leave();
+        }
+    }
+
+    public async Task<RouteError?> SubscribeAsync(Destination topic, string group)
+    {
+        (TopicImage? found, RouteError? error) = access.Find(topic, AclOperation.Read);
+        return error ?? AuthorizeGroup(group) ?? LevelError
+            ?? await router.Subscriptions.CreateAsync(access.Authorized, found!, group, router.Ids.NewGuid());
+    }
+
+    public async Task<Routed<string[]>> FindSubscriptionAsync(string group)
+    {
+        if ((access.AuthorizeGroup(AclOperation.Describe, group) ?? LevelError) is { } error)
+            return error;
+        (string[]? topics, RouteError? failure) = await router.Subscriptions.FindAsync(access.Authorized, group);
+        return new(topics?.Where(topic => router.Authorizer.CanSeeTopic(access.Caller, topic)).ToArray(), failure);
+    }
+
+    public async Task<RouteError?> UnsubscribeAsync(string group) =>
+        access.AuthorizeGroup(AclOperation.Delete, group) ?? LevelError
+        ?? await router.Subscriptions.DeleteAsync(access.Authorized, group);
+
+    public async Task<Routed<Destination>> CreateTemporaryQueueAsync()
+    {
+        if (!_calls.TryEnter())
+            return Closed;
+        try
+        {
+            Routed<Destination> created = await router.TemporaryQueues.CreateAsync(access);
+            lock (_gate)
+            {
+                if (created.Value is { } queue)
+                    _temporaryQueues.Add(queue.Name);
+            }
+
+            return created;
+        }
+        finally
+        {
+            _calls.Leave();
+        }
+    }
+
+    public async Task<Routed<ICallerTransaction>> BeginTransactionAsync(TimeSpan timeout)
+    {
+        if (LevelError is { } old)
+            return old;
+        if (!_calls.TryEnter())
+            return Closed;
+        try
+        {
+            (TransactionalIds.Lease? lease, RouteError? error) =
+                await router.TransactionalIds.RentAsync(access.Authorized, timeout);
+            if (lease is null)
+                return error!;
+
+            var transaction =
+                new CallerTransaction(router.TransactionalIds, lease, Leaders, access, router.Options, seed);
+            lock (_gate)
+            {
+                _transactions.RemoveAll(static each => each.IsEnding);
+                _transactions.Add(transaction);
+            }
+
+            return new(transaction, null);
+        }
+        finally
+        {
+            _calls.Leave();
+        }
+    }
+
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
+            _ = CloseAsync();
+    }
+
+    private RecordDecoder NewPage(FetchOptions options) =>
+        new(options, router.Options.Own.Resources, router.Decompression);
+
+    private async Task<FetchResult> PollAsync(LeaderPoll poll, CancellationToken stop)
+    {
+        if (!_calls.TryEnter())
+            return new FetchResult([], Closed);
+        try
+        {
+            using var any = CancellationTokenSource.CreateLinkedTokenSource(stop, _closing.Token, Leaders.Stopping);
+            return await poll.RunAsync(access.Caller.Timeout, any.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // The decompression loop has ended.
+            return new FetchResult([], RouteError.Stopping);
+        }
+        finally
+        {
+            _calls.Leave();
+        }
+    }
+
+    private async Task CloseAsync()
+    {
+        Task idle = _calls.CloseAsync();
+        _closing.Cancel();
+        await idle;
+        _holder.ReleaseAll(Leaders, access.Authorized);
+        _transactions.ForEach(static transaction => _ = transaction.EndAsync(commit: false));
+        foreach (string queue in _temporaryQueues)
+            await router.TemporaryQueues.DeleteAsync(access.Authorized, queue);
+    }
+}

@@ -1,0 +1,73 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Services;
+using Broker.Server.Services.Queues;
+
+namespace Broker.Server.Routing.Calls;
+
+/// <summary>Serves routed receives and acknowledgements in the partitions that this broker leads.</summary>
+internal sealed class LocalQueues(QueueService queues)
+{
+    public SessionLocks NewLocks() => new(queues);
+
+    /// <summary>A subscription only creates the group's state, and unlocks what that acquired.</summary>
+    public async ValueTask<RoutedResult> ReceiveAsync(RoutedCall call, SessionLocks locks)
+    {
+        ShareRound round = queues.Begin(call.Group, call.Holder.ToString());
+        try
+        {
+            foreach (ReadPosition each in call.Partitions)
+            {
+                SharePart part = round.Add(new TopicRef(null, call.Topic), each.Partition);
+                (part.Fetches, part.Delivery.Acquisition.NeverExpires) = (true, call.HoldsLocks);
+            }
+
+            ErrorCode error = await queues.RunAsync(call.Caller, round, new(call.MaxRecords, call.MaxBytes, call.Wait));
+            if (error != ErrorCode.None)
+                return RoutedResult.Of(call, error);
+
+            foreach (SharePart part in round.Parts.Where(static part => part.Delivery.Ranges.Count > 0))
+            {
+                if (call.Kind == CallKind.Subscribe)
+                {
+                    part.Share!.Update(machine => machine.Cancel(part.Delivery.Acquisition));
+                    part.Delivery.Clear();
+                }
+                else if (call.HoldsLocks)
+                {
+                    locks.Add(call.Holder, call.Group, new PartitionId(call.Topic, part.Index));
+                }
+            }
+
+            return new RoutedResult([.. round.Parts.Select(part => ResultOf(round, part))]) { Owner = round };
+        }
+        catch
+        {
+            round.Dispose();
+            throw;
+        }
+    }
+
+    public async ValueTask<PartResult> AcknowledgeAsync(RoutedCall call)
+    {
+        using ShareRound round = queues.Begin(call.Group, call.Holder.ToString());
+        round.Transaction = call.Transaction;
+        SharePart part = round.Add(new TopicRef(null, call.Topic), call.Partition);
+        part.Acknowledgements.AddRange(call.Acknowledgements);
+        ErrorCode error = await queues.RunAsync(call.Caller, round);
+        if (error != ErrorCode.None)
+            return new(call.Partition, error);
+
+        return part.AcknowledgeError != ErrorCode.NotLeaderOrFollower
+                ? new(call.Partition, part.AcknowledgeError, part.AcknowledgeMessage ?? part.Message)
+            : part.Share is null ? new(call.Partition, ErrorCode.LeaderNotAvailable)
+            : new(call.Partition, ErrorCode.RequestTimedOut, "The leader changed during the acknowledgement.");
+    }
+
+    private static PartResult ResultOf(ShareRound round, SharePart part) => new(part.Index, part.Error, part.Message)
+    {
+        Ranges = part.Delivery.Ranges,
+        Records = part.Delivery.Bytes > 0 ? new RecordBytes(part.Delivery.Batches) : default,
+        LockDurationMs = round.LockDurationMs,
+    };
+}

@@ -1,0 +1,105 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Partitions;
+using Broker.Server.Queues;
+using Broker.Server.Queues.State;
+using Broker.Server.Services;
+using Broker.Server.Services.Fetching;
+
+namespace Broker.Server.Routing.Calls;
+
+/// <summary>Serves routed reads, browses and offset lookups from this broker's replicas.</summary>
+internal sealed class LocalReads(
+    IClusterView cluster, FetchService fetches, PartitionService partitions, ShareReplicas shares)
+{
+    private static readonly Term AnyEpoch = new(-1);
+
+    public async ValueTask<RoutedResult> ListOffsetsAsync(RoutedCall call)
+    {
+        if (cluster.Image.FindTopic(call.Topic) is not { } topic)
+            return RoutedResult.Of(call, ErrorCode.UnknownTopicId);
+
+        Task<PartResult>[] lookups = Array.ConvertAll(call.Partitions, each => LookUpAsync(call, topic, each));
+        var parts = new PartResult[lookups.Length];
+        for (int i = 0; i < parts.Length; i++)
+            parts[i] = await lookups[i];
+        return new RoutedResult(parts);
+    }
+
+    public async ValueTask<RoutedResult> ReadAsync(RoutedCall call)
+    {
+        FetchRound round = fetches.Rent();
+        try
+        {
+            foreach ((int index, long offset) in call.Partitions)
+            {
+                long start = call.Kind == CallKind.Browse ? Replica(call, index)?.StartOf(call.Group) ?? 0 : offset;
+                var from = new FetchPosition(new(Math.Max(offset, start)), AnyEpoch, AnyEpoch, call.ReadCommitted);
+                round.Add().Ask(new FetchKey("", call.Topic, index), from, call.MaxBytes);
+            }
+
+            fetches.Locate(call.Caller, round, byId: true, rack: "");
+            if (!await fetches.ReadAsync(round, 1, call.MaxBytes) && call.Wait > TimeSpan.Zero)
+                await fetches.WaitAsync(call.Caller with { Timeout = call.Wait }, round, 1, call.MaxBytes, new());
+            fetches.Complete(round);
+            return new RoutedResult([.. round.Parts.Select(part => ResultOf(call, part))]) { Owner = round };
+        }
+        catch
+        {
+            round.Dispose();
+            throw;
+        }
+    }
+
+    private async Task<PartResult> LookUpAsync(RoutedCall call, TopicImage topic, ReadPosition wanted)
+    {
+        (ErrorCode error, OffsetOutcome found) = await partitions.ListOffsetAsync(
+            call.Caller, new(topic.Name, wanted.Partition), wanted.Offset, AnyEpoch, call.ReadCommitted);
+        return new(wanted.Partition, error) { Offset = found.Offset.Value };
+    }
+
+    private ShareReplica? Replica(RoutedCall call, int index) => shares.Find(new PartitionId(call.Topic, index));
+
+    private PartResult ResultOf(RoutedCall call, FetchPart part)
+    {
+        var result = new PartResult(part.Index, part.Code)
+        {
+            Offset = part.Outcome.LogStart.Value,
+            End = (call.ReadCommitted ? part.Outcome.LastStable : part.Outcome.HighWatermark).Value,
+            Aborted = part.Outcome.Aborted ?? [],
+            Records = part.Slices.Bytes > 0 ? new RecordBytes(part.Slices.Pieces) : default,
+        };
+        return call.Kind == CallKind.Browse && part.Code == ErrorCode.None ? Unfinished(call, part, result) : result;
+    }
+
+    private PartResult Unfinished(RoutedCall call, FetchPart part, PartResult read)
+    {
+        SharePartition? share = null;
+        if (Replica(call, part.Index)?.Find(call.Group, create: false, out share) != ErrorCode.None)
+            return new(part.Index, ErrorCode.NotLeaderOrFollower);
+
+        long first = part.Position.Offset.Value, end = part.Slices.Bytes > 0 ? part.Slices.NextOffset.Value : first;
+        List<AcquiredRange> ranges = first < end ? [new(first, end - 1, 0)] : [];
+        if (share is null)
+            return read with { Offset = first, Ranges = ranges };
+
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            if (machine is null)
+                return share.IsClosed ? new(part.Index, ErrorCode.NotLeaderOrFollower) : read with { Ranges = ranges };
+
+            ranges.Clear();
+            for (long at = Math.Max(first, machine.Ledger.Start); at < end;)
+            {
+                OffsetRun<RecordState> run = machine.Ledger.At(at);
+                if (run.Value.Status == RecordStatus.Available)
+                    ranges.Add(new(at, Math.Min(run.End, end) - 1, (short)run.Value.Deliveries));
+                at = run.End;
+            }
+        }
+
+        return read with { Offset = first, Ranges = ranges };
+    }
+}

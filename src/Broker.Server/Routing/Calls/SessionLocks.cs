@@ -1,0 +1,49 @@
+using Broker.Model;
+using Broker.Server.Services.Queues;
+
+namespace Broker.Server.Routing.Calls;
+
+/// <summary>
+/// The partitions of this broker in which the sessions of one lane, or its own, hold locks that do not expire.
+/// Thread-safe.
+/// </summary>
+internal sealed class SessionLocks(QueueService queues)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Guid, HashSet<(string Group, PartitionId Partition)>> _holders = [];
+    private bool _isClosed;
+
+    /// <summary>Call it after acquiring. If the lane has ended meanwhile, it releases the locks.</summary>
+    public void Add(Guid holder, string group, PartitionId partition)
+    {
+        lock (_gate)
+        {
+            if (!_isClosed)
+            {
+                if (!_holders.TryGetValue(holder, out var held))
+                    _holders[holder] = held = [];
+                held.Add((group, partition));
+                return;
+            }
+        }
+
+        queues.Release(group, holder.ToString(), [partition]);
+    }
+
+    public void Release(Guid holder)
+    {
+        HashSet<(string Group, PartitionId Partition)>? held;
+        lock (_gate)
+            _holders.Remove(holder, out held);
+        foreach ((string group, PartitionId partition) in held ?? [])
+            queues.Release(group, holder.ToString(), [partition]);
+    }
+
+    public void Close()
+    {
+        Guid[] holders;
+        lock (_gate)
+            (_isClosed, holders) = (true, [.. _holders.Keys]);
+        Array.ForEach(holders, Release);
+    }
+}

@@ -1,0 +1,207 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Broker.Protocol.Records;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.State;
+using Broker.Server.Services;
+using Broker.Storage;
+
+namespace Broker.Server.Routing.Calls;
+
+/// <summary>
+/// Routes during a rolling upgrade from feature level 8, whose brokers have no lanes. It offers what their HTTP API
+/// and dead letters need, as Kafka requests over tunnels and one peer call. Nothing waits for records.
+/// </summary>
+internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, PeerMesh mesh) : IRemoteCalls
+{
+    /// <summary>The topic id and the big-endian partition precede dead letters. The response is a fault.</summary>
+    private const int PrefixBytes = 20;
+
+    public void Serve(DeadLetterSender deadLetters) => mesh.Handle(PeerMethods.AppendDeadLetters, async (_, body, _) =>
+    {
+        var id = new PartitionId(new(new Guid(body.Span[..16])), new ProtocolReader(body[16..]).ReadInt32());
+        SharedBuffer buffer = SharedBuffer.Rent(body.Length - PrefixBytes);
+        try
+        {
+            body[PrefixBytes..].CopyTo(buffer.Memory);
+            return new[] { (byte)await deadLetters.AppendAsync(id, new(buffer, 0, buffer.Length, Exclusive: false)) };
+        }
+        finally
+        {
+            buffer.Release();
+        }
+    });
+
+    public async Task<RoutedResult> CallAsync(BrokerRegistration broker, RoutedCall call)
+    {
+        if (cluster.Image.FindTopic(call.Topic)?.Name is not { } topic)
+            return RoutedResult.Of(call, ErrorCode.UnknownTopicId);
+        try
+        {
+            return call.Kind switch
+            {
+                CallKind.Produce => await ProduceAsync(broker, call, topic),
+                CallKind.DeadLetters => await AppendDeadLettersAsync(broker, call),
+                CallKind.ListOffsets => await ListOffsetsAsync(broker, call, topic),
+                CallKind.Read => await ReadAsync(broker, call),
+                CallKind.Receive => await ReceiveAsync(broker, call),
+                CallKind.Acknowledge => await AcknowledgeAsync(broker, call),
+                _ => RoutedResult.Of(call, ErrorCode.UnsupportedVersion, "Run 'broker cluster finalize' first."),
+            };
+        }
+        catch (TunnelException failure)
+        {
+            ErrorCode error = failure.WasSent ? ErrorCode.NetworkException : ErrorCode.LeaderNotAvailable;
+            return RoutedResult.Of(call, error, $"Broker {broker.Id} is unreachable: {failure.Message}");
+        }
+    }
+
+    private static sbyte IsolationOf(RoutedCall call) => (sbyte)(call.ReadCommitted ? 1 : 0);
+
+    private static ReadOnlyMemory<byte> BytesOf(ProduceBatch batch) =>
+        batch.Buffer.Memory.Slice(batch.Start, batch.Length);
+
+    /// <summary>A fetch response lists only where aborted transactions begin. Each ends at its marker.</summary>
+    private static AbortedTransaction[] AbortedIn(FetchResponse.PartitionData data)
+    {
+        if (data.AbortedTransactions is not { Count: > 0 } aborted)
+            return [];
+        var markers = StoredBatches.In(data.Records.Memory).Select(batch => RecordBatchHeader.Read(batch.Span))
+            .Where(header => header.Attributes.IsControl).ToLookup(each => each.ProducerId, each => each.BaseOffset);
+        return
+        [
+            .. aborted.Select(each => new AbortedTransaction(
+                each.ProducerId,
+                new Offset(each.FirstOffset),
+                markers[each.ProducerId].FirstOrDefault(at => at.Value >= each.FirstOffset, new Offset(long.MaxValue)),
+                default)),
+        ];
+    }
+
+    private async Task<RoutedResult> AppendDeadLettersAsync(BrokerRegistration broker, RoutedCall call)
+    {
+        using var writer = new ProtocolWriter();
+        writer.WriteRaw(call.Topic.Value.ToByteArray());
+        writer.WriteInt32(call.Partition);
+        writer.WriteRaw(BytesOf(call.Batch!.Value));
+        PeerReply reply = await mesh.CallAsync(
+            broker.Id, PeerMethods.AppendDeadLetters, writer.ToArray(), call.Caller.Timeout, CancellationToken.None);
+        PartitionFault fault = reply.IsOk ? (PartitionFault)reply.Body.Span[0] : PartitionFault.TimedOut;
+        return RoutedResult.Of(call, FaultCode.OfProduce(fault), DeadLetterSender.Explain(fault));
+    }
+
+    private async Task<RoutedResult> ProduceAsync(BrokerRegistration broker, RoutedCall call, string topic)
+    {
+        var request = new ProduceRequest { Acks = -1, TimeoutMs = (int)call.Caller.Timeout.TotalMilliseconds };
+        request.TopicData.Add().Name = topic;
+        request.TopicData[0].PartitionData.Add(new() { Index = call.Partition, Records = BytesOf(call.Batch!.Value) });
+        var result = (await tunnels.SendAsync(broker, call.Caller, request, 9)).Responses[0].PartitionResponses[0];
+        return new([new(result.Index, result.ErrorCode, result.ErrorMessage) { Offset = result.BaseOffset }]);
+    }
+
+    private async Task<RoutedResult> ListOffsetsAsync(BrokerRegistration broker, RoutedCall call, string topic)
+    {
+        var request = new ListOffsetsRequest { IsolationLevel = IsolationOf(call) };
+        request.Topics.Add().Name = topic;
+        foreach ((int index, long timestamp) in call.Partitions)
+            request.Topics[0].Partitions.Add(new() { PartitionIndex = index, Timestamp = timestamp });
+        var found = (await tunnels.SendAsync(broker, call.Caller, request, 7)).Topics[0].Partitions;
+        return new(
+            [.. found.Select(each => new PartResult(each.PartitionIndex, each.ErrorCode) { Offset = each.Offset })]);
+    }
+
+    private async Task<RoutedResult> ReadAsync(BrokerRegistration broker, RoutedCall call)
+    {
+        var request = new FetchRequest { MaxBytes = call.MaxBytes, IsolationLevel = IsolationOf(call) };
+        request.Topics.Add().TopicId = call.Topic;
+        foreach ((int index, long offset) in call.Partitions)
+        {
+            request.Topics[0].Partitions.Add(
+                new() { Partition = index, FetchOffset = offset, PartitionMaxBytes = call.MaxBytes });
+        }
+
+        FetchResponse response = await tunnels.SendAsync(broker, call.Caller, request, 13);
+        return response.ErrorCode != ErrorCode.None ? RoutedResult.Of(call, response.ErrorCode) : new(
+        [
+            .. response.Responses.SelectMany(topic => topic.Partitions).Select(data =>
+                new PartResult(data.PartitionIndex, data.ErrorCode)
+                {
+                    Offset = data.LogStartOffset,
+                    End = call.ReadCommitted ? data.LastStableOffset : data.HighWatermark,
+                    Aborted = AbortedIn(data),
+                    Records = data.Records,
+                }),
+        ]);
+    }
+
+    private async Task<RoutedResult> ReceiveAsync(BrokerRegistration broker, RoutedCall call)
+    {
+        const sbyte RecordLimit = 1;
+        var request = new ShareFetchRequest
+        {
+            GroupId = call.Group,
+            MemberId = call.Holder.ToString(),
+            MaxBytes = call.MaxBytes,
+            MaxRecords = call.MaxRecords,
+            BatchSize = call.MaxRecords,
+            ShareAcquireMode = RecordLimit,
+        };
+        request.Topics.Add().TopicId = call.Topic;
+        foreach (ReadPosition each in call.Partitions)
+            request.Topics[0].Partitions.Add().PartitionIndex = each.Partition;
+
+        ShareFetchResponse response = await tunnels.SendAsync(broker, call.Caller, request, 2);
+        if (response.ErrorCode != ErrorCode.None)
+            return RoutedResult.Of(call, response.ErrorCode, response.ErrorMessage);
+        return new(
+        [
+            .. response.Responses.SelectMany(topic => topic.Partitions).Select(data =>
+                new PartResult(data.PartitionIndex, data.ErrorCode, data.ErrorMessage)
+                {
+                    Ranges = data.AcquiredRecords
+                        .Select(each => new AcquiredRange(each.FirstOffset, each.LastOffset, each.DeliveryCount))
+                        .ToArray(),
+                    Records = data.Records,
+                    LockDurationMs = response.AcquisitionLockTimeoutMs,
+                }),
+        ]);
+    }
+
+    private async Task<RoutedResult> AcknowledgeAsync(BrokerRegistration broker, RoutedCall call)
+    {
+        var request = new ShareAcknowledgeRequest
+        {
+            GroupId = call.Group,
+            MemberId = call.Holder.ToString(),
+            ShareSessionEpoch = 1,
+            IsRenewAck = call.Acknowledgements[0].Type == AcknowledgeType.Renew,
+        };
+        request.Topics.Add().TopicId = call.Topic;
+        ShareAcknowledgeRequest.AcknowledgePartition partition = request.Topics[0].Partitions.Add();
+        partition.PartitionIndex = call.Partition;
+        foreach (Acknowledgement each in call.Acknowledgements)
+        {
+            partition.AcknowledgementBatches.Add(new()
+            {
+                FirstOffset = each.First,
+                LastOffset = each.Last,
+                AcknowledgeTypes = { (sbyte)each.Type },
+                IsUnread = each.IsUnread,
+            });
+        }
+
+        ShareAcknowledgeResponse response = await tunnels.SendAsync(broker, call.Caller, request, 2);
+        (ErrorCode error, string? message) = response.Responses is [{ Partitions: [var result] }]
+            ? (result.ErrorCode, result.ErrorMessage)
+            : (response.ErrorCode, response.ErrorMessage);
+        bool isUnknown = error == ErrorCode.NotLeaderOrFollower;
+        return RoutedResult.Of(call, isUnknown ? ErrorCode.RequestTimedOut : error, message);
+    }
+}

@@ -1,0 +1,100 @@
+using System.Buffers.Binary;
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Network.Tunnels;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Routing.Calls;
+
+/// <summary>The tunnels of <see cref="TunnelCalls"/>. Each carries one request at a time. Thread-safe.</summary>
+internal sealed class TunnelPool(ClientTunnels tunnels, TimeProvider time)
+{
+    private const int MaxTunnels = 32;
+
+    private static readonly TimeSpan NetworkTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Turns _turns = new(MaxTunnels);
+    private readonly Lock _gate = new();
+
+    // Least recently used first. The key is the broker and the tunnel's header.
+    private readonly List<(string Key, Stream Stream)> _idle = [];
+
+    /// <exception cref="TunnelException">There was no response.</exception>
+    public async Task<TResponse> SendAsync<TResponse>(
+        BrokerRegistration broker, CallContext caller, IRequestFor<TResponse> request, short version)
+        where TResponse : class, IResponse, new()
+    {
+        var header = new TunnelHeader(caller.Principal, caller.Address);
+        string key = $"{broker.Id} {broker.Process} {Convert.ToBase64String(header.ToBytes())}";
+        Stream? stream = null;
+        await _turns.EnterAsync(CancellationToken.None);
+        using var timeout = new CancellationTokenSource(caller.Timeout + NetworkTimeout, time);
+        try
+        {
+            stream = TakeIdle(key) ?? await tunnels.OpenAsync(BrokerAddresses.OfTunnel(broker), header, timeout.Token);
+            using var writer = new ProtocolWriter();
+            Frame.WriteRequest(writer, RequestHeader.For(request.ApiKey, version, 0, caller.ClientId), request);
+            await stream.WriteAsync(writer.ToArray(), timeout.Token);
+            byte[] length = new byte[sizeof(int)];
+            await stream.ReadExactlyAsync(length, timeout.Token);
+            byte[] frame = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
+            await stream.ReadExactlyAsync(frame, timeout.Token);
+            TResponse response = Decode<TResponse>(frame, request.ApiKey, version);
+            lock (_gate)
+                _idle.Add((key, stream));
+            CloseIdle(keep: MaxTunnels);
+            return response;
+        }
+        catch (Exception e) when (e is OperationCanceledException or ProtocolException || TunnelTransport.IsBroken(e))
+        {
+            stream?.Dispose();
+            throw new TunnelException(e, wasSent: stream is not null);
+        }
+        finally
+        {
+            _turns.Leave();
+        }
+    }
+
+    public void CloseIdle(int keep = 0)
+    {
+        List<(string Key, Stream Stream)> closing;
+        lock (_gate)
+        {
+            closing = _idle[..Math.Max(0, _idle.Count - keep)];
+            _idle.RemoveRange(0, closing.Count);
+        }
+
+        closing.ForEach(static each => each.Stream.Dispose());
+    }
+
+    private static TResponse Decode<TResponse>(byte[] frame, ApiKey key, short version)
+        where TResponse : class, IResponse, new()
+    {
+        var response = new TResponse();
+        var reader = new ProtocolReader(frame);
+        ResponseHeader.Read(ref reader, ApiCatalogue.Of(key), version);
+        response.Read(ref reader, version);
+        return response;
+    }
+
+    private Stream? TakeIdle(string key)
+    {
+        lock (_gate)
+        {
+            int index = _idle.FindLastIndex(each => each.Key == key);
+            Stream? found = index < 0 ? null : _idle[index].Stream;
+            if (index >= 0)
+                _idle.RemoveAt(index);
+            return found;
+        }
+    }
+}
+
+/// <param name="wasSent">Whether the broker may have received the request.</param>
+internal sealed class TunnelException(Exception cause, bool wasSent) : Exception(cause.Message, cause)
+{
+    public bool WasSent => wasSent;
+}

@@ -1,0 +1,174 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Routing.Lanes;
+
+/// <summary>
+/// The calling end of one lane, from dialing to its end. Writes beyond the window wait here for earlier responses, and
+/// other calls overtake them. The lane is not read while as many bytes of responses are undisposed. Thread-safe.
+/// </summary>
+internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windowBytes, TimeProvider time) : ILaneEnd
+{
+    private readonly LaneConnection _lane = new(time);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<long, Pending> _pending = [];
+    private readonly Queue<(Pending Pending, ProtocolWriter Request)> _blocked = new();
+    private readonly Wake _released = new();
+    private long _lastId;
+    private long _requestBytes;
+    private long _responseBytes;
+    private bool _hasEnded;
+
+    public bool IsClosed => _lane.Closed.IsCompleted;
+
+    public void Close() => _lane.Close();
+
+    public async Task RunAsync(Func<Task<IPeerConnection>> dial)
+    {
+        (ErrorCode error, string message) = (ErrorCode.NetworkException, $"The connection to broker {peer} was lost.");
+        bool isOpen = false;
+        try
+        {
+            IPeerConnection connection = await dial();
+            isOpen = true;
+            Task running = _lane.RunAsync(connection, this);
+            await _lane.Closed;
+            _released.Set();
+            await running;
+        }
+        catch (Exception failure) when (!isOpen)
+        {
+            (error, message) = (ErrorCode.LeaderNotAvailable, $"Broker {peer} is unreachable: {failure.Message}");
+        }
+        finally
+        {
+            End(error, message);
+        }
+    }
+
+    /// <summary>Takes over the encoded request.</summary>
+    public async Task<RoutedResult> CallAsync(RoutedCall call, ProtocolWriter request)
+    {
+        Pending pending;
+        lock (_gate)
+        {
+            if (_hasEnded)
+            {
+                request.Dispose();
+                return RoutedResult.Of(call, ErrorCode.LeaderNotAvailable, $"Broker {peer} is unreachable.");
+            }
+
+            pending = new Pending(++_lastId, call);
+            _pending.Add(pending.Id, pending);
+            if (pending.Bytes > 0 && (_blocked.Count > 0 || _requestBytes >= windowBytes))
+                _blocked.Enqueue((pending, request));
+            else
+                Send(pending, request);
+        }
+
+        using (call.Caller.Cancellation.Register(() => _lane.Send(PeerFrameKind.Cancel, pending.Id)))
+            return await pending.Result.Task;
+    }
+
+    async ValueTask ILaneEnd.ReceivedAsync(long call, ReceivedFrame frame)
+    {
+        RoutedResult result = CallCodec.ReadResult(frame.Payload);
+        if (Array.Exists(result.Parts, static part => part.Records.Length > 0))
+            result.Owner = new HeldFrame(this, frame);
+        else
+            frame.Release();
+
+        Pending? pending = Complete(call);
+        if (pending?.Result.TrySetResult(result) != true)
+            (pending?.Call.Unclaimed ?? (static late => late.Dispose()))(result);
+        while (Volatile.Read(ref _responseBytes) >= windowBytes && !IsClosed)
+            await _released.WaitAsync();
+    }
+
+    /// <summary>Abandons the calls whose partitions have another leader: a deposed one may never respond.</summary>
+    void ILaneEnd.Tick()
+    {
+        Pending[] all;
+        lock (_gate)
+            all = [.. _pending.Values];
+        foreach (Pending pending in all.Where(each => !each.Result.Task.IsCompleted && HasMoved(each.Call)))
+        {
+            _lane.Send(PeerFrameKind.Cancel, pending.Id);
+            pending.Result.TrySetResult(
+                RoutedResult.Of(pending.Call, ErrorCode.NetworkException, "The leader changed."));
+        }
+    }
+
+    private bool HasMoved(RoutedCall call) => Array.Exists(
+        call.Partitions,
+        each => LeaderCalls.LeaderOf(cluster, call.Kind, call.Topic, each.Partition) is var leader
+            && leader != peer && leader != BrokerId.None);
+
+    private void Send(Pending pending, ProtocolWriter request)
+    {
+        _requestBytes += pending.Bytes;
+        _lane.Send(PeerFrameKind.Request, pending.Id, request);
+    }
+
+    private Pending? Complete(long id)
+    {
+        lock (_gate)
+        {
+            _requestBytes -= _pending.Remove(id, out Pending? done) ? done.Bytes : 0;
+            while (_requestBytes < windowBytes && _blocked.TryDequeue(out var next))
+                Send(next.Pending, next.Request);
+            return done;
+        }
+    }
+
+    private void End(ErrorCode error, string message)
+    {
+        _lane.Close();
+        Pending[] lost;
+        lock (_gate)
+        {
+            (_hasEnded, lost) = (true, [.. _pending.Values]);
+            _pending.Clear();
+            while (_blocked.TryDequeue(out var unsent))
+                unsent.Request.Dispose();
+        }
+
+        foreach (Pending pending in lost)
+            pending.Result.TrySetResult(RoutedResult.Of(pending.Call, error, message));
+    }
+
+    private sealed class Pending(long id, RoutedCall call)
+    {
+        public long Id => id;
+
+        public RoutedCall Call => call;
+
+        public int Bytes => call.Batch?.Length ?? 0;
+
+        public TaskCompletionSource<RoutedResult> Result { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private sealed class HeldFrame : IDisposable
+    {
+        private readonly LaneClient _client;
+        private readonly ReceivedFrame _frame;
+
+        public HeldFrame(LaneClient client, ReceivedFrame frame)
+        {
+            (_client, _frame) = (client, frame);
+            Interlocked.Add(ref client._responseBytes, frame.Buffer.Capacity);
+        }
+
+        public void Dispose()
+        {
+            Interlocked.Add(ref _client._responseBytes, -_frame.Buffer.Capacity);
+            _frame.Release();
+            _client._released.Set();
+        }
+    }
+}

@@ -1,0 +1,81 @@
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.State;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Security;
+
+namespace Broker.Server.Routing.Reading;
+
+/// <summary>Sends a caller's acknowledgements to the leaders, as one call per partition and holder.</summary>
+internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, LockLifetime locks)
+{
+    public static Acknowledgement Of(long first, long last, Settlement settlement) => settlement == Settlement.Return
+        ? new(first, last, AcknowledgeType.Release) { IsUnread = true }
+        : new(first, last, (AcknowledgeType)settlement);
+
+    /// <summary>Sends all calls before it first yields.</summary>
+    public async Task<RouteError?[]> SendAsync(
+        string group, IReadOnlyList<Receipt> receipts, Settlement settlement, TransactionClaim? transaction = null)
+    {
+        var errors = new RouteError?[receipts.Count];
+        var sets = Enumerable.Range(0, errors.Length).GroupBy(index => receipts[index] with { Offset = 0 });
+        if (access.AuthorizeGroup(AclOperation.Read, group) is { } denial)
+            Array.Fill(errors, denial);
+        else
+            await Waiting.AllAsync(sets.Select(set => SendSetAsync([.. set])));
+        return errors;
+
+        async Task SendSetAsync(int[] set)
+        {
+            long[] offsets = Array.ConvertAll(set, index => receipts[index].Offset);
+            RouteError? error = await CallAsync(group, receipts[set[0]], offsets, settlement, transaction);
+
+            // The leader applies all of a call or nothing. A lock that was lost must not leave the others in place.
+            if (error is { Code: ErrorCode.InvalidRecordState or ErrorCode.InvalidRequest } && set.Length > 1
+                && locks == LockLifetime.Session && transaction is null)
+            {
+                await Waiting.AllAsync(set.Select(index => SendSetAsync([index])));
+                foreach (int index in set.Where(index => error.MayHaveSucceeded && errors[index] is not null))
+                    errors[index] = errors[index]! with { MayHaveSucceeded = true };
+                return;
+            }
+
+            Array.ForEach(set, index => errors[index] = error);
+        }
+    }
+
+    private static List<Acknowledgement> RangesOf(long[] offsets, Settlement settlement)
+    {
+        Array.Sort(offsets);
+        List<Acknowledgement> ranges = [];
+        foreach (long offset in offsets)
+        {
+            if (ranges is [.., var last] && offset - 1 <= last.Last)
+                ranges[^1] = last with { Last = offset };
+            else
+                ranges.Add(Of(offset, offset, settlement));
+        }
+
+        return ranges;
+    }
+
+    private async Task<RouteError?> CallAsync(
+        string group, Receipt first, long[] offsets, Settlement settlement, TransactionClaim? transaction)
+    {
+        if (leaders.Cluster.Image.FindTopic(first.Topic) is not { } topic || first.Partition >= topic.Partitions.Count)
+            return new(ErrorCode.InvalidRecordState, "The record's partition does not exist.");
+        if (access.Authorize(AclOperation.Read, Resource.Topic(topic.Name)) is { } denial)
+            return denial;
+
+        var call = new RoutedCall(CallKind.Acknowledge, access.Authorized, topic.Id, [new(first.Partition, 0)])
+        {
+            Group = group,
+            Holder = first.Holder,
+            Acknowledgements = RangesOf(offsets, settlement),
+            Transaction = transaction,
+        };
+        return (await leaders.RetryAsync(call, isRepeatable: transaction is null))[0].Failure;
+    }
+}

@@ -1,0 +1,210 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Routing.Calls;
+
+namespace Broker.Server.Routing.Reading;
+
+/// <summary>
+/// One read or receive across the leaders of a topic. It asks them in turn for what they have. If that is nothing, it
+/// waits at all of them, takes the first response and cancels the rest. It holds no response while it waits for
+/// another, so the lanes' flow control cannot deadlock.
+/// </summary>
+internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, RecordDecoder page)
+{
+    private const int MaxFetchBytes = 16 << 20;
+    private const int MaxPauseMs = 500;
+
+    /// <summary>After each such wait, the poll sees changed ACLs and added partitions.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan WaitWithoutLanes = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long a poll with nothing to return outlasts its wait for an election, or for memory.</summary>
+    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Deadlines may fire up to 2 ms early.</summary>
+    private static readonly TimeSpan TimerSlack = TimeSpan.FromMilliseconds(3);
+
+    private long _reserved;
+    private int _partitions;
+    private int _polled;
+    private bool _isThrottled;
+    private bool _needsPause;
+
+    protected LeaderCalls Leaders => leaders;
+
+    protected FetchOptions Options => options;
+
+    protected RecordDecoder Page => page;
+
+    /// <summary>The partitions that failed in the last pass.</summary>
+    protected SortedSet<int> Unavailable { get; } = [];
+
+    protected RouteError? Error { get; set; }
+
+    /// <summary>The last pass advanced without finding records, and the next may find some.</summary>
+    protected bool HasSkipped { get; set; }
+
+    /// <summary>Whether asking further leaders cannot change the result.</summary>
+    protected virtual bool IsDecided => page.IsFull;
+
+    public async Task<FetchResult> RunAsync(TimeSpan timeout, CancellationToken stop)
+    {
+        TimeSpan wait = options.Wait == Timeout.InfiniteTimeSpan ? TimeSpan.FromDays(365) : options.Wait;
+        long end = leaders.Deadlines.After(wait);
+        long limit = leaders.Deadlines.After(wait + (timeout < FailoverTimeout ? timeout : FailoverTimeout));
+        try
+        {
+            for (int failures = 0; ; failures = _needsPause ? failures + 1 : 0)
+            {
+                Unavailable.Clear();
+                (HasSkipped, _isThrottled, _needsPause) = (false, false, false);
+                await PollAsync(end, stop);
+                bool isComplete = !_isThrottled && Unavailable.Count == 0 && !HasSkipped;
+                bool isOver = isComplete ? Remaining(end) == TimeSpan.Zero : leaders.Deadlines.Now >= limit;
+                if (page.Records.Count > 0 || Error is not null || stop.IsCancellationRequested || isOver)
+                    return Complete(Conclude(stop.IsCancellationRequested) with { Partitions = _partitions });
+                if (_needsPause)
+                    await leaders.PauseAsync(failures + 2, limit, MaxPauseMs);
+            }
+        }
+        finally
+        {
+            options.Memory?.Release(_reserved);
+        }
+    }
+
+    /// <summary>Authorizes, and returns the topic's current metadata.</summary>
+    protected abstract Routed<TopicImage> Find();
+
+    /// <summary>The call for all partitions, in the order in which they should fill the page.</summary>
+    protected abstract RoutedCall Plan(TopicImage topic);
+
+    /// <summary>Adds a partition's records to the page, or notes its error, which is not retriable.</summary>
+    protected abstract ValueTask TakeAsync(BrokerId leader, RoutedCall call, PartResult part);
+
+    protected abstract FetchResult Complete(FetchResult result);
+
+    protected virtual Task<RoutedResult> CallAsync(BrokerId leader, RoutedCall call) => leaders.CallAsync(leader, call);
+
+    /// <summary>Disposes a result whose records the caller will not get.</summary>
+    protected virtual void Discard(BrokerId leader, RoutedCall call, RoutedResult result) => result.Dispose();
+
+    protected TimeSpan Remaining(long end) => leaders.Deadlines.Until(end) is var left && left > TimerSlack
+        ? left
+        : TimeSpan.Zero;
+
+    /// <summary>One pass over the leaders, which may wait until the given timestamp.</summary>
+    protected virtual async Task PollAsync(long end, CancellationToken stop)
+    {
+        if (Admit(stop) is not { } topic)
+            return;
+
+        RoutedCall plan = Plan(topic);
+        _polled = plan.Partitions.Length;
+        List<(BrokerId Leader, RoutedCall Call)> calls =
+            [.. leaders.Split(plan with { Caller = plan.Caller with { Cancellation = stop } })];
+        Unavailable.UnionWith(calls.Where(each => each.Leader == BrokerId.None)
+            .SelectMany(each => each.Call.Partitions, (_, position) => position.Partition));
+        calls.RemoveAll(each => each.Leader == BrokerId.None);
+        bool canWait = leaders.HasLanes || calls.TrueForAll(each => each.Leader == leaders.Cluster.Self);
+        if (calls.Count > 1 || !canWait || Remaining(end) == TimeSpan.Zero)
+        {
+            foreach ((BrokerId leader, RoutedCall call) in calls.TakeWhile(_ => !IsDecided && !_isThrottled))
+                await TakeAllAsync(leader, call, await CallAsync(leader, Limit(call, TimeSpan.Zero)), stop);
+        }
+
+        // A leader whose partitions all failed would end the wait at once.
+        calls.RemoveAll(each => Array.TrueForAll(each.Call.Partitions, one => Unavailable.Contains(one.Partition)));
+        TimeSpan longest = !canWait ? WaitWithoutLanes
+            : Unavailable.Count > 0 ? TimeSpan.FromMilliseconds(MaxPauseMs)
+            : MaxWait;
+        TimeSpan wait = Remaining(end) is var left && left < longest ? left : longest;
+        if (page.Records.Count > 0 || Error is not null || HasSkipped || _isThrottled || stop.IsCancellationRequested)
+            return;
+        if (wait == TimeSpan.Zero || calls.Count == 0)
+            _needsPause |= Unavailable.Count > 0 || calls.Count == 0;
+        else if (canWait)
+            await WaitAsync(calls, wait, stop);
+        else
+            await Task.Delay(wait, leaders.Deadlines.Time, CancellationToken.None);
+    }
+
+    private async Task WaitAsync(List<(BrokerId Leader, RoutedCall Call)> calls, TimeSpan wait, CancellationToken stop)
+    {
+        if (calls is [var only])
+        {
+            await TakeAllAsync(only.Leader, only.Call, await CallAsync(only.Leader, Limit(only.Call, wait)), stop);
+            return;
+        }
+
+        using var rest = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task<RoutedResult>[] waits =
+        [
+            .. from each in calls
+               let caller = each.Call.Caller with { Cancellation = rest.Token }
+               select CallAsync(each.Leader, Limit(each.Call, wait) with { Caller = caller }),
+        ];
+        int first = Array.IndexOf<Task>(waits, await Waiting.FirstAsync(waits));
+        rest.Cancel();
+        foreach (int other in Enumerable.Range(0, waits.Length).Where(index => index != first))
+            _ = DiscardAsync(calls[other].Leader, calls[other].Call, waits[other]);
+        await TakeAllAsync(calls[first].Leader, calls[first].Call, await waits[first], stop);
+    }
+
+    private async Task DiscardAsync(BrokerId leader, RoutedCall call, Task<RoutedResult> late) =>
+        Discard(leader, call, await late);
+
+    private RoutedCall Limit(RoutedCall call, TimeSpan wait) => call with
+    {
+        Wait = wait,
+        MaxRecords = options.MaxRecords - page.Records.Count,
+        MaxBytes = page.IsFull ? 1 : (int)Math.Min(options.MaxBytes - page.Bytes, MaxFetchBytes),
+    };
+
+    /// <summary>Returns the topic if the caller can take records now.</summary>
+    private TopicImage? Admit(CancellationToken stop)
+    {
+        (TopicImage? topic, RouteError? error) = Find();
+        Error ??= leaders.Stopping.IsCancellationRequested ? RouteError.Stopping : error;
+        _partitions = topic?.Partitions.Count ?? 0;
+        _isThrottled |= page.Records.Count == 0 && options.Memory is { } memory && memory.Used >= memory.Capacity;
+        _needsPause |= _isThrottled;
+        return _isThrottled || stop.IsCancellationRequested ? null : topic;
+    }
+
+    private async Task TakeAllAsync(BrokerId leader, RoutedCall call, RoutedResult result, CancellationToken stop)
+    {
+        if (Admit(stop) is null)
+        {
+            Discard(leader, call, result);
+            return;
+        }
+
+        using (result)
+        {
+            foreach (PartResult part in result.Parts)
+            {
+                if (part.IsRetriable)
+                    _needsPause |= Unavailable.Add(part.Index);
+                else
+                    await TakeAsync(leader, call, part);
+            }
+        }
+
+        options.Memory?.Reserve(page.Bytes - _reserved);
+        _reserved = page.Bytes;
+    }
+
+    private FetchResult Conclude(bool wasStopped)
+    {
+        if (page.Records.Count > 0 || (Error is null && wasStopped))
+            return new FetchResult(page.Records);
+        return new FetchResult([], Error
+            ?? (_isThrottled ? new(ErrorCode.ThrottlingQuotaExceeded, "Other requests are using all memory.")
+                : Unavailable.Count < _polled || _polled == 0 ? null
+                : new(ErrorCode.LeaderNotAvailable, $"Partition {Unavailable.Min} has no reachable leader.")));
+    }
+}

@@ -1,0 +1,97 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Queues.State;
+using Broker.Server.Routing.Calls;
+
+namespace Broker.Server.Routing.Reading;
+
+/// <summary>One receive. It unlocks the records that it acquired and does not return.</summary>
+internal sealed class QueuePoll(
+    LeaderCalls leaders, CallerAccess access, Destination destination, string group, LockHolder holder,
+    ReceiveLines lines, FetchOptions options, RecordDecoder page) : LeaderPoll(leaders, options, page)
+{
+    private int _lockDurationMs;
+
+    protected override Routed<TopicImage> Find() => access.AuthorizeGroup(AclOperation.Read, group) is { } denial
+        ? denial
+        : access.Find(destination, AclOperation.Read);
+
+    /// <summary>A session with records skips the line: it may wait for its own share, and would block others.</summary>
+    protected override async Task PollAsync(long end, CancellationToken stop)
+    {
+        TimeSpan wait = Remaining(end);
+        using IDisposable? place = wait == TimeSpan.Zero || holder.HasRecords
+            ? null
+            : await lines.EnterAsync(group, destination.Id, wait, stop);
+        await base.PollAsync(end, stop);
+    }
+
+    protected override RoutedCall Plan(TopicImage topic)
+    {
+        (int count, uint rotation) = (topic.Partitions.Count, lines.NextRotation());
+        ReadPosition[] all =
+            [.. Enumerable.Range(0, count).Select(i => new ReadPosition((int)((rotation + i) % count), 0))];
+        return new RoutedCall(CallKind.Receive, access.Authorized, topic.Id, all)
+        {
+            Group = group,
+            Holder = holder.Id,
+            HoldsLocks = holder.Lifetime == LockLifetime.Session,
+        };
+    }
+
+    protected override Task<RoutedResult> CallAsync(BrokerId leader, RoutedCall call)
+    {
+        holder.AddLeader(leader);
+        return base.CallAsync(leader, call with { Unclaimed = late => Discard(leader, call, late) });
+    }
+
+    protected override async ValueTask TakeAsync(BrokerId leader, RoutedCall call, PartResult part)
+    {
+        if (part.Error != ErrorCode.None)
+        {
+            Error ??= part.Failure;
+            return;
+        }
+
+        _lockDurationMs = part.LockDurationMs;
+        if (part.Ranges.Count > 0)
+        {
+            (long next, string? failure) = await Page.AddAsync(call, part, part.Ranges[0].First);
+            Unlock(leader, call, part, next, hasFailed: failure is not null);
+        }
+    }
+
+    protected override void Discard(BrokerId leader, RoutedCall call, RoutedResult result)
+    {
+        using (result)
+            Array.ForEach(result.Parts, part => Unlock(leader, call, part, 0, hasFailed: false));
+    }
+
+    protected override FetchResult Complete(FetchResult result)
+    {
+        holder.CountRecords(result.Records.Count);
+        return result with { LockDuration = TimeSpan.FromMilliseconds(_lockDurationMs) };
+    }
+
+    /// <summary>If this call fails, the locks end with the leader's term, the lane or their duration.</summary>
+    /// <param name="hasFailed">The first record is unreadable. It uses up a delivery, and so fails in the end.</param>
+    private void Unlock(BrokerId leader, RoutedCall call, PartResult part, long from, bool hasFailed)
+    {
+        List<Acknowledgement> unlocked = [];
+        foreach (AcquiredRange range in part.Ranges)
+        {
+            long first = Math.Max(range.First, from);
+            if (hasFailed && unlocked.Count == 0 && first <= range.Last)
+                unlocked.Add(Acknowledger.Of(first, first++, Settlement.Release));
+            if (first <= range.Last)
+                unlocked.Add(Acknowledger.Of(first, range.Last, Settlement.Return));
+        }
+
+        if (unlocked.Count == 0)
+            return;
+        var unlock = new RoutedCall(CallKind.Acknowledge, access.Authorized, call.Topic, [new(part.Index, 0)]);
+        _ = Leaders.CallAsync(leader, unlock with { Group = group, Holder = holder.Id, Acknowledgements = unlocked });
+    }
+}

@@ -1,0 +1,107 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Compression;
+using Broker.Protocol.Records;
+using Broker.Server.Configuration;
+using Broker.Server.Partitions.Reading;
+using Broker.Server.Queues;
+using Broker.Server.Routing.Calls;
+
+namespace Broker.Server.Routing.Reading;
+
+/// <summary>Copies records out of fetched batches into one page, until that is full.</summary>
+/// <param name="decompression">Runs compressed batches, whose cost has no bound that suits an I/O thread.</param>
+internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits, DiskReads decompression)
+{
+    public List<IncomingRecord> Records { get; } = [];
+
+    public long Bytes { get; private set; }
+
+    public bool IsFull => Records.Count >= options.MaxRecords || Bytes >= options.MaxBytes;
+
+    /// <summary>Adds the records from an offset on. Of a receive or browse, it adds only those in its ranges.</summary>
+    /// <returns>The first offset that was not examined, and the reason if that record is unreadable.</returns>
+    public ValueTask<(long Next, string? Failure)> AddAsync(RoutedCall call, PartResult part, long from) =>
+        BatchesOf(part).Any(static batch => RecordBatchHeader.Read(batch.Span).Attributes.Compression != default)
+            ? new(decompression.RunAsync(() => Add(call, part, from)))
+            : new(Add(call, part, from));
+
+    private static IEnumerable<ReadOnlyMemory<byte>> BatchesOf(PartResult part) =>
+        Enumerable.Range(0, part.Records.PieceCount).SelectMany(index => StoredBatches.In(part.Records.Piece(index)));
+
+    private static bool IsVisible(RecordBatchHeader header, PartResult part) => !header.Attributes.IsControl
+        && !(header.Attributes.IsTransactional && part.Aborted.Any(each =>
+            each.Producer == header.ProducerId && each.First <= header.BaseOffset && header.BaseOffset <= each.Last));
+
+    private (long Next, string? Failure) Add(RoutedCall call, PartResult part, long next)
+    {
+        int range = 0;
+        try
+        {
+            foreach (ReadOnlyMemory<byte> batch in BatchesOf(part))
+            {
+                RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+                if (header.NextOffset.Value > next && header.RecordCount > 0 && IsVisible(header, part)
+                    && !TryAddBatch(call, part, batch, ref next, ref range))
+                {
+                    break;
+                }
+
+                next = Math.Max(next, header.NextOffset.Value);
+            }
+
+            return (next, null);
+        }
+        catch (ProtocolException unreadable)
+        {
+            return (next, unreadable.Message);
+        }
+    }
+
+    /// <summary>False if the page became full first.</summary>
+    private bool TryAddBatch(RoutedCall call, PartResult part, ReadOnlyMemory<byte> batch, ref long next, ref int range)
+    {
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+        next = Math.Max(next, header.BaseOffset.Value);
+        if (IsFull)
+            return false;
+        if (Crc32C.Compute(batch.Span[RecordBatchLayout.Attributes..]) != header.Crc)
+            throw new ProtocolException("its batch has a wrong checksum");
+
+        int maxBytes = 2 * limits.DecompressionBytes;
+        var rules = new BatchRules(int.MaxValue, OpenCompressed: true, int.MaxValue) { MaxBufferBytes = maxBytes };
+        using var buffer = new BoundedBuffer(maxBytes);
+        using var records = new RecordScanner(batch, rules);
+        for (int i = 0; i < header.RecordCount; i++)
+        {
+            bool hasContent = records.ReadContent(buffer, out RecordView view);
+            long offset = header.BaseOffset.Value + view.OffsetDelta;
+            while (range < part.Ranges.Count && part.Ranges[range].Last < offset)
+                range++;
+            bool isListed = range < part.Ranges.Count && part.Ranges[range].First <= offset;
+            if (offset < next || !(isListed || call.Kind == CallKind.Read))
+                continue;
+
+            next = offset;
+            if (IsFull)
+                return false;
+            if (!hasContent)
+                throw new ProtocolException($"it decompresses to more than {maxBytes} bytes");
+
+            ReadOnlyMemory<byte> bytes = (byte[])[.. view.Key, .. view.Value, .. view.HeaderBytes];
+            (int keyEnd, int valueEnd) = (view.Key.Length, view.Key.Length + view.Value.Length);
+            Records.Add(new IncomingRecord(part.Index, offset, StoredBatches.TimestampOf(header, view.TimestampDelta))
+            {
+                Key = view.HasKey ? bytes[..keyEnd] : default(ReadOnlyMemory<byte>?),
+                Value = view.HasValue ? bytes[keyEnd..valueEnd] : default(ReadOnlyMemory<byte>?),
+                HeaderCount = view.HeaderCount,
+                HeaderBytes = bytes[valueEnd..],
+                DeliveryCount = isListed ? part.Ranges[range].DeliveryCount : 0,
+                Receipt = call.Kind == CallKind.Receive ? new(call.Topic, part.Index, offset, call.Holder) : default,
+            });
+            (Bytes, next) = (Bytes + Records[^1].Size, offset + 1);
+        }
+
+        return true;
+    }
+}

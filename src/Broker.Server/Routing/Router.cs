@@ -1,0 +1,99 @@
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Reading;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Lanes;
+using Broker.Server.Routing.Reading;
+using Broker.Server.Routing.Subscriptions;
+using Broker.Server.Routing.Writing;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Server.Services.Access;
+using Broker.Storage;
+
+namespace Broker.Server.Routing;
+
+/// <summary>What the sessions of one broker share. Protocol adapters see it only as <see cref="IRouter"/>.</summary>
+internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
+{
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+    private static readonly CallContext Self = new(Principal.Anonymous, "", "", "", default) { IsAuthorized = true };
+
+    private uint _sessions;
+
+    public required LeaderCalls Leaders { get; init; }
+
+    public required Authorizer Authorizer { get; init; }
+
+    public required QuotaLimiter Quotas { get; init; }
+
+    public required MetadataService Metadata { get; init; }
+
+    public required LiveOptions Options { get; init; }
+
+    public required RandomIds Ids { get; init; }
+
+    public required DiskReads Decompression { get; init; }
+
+    public required ProducerPool Producers { get; init; }
+
+    public required TransactionalIds TransactionalIds { get; init; }
+
+    public required ReceiveLines Lines { get; init; }
+
+    public required ShareSubscriptions Subscriptions { get; init; }
+
+    public required TemporaryQueues TemporaryQueues { get; init; }
+
+    /// <summary>The writes in flight, which a stopping broker lets finish.</summary>
+    public ActiveCalls Writes { get; } = new();
+
+    public ICallerSession Open(in CallContext caller, LockLifetime locks) => new CallerSession(
+        this,
+        new CallerAccess(caller with { Cancellation = default }, Leaders.Cluster, Authorizer),
+        locks,
+        unchecked(Interlocked.Increment(ref _sessions) * 2_654_435_761) >> 8);
+
+    /// <summary>One attempt. Returns null once the batch is durable, or else the state of the topic.</summary>
+    public async Task<string?> AppendDeadLettersAsync(TopicImage topic, int partition, byte[] batch)
+    {
+        SharedBuffer buffer = SharedBuffer.Rent(batch.Length);
+        batch.CopyTo(buffer.Memory);
+        var call = new RoutedCall(CallKind.DeadLetters, Self, topic.Id, [new(partition, 0)])
+        {
+            Batch = new ProduceBatch(buffer, 0, batch.Length, Exclusive: false),
+        };
+        PartResult result = (await Leaders.CallAsync(call)).Parts[0];
+        buffer.Release();
+        return result.Error is ErrorCode.LeaderNotAvailable or ErrorCode.NetworkException
+            ? $"is unavailable. {result.Message}"
+            : result.Failure?.Message;
+    }
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        TimeProvider time = Leaders.Deadlines.Time;
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(SweepInterval, time, stop);
+                Producers.Expire();
+                tunnels.CloseIdle();
+                await TemporaryQueues.SweepAsync(stop).OrCancelledAsync(stop);
+            }
+        }
+        finally
+        {
+            Leaders.Stop();
+            if (Writes.CloseAsync() is { IsCompleted: false } writing)
+                await writing.WithinAsync(StopTimeout, time, CancellationToken.None);
+            lanes.Close();
+            tunnels.CloseIdle();
+        }
+    }
+}

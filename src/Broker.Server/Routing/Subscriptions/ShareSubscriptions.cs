@@ -1,0 +1,72 @@
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Server.Coordination;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Security;
+using Broker.Server.Services.Configs;
+
+namespace Broker.Server.Routing.Subscriptions;
+
+/// <summary>Creates, finds and deletes share groups for callers that are already authorized. Thread-safe.</summary>
+internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic groupLog, ConfigAlteration configs)
+{
+    private const string ReadCommitted = "read_committed";
+
+    public async Task<RouteError?> CreateAsync(CallContext caller, TopicImage topic, string group, Guid holder)
+    {
+        // Read on an existing group is not enough to change its config.
+        bool needsConfig = !leaders.Cluster.Image.ConfigsOfGroup(group).ContainsKey(ShareConfigTable.IsolationLevel)
+            && !(topic.Settings.IsQueue && topic.Name == group);
+        RouteError? error = needsConfig ? (await FindAsync(caller, group)).Error : null;
+        if (error is { Code: ErrorCode.GroupIdNotFound })
+            error = await ConfigureAsync(caller, group, ShareConfigTable.IsolationLevel, ReadCommitted);
+        if (error is not null)
+            return error;
+
+        ReadPosition[] all = [.. Enumerable.Range(0, topic.Partitions.Count).Select(i => new ReadPosition(i, 0))];
+        PartResult[] results = await leaders.RetryAsync(new RoutedCall(CallKind.Subscribe, caller, topic.Id, all)
+        {
+            Group = group,
+            Holder = holder,
+            MaxRecords = 1,
+            MaxBytes = 1,
+        });
+        return Array.Find(results, static part => part.Error != ErrorCode.None)?.Failure;
+    }
+
+    public async Task<Routed<string[]>> FindAsync(CallContext caller, string group)
+    {
+        PartResult found = await CallAsync(CallKind.DescribeGroup, caller, group);
+        return found.Failure is { } error ? error : new Routed<string[]>(found.Topics, null);
+    }
+
+    /// <summary>Also removes the config that creation set, unless the group has others.</summary>
+    public async Task<RouteError?> DeleteAsync(CallContext caller, string group)
+    {
+        // The coordinator would also delete a consumer group of this name.
+        RouteError? error = (await FindAsync(caller, group)).Error
+            ?? (await CallAsync(CallKind.DeleteGroup, caller, group)).Failure;
+        if (error is not (null or { Code: ErrorCode.GroupIdNotFound, MayHaveSucceeded: true }))
+            return error;
+
+        IReadOnlyDictionary<string, string> set = leaders.Cluster.Image.ConfigsOfGroup(group);
+        if (set.Count == 1 && set.GetValueOrDefault(ShareConfigTable.IsolationLevel) == ReadCommitted)
+            await ClearConfigsAsync(caller, group);
+        return null;
+    }
+
+    public Task<RouteError?> ConfigureAsync(CallContext caller, string group, string name, string value) =>
+        AlterAsync(caller, new(ConfigResource.Group, group, false, [new(name, ConfigOperation.Set, value)]));
+
+    public Task<RouteError?> ClearConfigsAsync(CallContext caller, string group) =>
+        AlterAsync(caller, new(ConfigResource.Group, group, ReplacesAll: true, []));
+
+    private async Task<RouteError?> AlterAsync(CallContext caller, ConfigResource change)
+    {
+        (ErrorCode code, string? message) = (await configs.AlterAsync(caller, [change], validateOnly: false))[0];
+        return new PartResult(-1, code, message).Failure;
+    }
+
+    private Task<PartResult> CallAsync(CallKind kind, CallContext caller, string group) =>
+        leaders.CoordinateAsync(groupLog, group, new RoutedCall(kind, caller, default, []) { Group = group });
+}

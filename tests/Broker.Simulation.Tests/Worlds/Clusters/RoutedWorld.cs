@@ -1,0 +1,114 @@
+using System.Text;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+using Broker.Simulation.Time;
+using Broker.Simulation.Worlds;
+using Broker.Simulation.Worlds.Clusters;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>Three whole simulated brokers without faults or clients, for code that uses their routers.</summary>
+internal sealed class RoutedWorld : IDisposable
+{
+    public static readonly CallContext Caller =
+        new(Principal.Anonymous, "10.0.0.1", "test", "", default) { Timeout = TimeSpan.FromSeconds(20) };
+
+    public RoutedWorld(int seed = 1)
+    {
+        World = new ClusterWorld(seed, new WorldOptions { HasNemesis = false, HasClients = false });
+        World.StartAll();
+        Until(World.AllReady);
+    }
+
+    public ClusterWorld World { get; }
+
+    public static OutgoingRecord[] Records(params IEnumerable<string> values) =>
+        [.. values.Select(value => new OutgoingRecord(null, Encoding.UTF8.GetBytes(value)))];
+
+    public static string ValueOf(IncomingRecord record) => Encoding.UTF8.GetString(record.Value!.Value.Span);
+
+    public static string[] Values(FetchResult result)
+    {
+        Assert.Null(result.Error);
+        return [.. result.Records.Select(ValueOf)];
+    }
+
+    public static Receipt[] Receipts(FetchResult result) => [.. result.Records.Select(record => record.Receipt)];
+
+    public ICallerSession Open(BrokerId broker, LockLifetime locks = LockLifetime.Session) =>
+        World.Seat(broker).Node!.Access!.Router.Open(Caller, locks);
+
+    /// <summary>Starts code in a broker's process. Sessions of that broker must be used only there.</summary>
+    public Task<T> Start<T>(BrokerId broker, Func<Task<T>> code)
+    {
+        Task<T>? started = null;
+        World.Queue.After(1, World.Seat(broker).Life, "test", () => started = code());
+        Until(() => started is not null);
+        return started!;
+    }
+
+    public T Finish<T>(Task<T> task)
+    {
+        Until(() => task.IsCompleted);
+        return task.GetAwaiter().GetResult();
+    }
+
+    public T Run<T>(BrokerId broker, Func<Task<T>> code) => Finish(Start(broker, code));
+
+    public void Do(BrokerId broker, Action code) => Run(broker, () =>
+    {
+        code();
+        return Task.FromResult(true);
+    });
+
+    public void Until(Func<bool> holds) =>
+        Assert.True(World.RunUntil(TimeSpan.FromMinutes(2), holds), World.Findings.First ?? "timed out");
+
+    /// <summary>Call it in the broker's process.</summary>
+    public Task DelayAsync(BrokerId broker, int milliseconds) => Task.Delay(
+        TimeSpan.FromMilliseconds(milliseconds), new SimulatedTime(World.Queue, World.Seat(broker).Life));
+
+    /// <summary>Returns once every broker knows the topic and its leaders.</summary>
+    public Destination Create(string name, int partitions = 1, bool isQueue = true)
+    {
+        BrokerId first = World.Seats[0].Id;
+        var spec = new TopicWish(name, TopicId.Empty, partitions, 3, [], [new(QueueConfigs.IsQueue, $"{isQueue}")]);
+        var topics = World.Seat(first).Node!.Access!.Services.TopicService;
+        Assert.Equal(ErrorCode.None, Run(first, () => topics.CreateAsync(Caller, [spec], false))[0].Code);
+        Until(() => World.Seats.All(seat => seat.Cluster!.Image.FindTopic(name) is { } topic
+            && topic.Partitions.All(partition => partition.Leader != BrokerId.None)));
+        return Run(first, async () => await Open(first).ResolveAsync(name, AclOperation.Describe)).Value!;
+    }
+
+    public BrokerId LeaderOf(Destination topic, int partition = 0) => World.LeaderOf(new(topic.Id, partition));
+
+    /// <summary>The brokers that do not lead the topic's first partition.</summary>
+    public (BrokerId, BrokerId) FollowersOf(Destination topic) =>
+        World.Seats.Select(seat => seat.Id).Where(id => id != LeaderOf(topic)).ToArray() is [var one, var other]
+            ? (one, other)
+            : throw new InvalidOperationException("The partition has no leader.");
+
+    public void Produce(BrokerId broker, Destination topic, params IEnumerable<string> values) => Assert.All(
+        Run(broker, () => Open(broker).ProduceAsync(topic, Records(values))), result => Assert.Null(result.Error));
+
+    public List<IncomingRecord> ReadAll(BrokerId broker, Destination topic) => Run(broker, async () =>
+    {
+        using ICallerSession session = Open(broker);
+        ReadPosition[] positions = (await session.FindOffsetsAsync(topic, ReadPosition.Earliest)).Value!;
+        List<IncomingRecord> all = [];
+        for (FetchResult? page = null; page is not { IsCaughtUp: true }; all.AddRange(page.Records))
+        {
+            page = await session.ReadAsync(topic, positions, new(300, TimeSpan.Zero), CancellationToken.None);
+            Assert.Null(page.Error);
+        }
+
+        return all;
+    });
+
+    public void Dispose() => World.End();
+}
