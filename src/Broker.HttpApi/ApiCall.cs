@@ -4,11 +4,13 @@ using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
 using Broker.Model.Acls;
+using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server;
 using Broker.Server.Http;
 using Broker.Server.Node;
+using Broker.Server.Routing;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -20,17 +22,26 @@ namespace Broker.HttpApi;
 /// <summary>One authenticated API request. Route handlers take it as a parameter.</summary>
 public sealed class ApiCall
 {
+    /// <summary>A waiting request takes one more place for this many bytes of headers, or partitions.</summary>
+    private const int HeadBytesPerPlace = 8 << 10, PartitionsPerPlace = 64;
+
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MemoryTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MemoryRetry = TimeSpan.FromMilliseconds(10);
 
     private readonly Lazy<CallerClient> _lease;
+    private readonly ClientPool _clients;
+    private readonly RequestAdmission _admission;
+    private ICallerSession? _session;
     private long _reserved;
+    private int _places;
 
-    internal ApiCall(HttpContext http, BrokerNode node, CallContext context, HttpApiLimits limits, ClientPool clients)
+    internal ApiCall(
+        HttpContext http, BrokerNode node, CallContext context, ClientPool clients, RequestAdmission admission)
     {
-        (Http, Node, Access, Context, Limits) = (http, node, node.Access!, context, limits);
-        _lease = new(() => clients.Rent(Access, context));
+        (Http, Node, Access, Context, Limits) = (http, node, node.Access!, context, admission.Limits);
+        (_clients, _admission) = (clients, admission);
+        _lease = new(() => clients.Rent(Access, context, MaxClients));
     }
 
     /// <summary>The broker that received the request.</summary>
@@ -58,6 +69,11 @@ public sealed class ApiCall
 
     internal NodeAccess Access { get; }
 
+    /// <summary>For records and acknowledgements. It ends with the request, and its locks outlive it.</summary>
+    internal ICallerSession Session => _session ??= OpenSession(Context.Timeout);
+
+    private int MaxClients => Limits.MaxClients(Services.Cluster.Image.Brokers.Count);
+
     /// <summary>The call of a request under <c>/api</c>.</summary>
     public static ApiCall Of(HttpContext context) => context.Features.GetRequiredFeature<ApiCall>();
 
@@ -73,6 +89,59 @@ public sealed class ApiCall
     {
         if (Services.Authorizer.Denies(Context, operation, resource))
             throw KafkaErrors.Of(resource.DenialCode, $"{Context.Principal} lacks {operation} on {resource}.");
+    }
+
+    /// <summary>Throws a routed call's error, if it has one.</summary>
+    internal void Require(RouteError? error)
+    {
+        if (error is null)
+            return;
+        throw error.Code == ErrorCode.ThrottlingQuotaExceeded ? ProblemException.Overloaded(error.Message)
+            : error.Code == ErrorCode.BrokerNotAvailable && !Node.IsReady ? ApiPipeline.NotReady()
+            : KafkaErrors.Of(error.Code, error.Message);
+    }
+
+    internal ICallerSession OpenSession(TimeSpan timeout) =>
+        Access.Router.Open(Context with { Timeout = timeout }, LockLifetime.Timed);
+
+    internal async ValueTask<Destination> ResolveAsync(string topic, AclOperation operation)
+    {
+        (Destination? found, RouteError? error) = await Session.ResolveAsync(topic, operation);
+        Require(error);
+        return found!;
+    }
+
+    /// <summary>Throws the result's error, or charges the quota and the memory for its records and JSON.</summary>
+    internal void Accept(FetchResult result)
+    {
+        Token.ThrowIfCancellationRequested();
+        Require(result.Error);
+        long bytes = result.Records.Sum(record => record.Size);
+        Reserve(3 * bytes);
+        Charge(ClientQuota.ConsumerByteRate, bytes);
+    }
+
+    /// <summary>From now on the request counts as waiting for records, instead of as in progress.</summary>
+    internal void BeginWait(int partitions = 0)
+    {
+        if (_places > 0)
+            return;
+        int head = Http.Request.Headers.Sum(header => header.Key.Length + header.Value.ToString().Length + 64)
+            + Http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Length;
+        int places = 1 + (head / HeadBytesPerPlace) + (partitions / PartitionsPerPlace);
+        _admission.BeginWait(Context.Principal, places);
+        _places = places;
+        Http.Features.GetRequiredFeature<ConnectionUse>().HasWaited = true;
+    }
+
+    /// <summary>Returns everything that an admitted request holds.</summary>
+    internal void End()
+    {
+        _session?.Dispose();
+        ReleaseMemory();
+        if (HasLease)
+            _clients.Return(Lease, MaxClients);
+        _admission.Leave(Context.Principal, _places);
     }
 
     /// <summary>Authorizes first, so that a denied caller cannot learn which topics exist.</summary>
@@ -114,7 +183,7 @@ public sealed class ApiCall
         _reserved = bytes;
     }
 
-    /// <summary>Adds to the reservation of a request that <see cref="ReserveAsync"/> has admitted.</summary>
+    /// <summary>Adds to the reservation of a request that has already waited for memory.</summary>
     internal void Reserve(long bytes)
     {
         Limits.Memory.Reserve(bytes);

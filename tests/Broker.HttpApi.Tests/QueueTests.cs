@@ -82,6 +82,15 @@ public sealed class QueueTests(ApiCluster cluster)
     }
 
     [Fact]
+    public async Task A_consumer_group_cannot_be_used_as_a_queue()
+    {
+        await Api.CreateAsync("streamed");
+        await cluster.Sdk.Groups.ResetAsync("streamed", [new(new("streamed", 0), null, new(0))], Token);
+
+        (await Api.SendAsync("POST queues/streamed/receive", "{'topic':'streamed'}")).Problem(404, "not a share group");
+    }
+
+    [Fact]
     public async Task A_reset_delivers_accepted_records_again()
     {
         const string Reset = "POST queues/replay/offsets/reset";

@@ -1,6 +1,8 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Broker.Client;
+using Broker.Protocol;
+using Broker.Server.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -41,4 +43,8 @@ internal sealed record ItemResult(
     public const string Succeeded = "succeeded";
     public const string Failed = "failed";
     public const string Unknown = "unknown";
+
+    public static ItemResult Of(int? partition, long? offset, RouteError? error) => error is null
+        ? new(Succeeded, partition, offset, null)
+        : new(error.MayHaveSucceeded ? Unknown : Failed, partition, offset, ErrorText.NameOf(error.Code));
 }

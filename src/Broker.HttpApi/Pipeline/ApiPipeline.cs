@@ -21,10 +21,9 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
     private const int MaxClientIdLength = 256;
 
     private readonly BrowserGuard _guard = new(new AllowedHosts(host.Node().Options, host.Bind.Host));
-    private readonly HttpApiLimits _limits = new(host.Node().Options.HttpApi, host.Node().Options.Resources);
+    private readonly RequestAdmission _admission = new(new(host.Node().Options.HttpApi, host.Node().Options.Resources));
     private readonly ILogger _logger = host.Loggers.CreateLogger(LogCategory);
     private readonly ClientPool _clients = new();
-    private int _active;
 
     public async Task RunAsync(HttpContext http, RequestDelegate next)
     {
@@ -71,14 +70,12 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         var context = new CallContext(
             principal, HttpAuthentication.AddressOf(http), ClientIdOf(http), BrokerAddresses.TunnelListener,
             http.RequestAborted);
-        var call = new ApiCall(http, node, context, _limits, _clients);
+        var call = new ApiCall(http, node, context, _clients, _admission);
         http.Features.Set(call);
         ConnectionUse connection = http.Features.GetRequiredFeature<ConnectionUse>();
-        int limit = _limits.MaxConcurrentRequests(image.Brokers.Count);
+        await _admission.EnterAsync(http.RequestAborted);
         try
         {
-            if (Interlocked.Increment(ref _active) > limit)
-                throw ProblemException.Overloaded($"This broker is at its limit of {limit} concurrent HTTP requests.");
             connection.IsBusy = true;
             await next(http);
         }
@@ -90,10 +87,7 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         finally
         {
             connection.IsBusy = false;
-            call.ReleaseMemory();
-            if (call.HasLease)
-                _clients.Return(call.Lease, limit);
-            Interlocked.Decrement(ref _active);
+            call.End();
         }
     }
 

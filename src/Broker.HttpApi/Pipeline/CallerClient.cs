@@ -9,7 +9,7 @@ using Broker.Server.Services;
 
 namespace Broker.HttpApi.Pipeline;
 
-/// <summary>An SDK client whose connections run as one caller. One request uses it at a time.</summary>
+/// <summary>An SDK client for administration, whose connections run as one caller. One request uses it.</summary>
 internal sealed class CallerClient : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -23,7 +23,6 @@ internal sealed class CallerClient : IAsyncDisposable
     private readonly CallContext _caller;
     private readonly long _created = Stopwatch.GetTimestamp();
     private long _lastUsed;
-    private Producer? _producer;
     private bool _isRetired;
 
     public CallerClient(NodeAccess node, CallContext caller)
@@ -43,14 +42,6 @@ internal sealed class CallerClient : IAsyncDisposable
     public BrokerClient Client { get; }
 
     public LogBounds Bounds => new(Client.Options, Client.Connections, Client.Admin);
-
-    /// <summary>Ends each log at its last stable offset.</summary>
-    public LogBounds StableBounds =>
-        new(Client.Options, Client.Connections, Client.Admin) { Isolation = Isolation.ReadCommitted };
-
-    /// <summary>Idempotent. It lingers until the request flushes, so that a request makes few batches.</summary>
-    public Producer Producer => _producer ??=
-        Client.CreateProducer(new ProducerOptions { Linger = TimeSpan.FromSeconds(1), DeliveryTimeout = Timeout });
 
     public bool IsExpired =>
         _isRetired || Stopwatch.GetElapsedTime(_created) > MaxAge || Stopwatch.GetElapsedTime(_lastUsed) > MaxIdle;
@@ -74,12 +65,5 @@ internal sealed class CallerClient : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await using (Client)
-        {
-            if (_producer is not null)
-                await _producer.DisposeAsync();
-        }
-    }
+    public ValueTask DisposeAsync() => Client.DisposeAsync();
 }

@@ -1,9 +1,10 @@
+using Broker.HttpApi.Errors;
 using Broker.Server.Node;
 using Broker.Server.Security;
 
 namespace Broker.HttpApi.Pipeline;
 
-/// <summary>Keeps idle clients, so that a caller's next request reuses connections and a producer id.</summary>
+/// <summary>Keeps idle clients, so that a caller's next request reuses its connections.</summary>
 internal sealed class ClientPool : IAsyncDisposable
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
@@ -13,26 +14,34 @@ internal sealed class ClientPool : IAsyncDisposable
     // Least recently used first.
     private readonly List<CallerClient> _idle = [];
     private readonly Timer _sweep;
+    private int _rented;
     private bool _isClosed;
 
     public ClientPool() => _sweep = new Timer(state => _ = TrimAsync(int.MaxValue), null, SweepInterval, SweepInterval);
 
-    public CallerClient Rent(NodeAccess node, CallContext caller)
+    public CallerClient Rent(NodeAccess node, CallContext caller, int maxRented)
     {
         lock (_gate)
         {
-            if (_idle.FindLast(each => each.IsFor(node, caller) && !each.IsExpired) is { } found && _idle.Remove(found))
-                return found;
+            if (_rented >= maxRented)
+                throw ProblemException.Overloaded($"This broker is at its limit of {maxRented} admin requests.");
+            CallerClient client =
+                _idle.FindLast(each => each.IsFor(node, caller) && !each.IsExpired) ?? new CallerClient(node, caller);
+            _idle.Remove(client);
+            _rented++;
+            return client;
         }
-
-        return new CallerClient(node, caller);
     }
 
     public void Return(CallerClient client, int maxIdle)
     {
         client.MarkUsed();
         lock (_gate)
+        {
             _idle.Add(client);
+            _rented--;
+        }
+
         _ = TrimAsync(maxIdle);
     }
 

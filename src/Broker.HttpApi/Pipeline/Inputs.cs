@@ -51,11 +51,13 @@ internal static class Inputs
             : throw Invalid(name, text, "Unix milliseconds or a time such as 2030-01-31T12:00:00Z");
     }
 
-    public static int Partition(TopicImage topic, int partition) => (uint)partition < topic.Partitions.Count
+    public static int Partition(TopicImage topic, int partition) =>
+        Partition(topic.Name, topic.Partitions.Count, partition);
+
+    public static int Partition(string topic, int count, int partition) => (uint)partition < count
         ? partition
         : throw KafkaErrors.Of(
-            ErrorCode.UnknownTopicOrPartition,
-            $"Topic '{topic.Name}' has partitions 0 to {topic.Partitions.Count - 1}, not {partition}.");
+            ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' has partitions 0 to {count - 1}, not {partition}.");
 
     public static IReadOnlyList<T> Items<T>(string name, IReadOnlyList<T> items, int max)
     {

@@ -5,9 +5,7 @@ using Broker.Client.Queues;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
-using Broker.HttpApi.Records;
 using Broker.Model.Acls;
-using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Builder;
@@ -20,8 +18,6 @@ namespace Broker.HttpApi.Queues;
 /// <summary>Work queues, which are share groups.</summary>
 internal static class QueueEndpoints
 {
-    private const int MaxRecords = 1000;
-
     /// <summary>A redrive's fetched records, its current transaction, and their copy in the producer.</summary>
     private const int RedriveBytes = 32 << 20;
 
@@ -36,9 +32,11 @@ internal static class QueueEndpoints
             .WithName("deleteQueue").WithSummary("Delete a queue with its topics, or another share group's state");
         queues.MapPost("/queues/{group}/offsets/reset", ResetAsync).Accepts<ResetRequest>(JsonBody.MediaType)
             .WithName("resetQueueOffsets").WithSummary("Reset an empty share group's start offsets in one topic");
-        queues.MapPost("/queues/{group}/receive", ReceiveAsync).Accepts<ReceiveRequest>(JsonBody.MediaType)
+        queues.MapPost("/queues/{group}/receive", WorkerEndpoints.ReceiveAsync)
+            .Accepts<ReceiveRequest>(JsonBody.MediaType)
             .WithName("receive").WithSummary("Lock and return records, optionally waiting for them");
-        queues.MapPost("/queues/{group}/acknowledge", AcknowledgeAsync).Accepts<AcknowledgeRequest>(JsonBody.MediaType)
+        queues.MapPost("/queues/{group}/acknowledge", WorkerEndpoints.AcknowledgeAsync)
+            .Accepts<AcknowledgeRequest>(JsonBody.MediaType)
             .WithName("acknowledge").WithSummary("Accept, release or reject records, or renew their locks");
         queues.MapPost("/queues/{group}/redrive", RedriveAsync).Accepts<RedriveRequest>(JsonBody.MediaType)
             .WithName("redrive").WithSummary("Send dead letters back to their topics");
@@ -99,36 +97,6 @@ internal static class QueueEndpoints
     internal static Task<ResetResult> ResetAsync(ApiCall call, string group) =>
         GroupEndpoints.ResetOffsetsAsync(call, group, isShare: true);
 
-    internal static async Task<ReceiveResult> ReceiveAsync(ApiCall call, string group)
-    {
-        call.Require(AclOperation.Read, Resource.Group(group));
-        call.RequireQuota(ClientQuota.ConsumerByteRate);
-        ReceiveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.ReceiveRequest);
-        int waitMs = Inputs.InRange("waitMs", request.WaitMs, 0, ReadEndpoints.MaxWaitMs);
-        if (request.Topic is null && !IsQueue(call, group))
-            await call.CatchUpAsync();
-        string topic = request.Topic ?? (IsQueue(call, group) ? group : throw KafkaErrors.Of(
-            ErrorCode.InvalidRequest, $"'topic' is required, because '{group}' is not a queue with its own topic."));
-        var receiver = new QueueReceiver(
-            call, group, topic, Inputs.InRange("limit", request.Limit, 1, MaxRecords),
-            Inputs.Choice<PayloadEncoding>("encoding", request.Encoding)!.Value);
-        await call.RequireTopicAsync(topic, AclOperation.Read);
-        (ErrorCode code, string? message) =
-            await call.Services.ShareGroupService.RegisterAsync(call.Context, group, topic);
-        return code == ErrorCode.None
-            ? await receiver.ReceiveAsync(TimeSpan.FromMilliseconds(waitMs))
-            : throw KafkaErrors.Of(code, message);
-    }
-
-    internal static async Task<NoContent> AcknowledgeAsync(ApiCall call, string group)
-    {
-        call.Require(AclOperation.Read, Resource.Group(group));
-        AcknowledgeRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.AcknowledgeRequest);
-        await new QueueAcknowledger(call, group, Inputs.Choice<Outcome>("outcome", request.Outcome)!.Value)
-            .AcknowledgeAsync([.. Inputs.Items("receipts", request.Receipts, MaxRecords).Select(Receipt.Parse)]);
-        return TypedResults.NoContent();
-    }
-
     internal static async Task<RedriveResult> RedriveAsync(ApiCall call, string group)
     {
         if (string.IsNullOrWhiteSpace(group))
@@ -153,7 +121,7 @@ internal static class QueueEndpoints
         return await call.Client.Queues.RedriveAsync(group, options, call.Token);
     }
 
-    private static bool IsQueue(ApiCall call, string name) =>
+    internal static bool IsQueue(ApiCall call, string name) =>
         call.Services.Cluster.Image.FindTopic(name) is { Settings.IsQueue: true };
 }
 
@@ -164,16 +132,6 @@ internal sealed record NewQueue(
     [property: Description("Turns an existing topic into the queue.")] bool ConvertTopic = false);
 
 internal sealed record CreatedQueue(string Name, bool Created);
-
-internal sealed record ReceiveRequest(
-    [property: Description("Default: the queue's own topic.")] string? Topic = null,
-    [property: Description("1 to 1000.")] int Limit = 1,
-    [property: Description("0 to 60000.")] int WaitMs = 0,
-    [property: Description("text, json or base64.")] string Encoding = "text");
-
-internal sealed record AcknowledgeRequest(
-    IReadOnlyList<string> Receipts,
-    [property: Description("accept, release, reject or renew.")] string Outcome = "accept");
 
 internal sealed record RedriveRequest(
     long? Limit = null, string? TargetTopic = null, bool DryRun = false, string? DeadLetterTopic = null,

@@ -1,8 +1,8 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
-using Broker.Client;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Server.Routing;
 
 namespace Broker.HttpApi.Records;
 
@@ -33,15 +33,13 @@ internal sealed class NewRecord
     public long? Timestamp { get; set; }
 
     /// <summary>The result refers to <paramref name="body"/>.</summary>
-    public ProducerRecord Decode(string topic, ReadOnlyMemory<byte> body) => new()
+    public OutgoingRecord Decode(ReadOnlyMemory<byte> body) => new(
+        Key.Decode(body, "key", KeyEncoding), Value.Decode(body, "value", ValueEncoding))
     {
-        Topic = topic,
         Partition = Partition,
-        Key = Key.Decode(body, "key", KeyEncoding),
-        Value = Value.Decode(body, "value", ValueEncoding),
         Headers = Headers?.Select(header => header?.Decode(body)
             ?? throw ProblemException.Invalid("A header is null.", "Send an object with key and value.")).ToArray(),
-        Timestamp = Timestamp is { } time ? Inputs.Time("timestamp", time) : null,
+        Timestamp = Timestamp is { } time ? Inputs.Time("timestamp", time).ToUnixTimeMilliseconds() : null,
     };
 }
 

@@ -5,6 +5,7 @@ using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Server.Routing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -30,8 +31,9 @@ internal static class PurgeEndpoint
             : [.. Enumerable.Range(0, image.Partitions.Count).Select(index => new TopicPartition(topic, index))];
 
         // All bounds come first: without a leader nothing is deleted, and later records are kept.
-        long[] starts = await ReadStart.LookUpAsync(call, partitions, StartPosition.Earliest);
-        long[] ends = await ReadStart.LookUpAsync(call, partitions, StartPosition.Latest);
+        var purged = new Destination(topic, image.Id, image.Partitions.Count, image.Settings.IsQueue);
+        long[] starts = await ReadStart.LookUpAsync(call, purged, request.Partition, ReadPosition.Earliest);
+        long[] ends = await ReadStart.LookUpAsync(call, purged, request.Partition, ReadPosition.Latest);
         if (request.Before is { } before)
             ends[0] = Inputs.InRange("before", before, 0, ends[0]);
 

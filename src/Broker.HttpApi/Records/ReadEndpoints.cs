@@ -2,10 +2,9 @@ using System.Text.Json;
 using Broker.Client;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
-using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
-using Broker.Server.Security;
+using Broker.Server.Routing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -50,8 +49,8 @@ internal static class ReadEndpoints
             ? new(null, null, null, last)
             : new(partition, from, time, cursor);
         TopicReader reader = await OpenAsync(call, topic, start, "latest", encoding, isolation);
+        reader.BeginWait();
         RecordPage page = await reader.ReadAsync(TailRecords, TimeSpan.Zero);
-        call.Lease.Retire();
         call.Http.Response.ContentType = EventStream;
         call.Http.Response.Headers["X-Accel-Buffering"] = "no";
         try
@@ -64,9 +63,8 @@ internal static class ReadEndpoints
                     await Task.Delay(pause, call.Token);
                 page = await reader.ReadAsync(TailRecords, KeepAlive);
 
-                // A stream must not outlive its token, password or ACL.
+                // A stream must not outlive its token or password. Each read checks the ACLs.
                 await HttpAuthentication.AuthenticateAsync(call.Http, call.Node);
-                call.Require(AclOperation.Read, Resource.Topic(topic));
             }
         }
         catch (Exception failure) when (Problem.From(failure) is { } problem)
@@ -80,9 +78,9 @@ internal static class ReadEndpoints
     {
         PayloadEncoding format = Inputs.Choice<PayloadEncoding>("encoding", encoding) ?? PayloadEncoding.Text;
         Isolation level = Inputs.Choice<Isolation>("isolation", isolation) ?? Isolation.ReadCommitted;
-        TopicImage image = await call.RequireTopicAsync(topic, AclOperation.Read);
+        Destination found = await call.ResolveAsync(topic, AclOperation.Read);
         call.RequireQuota(ClientQuota.ConsumerByteRate);
-        ReadCursor cursor = await (start with { Isolation = level }).ResolveAsync(call, image, defaultFrom);
+        ReadCursor cursor = await (start with { Isolation = level }).ResolveAsync(call, found, defaultFrom);
         return new TopicReader(call, topic, cursor, format, level);
     }
 

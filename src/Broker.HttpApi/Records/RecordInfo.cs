@@ -1,14 +1,12 @@
 using System.Text;
-using Broker.Client.Consuming;
 using Broker.Protocol.Records;
+using Broker.Server.Routing;
 
 namespace Broker.HttpApi.Records;
 
 /// <summary>A record in a response.</summary>
 internal record RecordInfo(int Partition, long Offset, long Timestamp)
 {
-    private const int ObjectBytes = 96;
-
     public required Payload Key { get; init; }
 
     public string? KeyEncoding => Key.EncodingName;
@@ -19,30 +17,21 @@ internal record RecordInfo(int Partition, long Offset, long Timestamp)
 
     public required IReadOnlyList<HeaderInfo> Headers { get; init; }
 
-    /// <summary>Reserves memory for a copy of the record and its JSON, and returns its approximate size.</summary>
-    public static long Reserve(ApiCall call, in RecordView view)
-    {
-        long size = ((view.HeaderCount + 1L) * ObjectBytes) + view.HeaderBytes.Length;
-        size += view.Key.Length + view.Value.Length;
-        call.Reserve(3 * size);
-        return size;
-    }
-
     /// <summary>The JSON encoding applies to values only.</summary>
-    public static RecordInfo Of(int partition, in FetchedRecord record, PayloadEncoding encoding)
+    public static RecordInfo Of(IncomingRecord record, PayloadEncoding encoding)
     {
         PayloadEncoding plain = encoding == PayloadEncoding.Json ? PayloadEncoding.Text : encoding;
         List<HeaderInfo> headers = [];
-        foreach (RecordHeaderView header in record.View.Headers)
+        foreach (RecordHeaderView header in record.Headers)
         {
             headers.Add(
                 new(Encoding.UTF8.GetString(header.Key), header.HasValue ? Payload.Of(header.Value, plain) : default));
         }
 
-        return new RecordInfo(partition, record.Offset.Value, record.Timestamp)
+        return new RecordInfo(record.Partition, record.Offset, record.Timestamp)
         {
-            Key = record.View.HasKey ? Payload.Of(record.View.Key, plain) : default,
-            Value = record.View.HasValue ? Payload.Of(record.View.Value, encoding) : default,
+            Key = record.Key is { } key ? Payload.Of(key.Span, plain) : default,
+            Value = record.Value is { } value ? Payload.Of(value.Span, encoding) : default,
             Headers = headers,
         };
     }

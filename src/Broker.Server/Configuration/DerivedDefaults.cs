@@ -12,10 +12,11 @@ internal static class DerivedDefaults
     {
         var derived = new SortedDictionary<string, string>(StringComparer.Ordinal);
         (RequestLimits requests, ConnectionLimits connections) = (options.Requests, options.Connections);
+        int descriptors = limits.ClientConnections - (options.ServesHttpApi ? limits.HttpWaitingConnections : 0);
         long maxConnections = Lower(
             Settings.Connections,
             connections.MaxConnections,
-            Math.Min(limits.ClientConnections, limits.HeapBytes / 8 / ConnectionBytes));
+            Math.Min(descriptors, limits.HeapBytes / 8 / ConnectionBytes));
         return options with
         {
             Resources = limits,
@@ -29,7 +30,7 @@ internal static class DerivedDefaults
             Connections = connections with
             {
                 // Caps a configured value too: without free descriptors, storage and the runtime fail.
-                MaxConnections = (int)Math.Min(maxConnections, limits.ClientConnections),
+                MaxConnections = (int)Math.Min(maxConnections, descriptors),
                 MaxResponseBytes = (int)Share(Settings.ConnectionResponseBytes, connections.MaxResponseBytes, 32),
             },
             Compaction = options.Compaction with

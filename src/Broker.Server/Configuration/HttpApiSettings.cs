@@ -20,7 +20,15 @@ internal static class HttpApiSettings
 
     private static readonly Setting<int> MaxConcurrentRequests = SettingKind.Integer(
         "http.api.max.concurrent.requests", Defaults.MaxConcurrentRequests, 1, 1024,
-        "The most HTTP API requests in progress, including long polls and live tails.");
+        "The most HTTP API requests in progress, apart from long polls and live tails.");
+
+    private static readonly Setting<int> MaxWaitingRequests = SettingKind.Integer(
+        "http.api.max.waiting.requests", Defaults.MaxWaitingRequests, 1, 16_384,
+        "The most long polls and live tails; lowered to fit the heap and file descriptors.");
+
+    private static readonly Setting<int> MaxWaitingRequestsPerUser = SettingKind.Integer(
+        "http.api.max.waiting.requests.per.user", Defaults.MaxWaitingRequestsPerUser, 1, 16_384,
+        "The most of those for one user; at most 7/8 of the total.");
 
     private static readonly Setting<string> OidcClientId = SettingKind.Text(
         "http.oidc.client.id", "", "a client id, or empty",
@@ -40,7 +48,7 @@ internal static class HttpApiSettings
 
     public static IReadOnlyList<SettingDefinition> All { get; } =
     [
-        Enable, AllowedHosts, MaxRequestBytes, MaxConcurrentRequests,
+        Enable, AllowedHosts, MaxRequestBytes, MaxConcurrentRequests, MaxWaitingRequests, MaxWaitingRequestsPerUser,
         OidcClientId, OidcClientSecret, OidcScope, OidcAudience,
     ];
 
@@ -49,6 +57,8 @@ internal static class HttpApiSettings
         AllowedHosts = values.Get(AllowedHosts) ?? "",
         MaxRequestBytes = values.Get(MaxRequestBytes),
         MaxConcurrentRequests = values.Get(MaxConcurrentRequests),
+        MaxWaitingRequests = values.Get(MaxWaitingRequests),
+        MaxWaitingRequestsPerUser = values.Get(MaxWaitingRequestsPerUser),
         Oidc = Text(values, OidcClientId) is not { } clientId ? null : new OidcOptions
         {
             ClientId = clientId,

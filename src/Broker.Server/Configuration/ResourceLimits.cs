@@ -46,6 +46,10 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
 
     internal int HttpConnections => Math.Min(UsableDescriptors / 16, Share(1, 1024 * MiB) / MiB);
 
+    /// <summary>For HTTP requests that wait for records. With the API on, Kafka clients get as many fewer.</summary>
+    internal int HttpWaitingConnections =>
+        (int)Math.Clamp(Math.Min(HeapBytes / (64 << 10), (UsableDescriptors - 4096L) * 3 / 8), 0, 16_384);
+
     internal int PeerHandshakes => Math.Min(UsableDescriptors / 16, 256);
 
     /// <summary>An eighth stays in reserve for peer connections, the metadata log and short-lived files.</summary>

@@ -7,17 +7,23 @@ namespace Broker.Server.Http;
 /// Limits HTTP connections by closing the oldest before the next is accepted. Kestrel's own limit rejects the newest,
 /// which would let idle connections fail health probes. Connections with an API request in progress are closed last.
 /// </summary>
-internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets, int maxConnections)
+/// <param name="maxWaiting">Further connections, for callers that have waited for records on them.</param>
+internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets, int maxConnections, int maxWaiting)
     : IConnectionListenerFactory
 {
     public async ValueTask<IConnectionListener> BindAsync(
         EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await sockets.BindAsync(endpoint, cancellationToken), maxConnections);
+        new Listener(await sockets.BindAsync(endpoint, cancellationToken), maxConnections, maxWaiting);
 
-    private sealed class Listener(IConnectionListener inner, int maxConnections) : IConnectionListener
+    private sealed class Listener(IConnectionListener inner, int maxConnections, int maxWaiting) : IConnectionListener
     {
+        private const int MaxPauses = 50;
+        private const int PauseMs = 10;
+
         // Oldest first. Only Kestrel's accept loop uses it.
         private readonly List<(ConnectionContext Connection, ConnectionUse Use)> _open = [];
+        private int _waiting;
+        private int _pauses;
 
         public EndPoint EndPoint => inner.EndPoint;
 
@@ -26,10 +32,18 @@ internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets,
             if (await inner.AcceptAsync(cancellationToken) is not { } connection)
                 return null;
 
-            _open.RemoveAll(static open => open.Connection.ConnectionClosed.IsCancellationRequested);
-            if (_open.Count >= maxConnections)
+            // Workers may connect faster than their first requests are read. Idle connections get only one such pause.
+            while (IsCrowded() && maxWaiting > 0 && _pauses < MaxPauses)
             {
-                int oldest = Math.Max(0, _open.FindIndex(static open => !open.Use.IsBusy));
+                _pauses++;
+                await Task.Delay(PauseMs, CancellationToken.None);
+            }
+
+            bool isCrowded = IsCrowded();
+            if (isCrowded || _open.Count >= maxConnections + maxWaiting)
+            {
+                int oldest = _open.FindIndex(open => !open.Use.IsBusy && !(isCrowded && open.Use.HasWaited));
+                oldest = oldest >= 0 ? oldest : Math.Max(0, _open.FindIndex(static open => !open.Use.HasWaited));
                 _open[oldest].Connection.Abort(new ConnectionAbortedException("Too many HTTP connections are open."));
                 _open.RemoveAt(oldest);
             }
@@ -44,5 +58,13 @@ internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets,
             inner.UnbindAsync(cancellationToken);
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
+
+        private bool IsCrowded()
+        {
+            _open.RemoveAll(static open => open.Connection.ConnectionClosed.IsCancellationRequested);
+            int waiting = _open.Count(static open => open.Use.HasWaited);
+            (_pauses, _waiting) = (waiting > _waiting ? 0 : _pauses, waiting);
+            return _open.Count - waiting >= maxConnections;
+        }
     }
 }

@@ -6,18 +6,26 @@ namespace Broker.Server.Http;
 /// <summary>The configured limits of the HTTP API, lowered to fit the heap and file descriptors.</summary>
 internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resources)
 {
-    private const int HeapPerRequest = 16 << 20;
+    private const int HeapPerClient = 16 << 20;
 
     public int MaxRequestBytes => resources.Share(96, options.MaxRequestBytes);
 
     /// <summary>For request bodies, their decoded forms, and the records of responses.</summary>
     public MemoryBudget Memory { get; } = new(resources.Share(16, 256 << 20));
 
-    /// <summary>A request may hold a connection to every broker.</summary>
-    public int MaxConcurrentRequests(int brokers)
+    /// <summary>Not counting those that wait for records.</summary>
+    public int MaxConcurrentRequests => options.MaxConcurrentRequests;
+
+    public int MaxWaiting =>
+        Math.Min(options.MaxWaitingRequests, resources.HttpWaitingConnections + (resources.HttpConnections / 2));
+
+    /// <summary>One user always leaves an eighth of the places to the others.</summary>
+    public int MaxWaitingPerUser => Math.Min(options.MaxWaitingRequestsPerUser, MaxWaiting - (MaxWaiting / 8));
+
+    /// <summary>An administrative request uses an SDK client, which may hold a connection to every broker.</summary>
+    public int MaxClients(int brokers)
     {
-        long fitting =
-            Math.Min(resources.HeapBytes / HeapPerRequest, resources.Descriptors / 32 / Math.Max(brokers, 1));
+        long fitting = Math.Min(resources.HeapBytes / HeapPerClient, resources.Descriptors / 32 / Math.Max(brokers, 1));
         return (int)Math.Min(options.MaxConcurrentRequests, Math.Max(fitting, 8));
     }
 }

@@ -126,8 +126,10 @@ public sealed class HttpServer : IAsyncDisposable
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = MaxReadBufferBytes);
         builder.Services.RemoveAll<IConnectionListenerFactory>();
         builder.Services.AddSingleton<SocketTransportFactory>();
+        ResourceLimits limits = ResourceLimits.OfProcess();
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListenerFactory(
-            services.GetRequiredService<SocketTransportFactory>(), ResourceLimits.OfProcess().HttpConnections));
+            services.GetRequiredService<SocketTransportFactory>(), limits.HttpConnections,
+            extension is null ? 0 : limits.HttpWaitingConnections));
         if (hasMetrics)
             builder.Services.AddOpenTelemetry().WithMetrics(all => all.AddBrokerMeters().AddPrometheusExporter());
         extension?.AddServices(builder.Services);

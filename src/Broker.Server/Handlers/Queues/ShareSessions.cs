@@ -136,7 +136,7 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
 
         public Principal Principal => principal;
 
-        /// <summary>Lasts one request: an HTTP caller's locks outlive its connection, until they time out.</summary>
+        /// <summary>Lasts one request and leaves its locks: below feature level 9, HTTP workers use tunnels.</summary>
         public bool IsTransient { get; init; }
 
         public SortedSet<PartitionId> Partitions { get; } = [];

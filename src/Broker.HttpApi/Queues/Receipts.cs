@@ -1,12 +1,12 @@
 using System.Globalization;
 using Broker.HttpApi.Pipeline;
 using Broker.Model;
+using Broker.Server.Routing;
 
 namespace Broker.HttpApi.Queues;
 
-/// <summary>Identifies one delivery, so that any broker can forward its acknowledgement.</summary>
-/// <param name="Member">Random for each receive, so a receipt cannot acknowledge a later delivery.</param>
-internal readonly record struct Receipt(TopicId Topic, int Partition, long Offset, Guid Member)
+/// <summary>The text form of receipts. Each receive has its own holder, so none settles a later delivery.</summary>
+internal static class Receipts
 {
     public static Receipt Parse(string text) => text.Split('.') is [var topic, var partition, var offset, var member]
         && TopicId.TryParse(topic, out TopicId id)
@@ -16,5 +16,6 @@ internal readonly record struct Receipt(TopicId Topic, int Partition, long Offse
             ? new Receipt(id, index, position, holder)
             : throw Inputs.Invalid("a receipt", text, "the receipt of a received record, unchanged");
 
-    public override string ToString() => FormattableString.Invariant($"{Topic}.{Partition}.{Offset}.{Member:N}");
+    public static string Format(Receipt receipt) =>
+        FormattableString.Invariant($"{receipt.Topic}.{receipt.Partition}.{receipt.Offset}.{receipt.Holder:N}");
 }

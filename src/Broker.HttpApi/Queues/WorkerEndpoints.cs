@@ -1,0 +1,101 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.Records;
+using Broker.Model.Acls;
+using Broker.Model.Quotas;
+using Broker.Protocol;
+using Broker.Server.Routing;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+
+namespace Broker.HttpApi.Queues;
+
+/// <summary>The routes that a queue's workers call.</summary>
+internal static class WorkerEndpoints
+{
+    private const int MaxRecords = 1000;
+
+    internal static async Task<ReceiveResult> ReceiveAsync(ApiCall call, string group)
+    {
+        call.Require(call.Session.AuthorizeGroup(group));
+        call.RequireQuota(ClientQuota.ConsumerByteRate);
+        ReceiveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.ReceiveRequest);
+        int waitMs = Inputs.InRange("waitMs", request.WaitMs, 0, ReadEndpoints.MaxWaitMs);
+        if (request.Topic is null && !QueueEndpoints.IsQueue(call, group))
+            await call.CatchUpAsync();
+        string name = request.Topic ?? (QueueEndpoints.IsQueue(call, group) ? group : throw KafkaErrors.Of(
+            ErrorCode.InvalidRequest, $"'topic' is required, because '{group}' is not a queue with its own topic."));
+        int limit = Inputs.InRange("limit", request.Limit, 1, MaxRecords);
+        PayloadEncoding encoding = Inputs.Choice<PayloadEncoding>("encoding", request.Encoding)!.Value;
+        Destination topic = await call.ResolveAsync(name, AclOperation.Read);
+
+        call.ReleaseMemory();
+        if (waitMs > 0)
+            call.BeginWait();
+        var options = new FetchOptions(limit, TimeSpan.FromMilliseconds(waitMs)) { Memory = call.Limits.Memory };
+        FetchResult result = await call.Session.ReceiveAsync(topic, group, options, call.Token);
+        if (call.Token.IsCancellationRequested)
+            await call.Session.AcknowledgeAsync(group, [.. result.Records.Select(r => r.Receipt)], Settlement.Return);
+
+        // A leader reports a group of another type only as an invalid request.
+        if (result.Error is { Code: ErrorCode.InvalidRequest }
+            && await call.Services.ShareGroupService.RegisterAsync(call.Context, group, name) is (var code, var message)
+            && code != ErrorCode.None)
+        {
+            throw KafkaErrors.Of(code, message);
+        }
+
+        call.Accept(result);
+        return new ReceiveResult(
+            [.. result.Records.Select(record => new QueueRecord(
+                RecordInfo.Of(record, encoding), Receipts.Format(record.Receipt), record.DeliveryCount))],
+            (int)result.LockDuration.TotalMilliseconds);
+    }
+
+    internal static async Task<NoContent> AcknowledgeAsync(ApiCall call, string group)
+    {
+        call.Require(call.Session.AuthorizeGroup(group));
+        AcknowledgeRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.AcknowledgeRequest);
+        Outcome outcome = Inputs.Choice<Outcome>("outcome", request.Outcome)!.Value;
+        Receipt[] receipts = [.. Inputs.Items("receipts", request.Receipts, MaxRecords).Select(Receipts.Parse)];
+        RouteError?[] errors = await call.Session.AcknowledgeAsync(group, receipts, (Settlement)outcome);
+        int first = Array.FindIndex(errors, error => error is not null);
+        return first < 0 ? TypedResults.NoContent() : throw KafkaErrors.Of(
+            errors[first]!.Code, $"receipts[{first}]: {errors[first]!.Message}",
+            [.. receipts.Zip(errors, (receipt, error) => ItemResult.Of(receipt.Partition, receipt.Offset, error))]);
+    }
+}
+
+/// <summary>The settlements that the API offers.</summary>
+internal enum Outcome
+{
+    Accept = Settlement.Accept,
+    Release = Settlement.Release,
+    Reject = Settlement.Reject,
+    Renew = Settlement.Renew,
+}
+
+internal sealed record ReceiveRequest(
+    [property: Description("Default: the queue's own topic.")] string? Topic = null,
+    [property: Description("1 to 1000.")] int Limit = 1,
+    [property: Description("0 to 60000.")] int WaitMs = 0,
+    [property: Description("text, json or base64.")] string Encoding = "text");
+
+internal sealed record AcknowledgeRequest(
+    IReadOnlyList<string> Receipts,
+    [property: Description("accept, release, reject or renew.")] string Outcome = "accept");
+
+internal sealed record ReceiveResult(IReadOnlyList<QueueRecord> Records, int LockDurationMs);
+
+internal sealed record QueueRecord : RecordInfo
+{
+    [SetsRequiredMembers]
+    public QueueRecord(RecordInfo record, string receipt, int deliveryCount)
+        : base(record) => (Receipt, DeliveryCount) = (receipt, deliveryCount);
+
+    public string Receipt { get; }
+
+    public int DeliveryCount { get; }
+}
