@@ -104,6 +104,21 @@ public sealed class PolledSocket : IDisposable
     /// <summary>Any thread. Like a socket's own Dispose, resets the connection if an operation is in flight.</summary>
     public void Dispose() => Close(reset: Volatile.Read(ref _operations) > 0);
 
+    /// <summary>Ends the stream after what was sent, and closes. Any thread, any number of times.</summary>
+    internal void ShutDownAndClose()
+    {
+        try
+        {
+            _socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended already.
+        }
+
+        CloseGracefully();
+    }
+
     internal void Notify(bool isReadable, bool isWritable, bool hasEnded)
     {
         if (hasEnded)

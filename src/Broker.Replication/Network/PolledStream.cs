@@ -49,10 +49,11 @@ internal sealed class PolledStream(PolledSocket socket) : DuplexStream
         }
     }
 
+    // A reset could discard the last write, such as the response after which a tunnel closes.
     protected override void Dispose(bool disposing)
     {
         if (disposing)
-            socket.Dispose();
+            socket.ShutDownAndClose();
         base.Dispose(disposing);
     }
 }

@@ -73,6 +73,21 @@ public sealed class TcpPeerConnectionTests
     }
 
     [Fact]
+    public async Task A_polled_stream_that_closes_while_it_reads_delivers_its_last_write()
+    {
+        (IPeerConnection dialled, IPeerConnection accepted) = await ConnectAsync();
+        await using Stream closing = dialled.DetachPolledStream(), other = accepted.DetachPolledStream();
+        Task reading = closing.ReadExactlyAsync(new byte[1], Token).AsTask();
+        await closing.WriteAsync("last"u8.ToArray(), Token);
+        await closing.DisposeAsync();
+
+        var received = new MemoryStream();
+        await other.CopyToAsync(received, Token);
+        Assert.Equal("last"u8.ToArray(), received.ToArray());
+        await Assert.ThrowsAnyAsync<IOException>(() => reading);
+    }
+
+    [Fact]
     public async Task A_frame_beyond_the_limit_is_refused()
     {
         (IPeerConnection sender, IPeerConnection receiver) = await ConnectAsync();
