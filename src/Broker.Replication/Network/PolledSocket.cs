@@ -98,6 +98,30 @@ public sealed class PolledSocket : IDisposable
         return new NetworkStream(_socket, ownsSocket: true);
     }
 
+    /// <summary>
+    /// Sends through the caller's own system calls, which return false when the socket is full. Not for portable I/O.
+    /// </summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask SendAsync<TState>(Func<TState, bool> trySend, TState state)
+    {
+        Interlocked.Increment(ref _operations);
+        try
+        {
+            if (RunQueue.IsTurnOver)
+                await Task.Yield();
+            ThrowIfClosed();
+            while (!trySend(state))
+            {
+                await _writable.WaitAsync();
+                ThrowIfClosed();
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _operations);
+        }
+    }
+
     /// <summary>Closes after a shutdown of the sending side: what was sent is still delivered.</summary>
     public void CloseGracefully() => Close(reset: false);
 

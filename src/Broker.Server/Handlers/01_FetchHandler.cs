@@ -53,6 +53,7 @@ internal sealed class FetchHandler(
         if (context.Quotas?.LimitOf(context.Call, ClientQuota.ConsumerByteRate) is { } rate && rate < request.MaxBytes)
             (request.MaxBytes, request.MinBytes) = ((int)rate, Math.Min(request.MinBytes, (int)Math.Ceiling(rate / 2)));
         fetch.Locate(context.Call, round, byId, request.RackId);
+        round.SetConnection(context.Session.Closed);
         ServeAsFollower(round, context);
         if (!await fetch.ReadAsync(round, request.MinBytes, request.MaxBytes) && request.MaxWaitMs > 0)
             await WaitAsync(round, request, context);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Broker.Replication;
+using Broker.Server.Network.Splicing;
 
 namespace Broker.Server.Network;
 
@@ -14,6 +15,7 @@ public sealed class SocketTransport : IClientTransport
 
     private readonly Socket _socket;
     private readonly PolledSocket _polled;
+    private readonly SplicingSender _splicing;
     private volatile bool _isLast;
 
     /// <summary>Approximates the size of the current response, which TLS sends in small parts.</summary>
@@ -25,6 +27,7 @@ public sealed class SocketTransport : IClientTransport
         IPAddress remote = ((IPEndPoint)socket.RemoteEndPoint!).Address;
         RemoteAddress = (remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote).ToString();
         _polled = new PolledSocket(socket);
+        _splicing = new SplicingSender(_polled, socket.SafeHandle);
     }
 
     public string RemoteAddress { get; }
@@ -37,7 +40,9 @@ public sealed class SocketTransport : IClientTransport
         Volatile.Write(ref _sentSinceReceive, 0);
         try
         {
-            return await _polled.ReceiveAsync(into);
+            int count = await _polled.ReceiveAsync(into);
+            _splicing.ReleaseAcknowledged();
+            return count;
         }
         catch (Exception broken) when (broken is SocketException or ObjectDisposedException)
         {
@@ -51,13 +56,18 @@ public sealed class SocketTransport : IClientTransport
         foreach (ArraySegment<byte> segment in segments)
             bytes += segment.Count;
 
-        // Sending a large fetch response takes milliseconds, and producers would wait that long for the I/O thread.
-        if (Interlocked.Add(ref _sentSinceReceive, bytes) >= BulkBytes && !Thread.CurrentThread.IsThreadPoolThread)
+        // Copying a large fetch response takes milliseconds, and producers would wait that long for the I/O thread.
+        // Splicing takes less than the hand-off would.
+        bool splices = SplicingSender.CanSplice(segments);
+        if (!splices && Interlocked.Add(ref _sentSinceReceive, bytes) >= BulkBytes
+            && !Thread.CurrentThread.IsThreadPoolThread)
+        {
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
 
         try
         {
-            await _polled.SendAsync(segments);
+            await (splices ? _splicing.SendAsync(segments) : _polled.SendAsync(segments));
         }
         catch (Exception broken) when (broken is SocketException or ObjectDisposedException)
         {
@@ -82,8 +92,12 @@ public sealed class SocketTransport : IClientTransport
             _polled.CloseGracefully();
         }
 
-        _polled.Dispose();
+        Dispose();
     }
 
-    public void Dispose() => _polled.Dispose();
+    public void Dispose()
+    {
+        _polled.Dispose();
+        _splicing.Dispose();
+    }
 }

@@ -9,6 +9,8 @@ namespace Broker.Storage;
 internal static class ResidentPages
 {
     private const int DontNeed = 4;
+    private const int HugePages = 14;
+    private const int NoHugePages = 15;
     private const int MinPages = 4;
 
     private static readonly AdviseFunction? Advise = OperatingSystem.IsLinux() && !HostPlatform.UsesPortableIo
@@ -31,4 +33,10 @@ internal static class ResidentPages
         Advise(start, end - start, DontNeed);
         pin.Free();
     }
+
+    /// <summary>Unmaps whole pages of pinned memory, which read as zeros afterwards.</summary>
+    public static bool TryRelease(nint address, int length) => Advise?.Invoke(address, length, DontNeed) == 0;
+
+    public static void PreferHuge(nint address, int length, bool isPreferred) =>
+        Advise?.Invoke(address, length, isPreferred ? HugePages : NoHugePages);
 }

@@ -9,6 +9,8 @@ namespace Broker.Storage;
 public sealed class SharedBuffer
 {
     private readonly int _length;
+    private readonly int _start;
+    private PageSlab? _slab;
     private byte[] _bytes;
     private int _holders = 1;
 
@@ -19,10 +21,13 @@ public sealed class SharedBuffer
         Capacity = bytes.Length;
     }
 
-    /// <summary>The bytes; contents are arbitrary after renting.</summary>
-    public Memory<byte> Memory => Bytes.AsMemory(0, _length);
+    internal SharedBuffer(PageSlab slab, byte[] bytes, int start, int length, int capacity) =>
+        (_slab, _bytes, _start, _length, Capacity) = (slab, bytes, start, length, capacity);
 
-    public Span<byte> Span => Bytes.AsSpan(0, _length);
+    /// <summary>The bytes; contents are arbitrary after renting.</summary>
+    public Memory<byte> Memory => Bytes.AsMemory(_start, _length);
+
+    public Span<byte> Span => Bytes.AsSpan(_start, _length);
 
     /// <summary>The length that was asked for.</summary>
     public int Length => _length;
@@ -39,6 +44,11 @@ public sealed class SharedBuffer
         ArgumentOutOfRangeException.ThrowIfNegative(length);
         return new SharedBuffer(BufferPool.Take(length), length);
     }
+
+    /// <summary>
+    /// The buffer in which these bytes lie, if it is pinned and may be spliced to a socket. The caller must hold it.
+    /// </summary>
+    public static SharedBuffer? FindSpliceable(ArraySegment<byte> bytes) => PageSlab.OwnerOf(bytes);
 
     /// <summary>Sets how many bytes of unused buffers the process keeps for reuse.</summary>
     public static void LimitPool(long bytes) => BufferPool.MaxKeptBytes = bytes;
@@ -64,15 +74,28 @@ public sealed class SharedBuffer
         }
     }
 
+    /// <summary>
+    /// Retains a buffer from <see cref="FindSpliceable"/> whose pages the kernel references. They keep their contents
+    /// even after the last release.
+    /// </summary>
+    public void RetainSpliced()
+    {
+        Retain();
+        _slab!.MarkSpliced(_start, Capacity);
+    }
+
     public void Release()
     {
         int left = Interlocked.Decrement(ref _holders);
         if (left == 0)
         {
-            BufferPool.Give(_bytes);
+            if (_slab is null)
+                BufferPool.Give(_bytes);
+            else
+                _slab.Return(_start, Capacity);
 
             // A stale reference, such as an idle connection's last request, must not keep the array alive.
-            _bytes = [];
+            (_bytes, _slab) = ([], null);
         }
         else if (left < 0)
         {

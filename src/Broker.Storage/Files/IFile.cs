@@ -8,6 +8,15 @@ public interface IFile : IDisposable
     /// <summary>Reads up to <c>into.Length</c> bytes; fewer only at the end of the file.</summary>
     int Read(Span<byte> into, long position);
 
+    /// <summary>
+    /// Reads past the page cache. The position, the length and the memory must be aligned to 4,096 bytes. Returns
+    /// fewer bytes, or none, at the end of the file and after any failure: <see cref="Read"/> reports the cause.
+    /// </summary>
+    int ReadDirect(Span<byte> into, long position) => 0;
+
+    /// <summary>Whether these bytes are all in the page cache; true if that is unknown.</summary>
+    bool IsCached(long from, long to) => true;
+
     void Write(ReadOnlySpan<byte> bytes, long position);
 
     /// <summary>One vectored write of all pieces, one after another. After a failure any part may be there.</summary>

@@ -7,6 +7,9 @@ namespace Broker.Storage;
 /// </summary>
 public interface IFileSystem
 {
+    /// <summary>Whether the host has what makes <see cref="IFile.ReadDirect"/> fast: huge pages of 2 MiB.</summary>
+    bool SupportsDirectReads => false;
+
     /// <summary>Opens for reading and writing. <paramref name="mode"/>: CreateNew, Open or OpenOrCreate.</summary>
     IFile Open(string path, FileMode mode);
 

@@ -20,6 +20,8 @@ internal static class Libc
     private const int FileSystemFlags = 9; // the place of f_flag in it
     private const ulong ReadOnly = 1;
     private const int ReadWrite = 2;
+    private const int NoAccess = 0; // PROT_NONE
+    private const int SharedMapping = 1; // MAP_SHARED
     private const int CloseOnExec = 0x80000;
     private const int CurrentDirectory = -100; // AT_FDCWD
     private const int EmptyPath = 0x1000; // AT_EMPTY_PATH
@@ -42,6 +44,9 @@ internal static class Libc
     private static readonly AdviseFunction AdviseDescriptor = Find<AdviseFunction>("posix_fadvise");
     private static readonly FileSystemFunction DescribeFileSystem = Find<FileSystemFunction>("fstatvfs");
     private static readonly StatusFunction Statx = Find<StatusFunction>("statx");
+    private static readonly MapFunction Map = Find<MapFunction>("mmap");
+    private static readonly UnmapFunction Unmap = Find<UnmapFunction>("munmap");
+    private static readonly ResidencyFunction Residency = Find<ResidencyFunction>("mincore");
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
     private delegate int DescriptorFunction(int descriptor);
@@ -57,6 +62,15 @@ internal static class Libc
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
     private delegate int StatusFunction(int directory, byte[] path, int flags, uint mask, ref ulong status);
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
+    private delegate nint MapFunction(nint address, nint length, int access, int flags, int descriptor, long offset);
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
+    private delegate int UnmapFunction(nint address, nint length);
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
+    private delegate int ResidencyFunction(nint address, nint length, ref byte pages);
 
     /// <summary>Follows links.</summary>
     public static (ulong Device, bool IsMountPoint) Describe(string path) => Describe(CurrentDirectory, path, path);
@@ -79,6 +93,24 @@ internal static class Libc
 
     /// <summary>Returns an O_DIRECT descriptor, or −1.</summary>
     public static int OpenDirect(string path) => Open(path, ReadWrite | Direct, out _);
+
+    /// <summary>Returns a read-only O_DIRECT descriptor, or −1.</summary>
+    public static int OpenDirectForReading(string path) => Open(path, Direct, out _);
+
+    /// <summary>True if unknown. The mapping allows no access, so it cannot raise SIGBUS.</summary>
+    public static bool IsCached(int descriptor, long from, long to)
+    {
+        int page = Environment.SystemPageSize;
+        from -= from % page;
+        var length = (nint)(to - from);
+        byte[] pages = new byte[(length + page - 1) / page];
+        nint address = Map(0, length, NoAccess, SharedMapping, descriptor, from);
+        if (address == -1)
+            return true;
+        bool isKnown = Residency(address, length, ref pages[0]) == 0;
+        Unmap(address, length);
+        return !isKnown || Array.TrueForAll(pages, static state => (state & 1) != 0);
+    }
 
     private static int Open(string path, int flags, out int errno)
     {

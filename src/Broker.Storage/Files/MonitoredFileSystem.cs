@@ -3,6 +3,8 @@ namespace Broker.Storage;
 /// <summary>Reports every operation of a file system to a <see cref="DiskActivity"/>.</summary>
 public sealed class MonitoredFileSystem(IFileSystem inner, DiskActivity activity) : IFileSystem
 {
+    public bool SupportsDirectReads => inner.SupportsDirectReads;
+
     public IFile Open(string path, FileMode mode)
     {
         using (activity.Begin(DiskOperationKind.Access, path))
@@ -129,6 +131,18 @@ public sealed class MonitoredFileSystem(IFileSystem inner, DiskActivity activity
         {
             using (activity.Begin(DiskOperationKind.Read, path))
                 return inner.Read(into, position);
+        }
+
+        public int ReadDirect(Span<byte> into, long position)
+        {
+            using (activity.Begin(DiskOperationKind.Read, path))
+                return inner.ReadDirect(into, position);
+        }
+
+        public bool IsCached(long from, long to)
+        {
+            using (activity.Begin(DiskOperationKind.Access, path))
+                return inner.IsCached(from, to);
         }
 
         public void Write(ReadOnlySpan<byte> bytes, long position)

@@ -32,6 +32,30 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
         return total;
     }
 
+    // O_DIRECT belongs to the descriptor, which the writer shares. Opening another costs little beside a large read.
+    public int ReadDirect(Span<byte> into, long position)
+    {
+        if (portable is not null || Libc.OpenDirectForReading(path) is not (>= 0 and var descriptor))
+            return 0;
+        using var direct = new SafeFileHandle(descriptor, ownsHandle: true);
+        try
+        {
+            return RandomAccess.Read(direct, into, position);
+        }
+        catch (Exception error) when (PosixErrors.IsIo(error) || error is ArgumentException)
+        {
+            return 0;
+        }
+    }
+
+    public bool IsCached(long from, long to)
+    {
+        bool isCached = true;
+        if (to > from && portable is null)
+            WithDescriptor((descriptor, _) => isCached = Libc.IsCached(descriptor, from, to));
+        return isCached;
+    }
+
     public void Write(ReadOnlySpan<byte> bytes, long position)
     {
         try

@@ -20,6 +20,8 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     internal UsedVolumes Volumes { get; } = new();
 
+    public bool SupportsDirectReads { get; } = !HostPlatform.UsesPortableIo && HasHugePages();
+
     /// <summary>Names the run of the kernel, whose page cache it is; empty where that can't be told.</summary>
     public static string ReadBootId()
     {
@@ -49,6 +51,21 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         catch (Exception error) when (PosixErrors.IsIo(error))
         {
             return null;
+        }
+    }
+
+    private static bool HasHugePages()
+    {
+        const string Settings = "/sys/kernel/mm/transparent_hugepage/";
+        try
+        {
+            return !File.ReadAllText(Settings + "enabled").Contains("[never]", StringComparison.Ordinal)
+                && File.ReadAllText(Settings + "hpage_pmd_size").Trim() == "2097152"
+                && !File.ReadLines("/proc/self/status").Contains("THP_enabled:\t0");
+        }
+        catch (Exception error) when (PosixErrors.IsIo(error))
+        {
+            return false;
         }
     }
 

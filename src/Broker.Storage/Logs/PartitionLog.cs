@@ -57,7 +57,7 @@ public sealed partial class PartitionLog : IDisposable
         _trim = new CacheTrim(_files, _state, resources, options.KeptInPageCache);
         _writer = new LogWriter(_files, _state, _marks, options, resources, _trim);
         _reader = new LogReader(_files, _state, OnDamage);
-        _consumerReads = new ConsumerReads(_reader, _state, _trim, resources);
+        _consumerReads = new ConsumerReads(_reader, _files, _state, _trim, resources);
         _recordTimes = new RecordTimes(resources, _files, _state);
         _retention = new LogRetention(_files, _state, _recordTimes, resources.Reserve);
         _times = new TimeIndex(_files, _state, _recordTimes, OnDamage);
@@ -188,6 +188,7 @@ public sealed partial class PartitionLog : IDisposable
             _state.ClearTail();
         }
 
+        _consumerReads.ReleaseCached();
         _files.Forget(_state.Segments);
     }
 

@@ -1,19 +1,22 @@
+using System.Runtime.InteropServices;
 using Broker.Model;
 
 namespace Broker.Storage;
 
 /// <summary>
-/// The latest read of each recent consumer of one log. Consumers are anonymous: reads of adjoining or overlapping
-/// offsets count as one consumer, and a wrong guess only costs a cache miss. Guarded by the log's gate.
+/// The latest read of each recent consumer of one log. Reads of adjoining or overlapping offsets on one connection
+/// count as one consumer, and a wrong guess only costs a cache miss. Guarded by the log's gate.
 /// </summary>
 internal sealed class ConsumerPositions(TimeProvider time)
 {
-    private const int MaxConsumers = 16;
+    public const int MaxConsumers = 64;
 
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);
 
     /// <summary>Oldest first.</summary>
-    private readonly List<(Offset From, Offset Next, long MaxBytes, long Timestamp)> _reads = [];
+    private readonly List<(Offset From, Offset Next, CancellationToken Connection, long Timestamp)> _reads = [];
+
+    private List<Offset>? _current;
 
     /// <summary>The lowest offset that a consumer may still need, or null without consumers.</summary>
     public Offset? Lowest()
@@ -22,25 +25,57 @@ internal sealed class ConsumerPositions(TimeProvider time)
             _reads.RemoveAt(0);
         Offset? lowest = null;
         foreach (var read in _reads)
-            lowest = Offset.Min(lowest ?? read.From, read.From);
+        {
+            if (!read.Connection.IsCancellationRequested)
+                lowest = Offset.Min(lowest ?? read.From, read.From);
+        }
+
         return lowest;
     }
 
-    /// <summary>Returns whether the read continued an earlier one with the same size limit.</summary>
-    public bool Record(Offset from, Offset next, long maxBytes)
+    /// <summary>The next offsets of the consumers that the read cache serves. Valid until the next call.</summary>
+    public ReadOnlySpan<Offset> Current()
     {
-        bool isSequential = false;
+        (_current ??= []).Clear();
+        long now = time.GetTimestamp();
+        foreach (var read in _reads)
+        {
+            if (!read.Connection.IsCancellationRequested
+                && time.GetElapsedTime(read.Timestamp, now) <= ReadAheadCache.Expiry)
+            {
+                _current.Add(read.Next);
+            }
+        }
+
+        return CollectionsMarshal.AsSpan(_current);
+    }
+
+    /// <summary>Whether a current consumer's last read ended at this offset.</summary>
+    public bool IsExpected(Offset offset)
+    {
+        foreach (Offset next in Current())
+        {
+            if (next == offset)
+                return true;
+        }
+
+        return false;
+    }
+
+    public void Record(Offset from, Offset next, CancellationToken connection)
+    {
         for (int i = _reads.Count - 1; i >= 0; i--)
         {
             var read = _reads[i];
-            isSequential |= read.Next == from && read.MaxBytes == maxBytes;
-            if (read.From < next && from <= read.Next)
+            if (read.Connection.IsCancellationRequested
+                || (read.Connection == connection && read.From < next && from <= read.Next))
+            {
                 _reads.RemoveAt(i);
+            }
         }
 
         if (_reads.Count == MaxConsumers)
             _reads.RemoveAt(0);
-        _reads.Add((from, next, maxBytes, time.GetTimestamp()));
-        return isSequential;
+        _reads.Add((from, next, connection, time.GetTimestamp()));
     }
 }

@@ -3,84 +3,167 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Reads batches from the tail cache, a read-ahead or the files, in that order. Tracks the consumers, which are the
+/// Reads batches from the tail cache, the read cache or the files, in that order. Tracks the consumers, which are the
 /// readers with a <see cref="LogSlices.Budget"/>, and plans a read-ahead for those that lag. Thread-safe.
 /// </summary>
-internal sealed class ConsumerReads(LogReader reader, LogState state, CacheTrim trim, LogResources resources)
+internal sealed class ConsumerReads(
+    LogReader reader, LogFiles files, LogState state, CacheTrim trim, LogResources resources)
 {
+    private readonly RangeLoader _ranges = new(files, state, trim.Consumers, resources);
+
+    /// <summary>The read-aheads that have not started, oldest first. Guarded by the log's gate.</summary>
+    private readonly List<ReadAhead> _planned = [];
+
     public ReadOutcome Read(Offset from, Offset limit, long maxBytes, bool atLeastOne, bool memoryOnly, LogSlices into)
     {
+        var request = ReadRequest.Batches(from, limit, maxBytes, atLeastOne, memoryOnly);
         if (into.Budget is null)
-            return reader.Read(ReadRequest.Batches(from, limit, maxBytes, atLeastOne, memoryOnly), into);
+            return reader.Read(request, into);
 
-        // This also refuses an offset that was deleted after it was read ahead.
-        var request = ReadRequest.Batches(from, limit, maxBytes, atLeastOne, memoryOnly: true);
-        ReadOutcome outcome = reader.Read(request, into);
-        if (outcome is ReadOutcome.NotInMemory && TryTakeReadAhead(request, memoryOnly, into))
-        {
-            outcome = ReadOutcome.Ok;
-        }
-        else if (outcome is ReadOutcome.NotInMemory && !memoryOnly)
-        {
+        into.Clear();
+        if (!memoryOnly)
             trim.DropConsumed();
-            outcome = reader.Read(ReadRequest.Batches(from, limit, maxBytes, atLeastOne, memoryOnly: false), into);
-        }
-
-        if (outcome is ReadOutcome.Ok && into.Entries > 0)
-            into.ReadAhead = PlanNext(from, into.NextOffset, limit, maxBytes);
+        ReadOutcome outcome = Read(request, into);
+        if (outcome is ReadOutcome.NotInMemory)
+            into.Clear();
+        else if (outcome is ReadOutcome.Ok && into.Entries > 0)
+            into.ReadAhead = Advance(from, limit, maxBytes, into);
         return outcome;
     }
 
-    public bool TryReadAhead(in ReadAheadPlan plan, LogSlices into)
+    public bool Run(ReadAhead ahead)
     {
-        if (!IsCurrent(plan))
-            return false;
+        lock (state.Gate)
+        {
+            if (!_planned.Remove(ahead) || !trim.Consumers.IsExpected(ahead.From))
+                return false;
+        }
+
         trim.DropConsumed();
+        bool hasRead = false;
+        for (Offset done = ahead.From; ;)
+        {
+            Segment segment;
+            CachedRange? range;
+            lock (state.Gate)
+            {
+                // The second test ends the loop if the cache evicts what it loads.
+                if (FirstMissing(ahead.From, ahead.Limit, ahead.MaxBytes) is not { } missing || missing < done)
+                    return hasRead;
+                segment = state.SegmentOf(missing)!;
+                range = _ranges.TryAdd(missing, ahead.MaxBytes, isSequential: true);
+                if (range is null && segment.Index is not null)
+                    return hasRead;
+            }
+
+            if (range is null ? !TryLoadIndex(segment) : !_ranges.TryLoad(range))
+                return hasRead;
+            if (range is not null)
+                (hasRead, done) = (true, range.End.Offset);
+        }
+    }
+
+    /// <summary>Call after the log is marked as closed.</summary>
+    public void ReleaseCached() => resources.ReadAhead.RemoveAll(_ranges);
+
+    private ReadOutcome Read(ReadRequest request, LogSlices into)
+    {
+        Offset from = request.NextOffset;
+        while (true)
+        {
+            CachedRange? range;
+            lock (state.Gate)
+            {
+                // This also refuses an offset that was deleted after it was cached.
+                if (reader.TryFinishFromMemory(request, into) is { } outcome)
+                    return outcome;
+                range = _ranges.Find(request.NextOffset);
+                if (range?.Buffer is null && into.Entries > 0
+                    && !reader.HasMoreWithin(request.NextOffset, request.MaxBytes - into.Bytes))
+                {
+                    return ReadOutcome.Ok;
+                }
+
+                // The first read of a log's only consumer is not cached: it may be the last.
+                if (range is null && !request.MemoryOnly && !trim.Consumers.Current().IsEmpty)
+                    range = _ranges.TryAdd(request.NextOffset, request.MaxBytes, trim.Consumers.IsExpected(from));
+            }
+
+            if (range is not null && TryRead(range, request, into))
+                continue;
+            if (request.MemoryOnly)
+                return ReadOutcome.NotInMemory;
+            if (range is null || !_ranges.TryLoad(range) || !TryRead(range, request, into))
+                return reader.Continue(request, into);
+        }
+    }
+
+    private bool TryRead(CachedRange range, ReadRequest request, LogSlices into)
+    {
+        if (resources.ReadAhead.TryRetain(range, resources.Time.GetTimestamp()) is not { } buffer)
+            return false;
+        range.Read(buffer, request, into);
+        buffer.Release();
+        return true;
+    }
+
+    /// <summary>Records a consumer's progress, and returns its next read if that needs the files.</summary>
+    private ReadAhead? Advance(Offset from, Offset limit, long maxBytes, LogSlices read)
+    {
+        Offset next = read.NextOffset;
+        lock (state.Gate)
+        {
+            bool lags = IsInFiles(next, limit) && trim.Consumers.IsExpected(from);
+            trim.Consumers.Record(from, next, read.Connection);
+            if (_ranges.Cached > 0)
+                resources.ReadAhead.Advance(_ranges, trim.Consumers.Current());
+            if (!lags || FirstMissing(next, limit, maxBytes) is null)
+                return null;
+
+            while (_planned.Count > 0 && resources.Time.GetElapsedTime(_planned[0].Timestamp) > ReadAheadCache.Expiry)
+                _planned.RemoveAt(0);
+            foreach (ReadAhead planned in _planned)
+            {
+                if (planned.From == next)
+                    return null;
+            }
+
+            if (_planned.Count == ConsumerPositions.MaxConsumers)
+                return null;
+            _planned.Add(new ReadAhead(this, next, limit, maxBytes, resources.Time.GetTimestamp()));
+            return _planned[^1];
+        }
+    }
+
+    /// <summary>Under the gate. The first offset that a read would not find in memory.</summary>
+    private Offset? FirstMissing(Offset from, Offset limit, long maxBytes)
+    {
+        long left = maxBytes;
+        for (Offset at = from; IsInFiles(at, limit) && (at == from || left > 0);)
+        {
+            if (_ranges.Find(at) is not { } range)
+                return at == from || reader.HasMoreWithin(at, left) ? at : null;
+            left -= range.BytesOf(range.End.Offset - at);
+            at = range.End.Offset;
+        }
+
+        return null;
+    }
+
+    private bool IsInFiles(Offset offset, Offset limit) =>
+        offset < Offset.Min(limit, state.Tail.Count > 0 ? state.Tail[0].Offset : state.NextOffset)
+        && !state.IsClosed && state.SegmentOf(offset) is not null;
+
+    private bool TryLoadIndex(Segment segment)
+    {
         try
         {
-            var request = ReadRequest.Batches(plan.From, plan.Limit, plan.MaxBytes, true, memoryOnly: false);
-            return reader.Read(request, into) is ReadOutcome.Ok && into is { Entries: > 0, IsThrottled: false };
+            return files.TryLoadIndex(segment, state) is not null && segment.Index is not null;
         }
         catch (StorageException)
         {
             // The consumer's own read reports the error.
             return false;
         }
-    }
-
-    private bool TryTakeReadAhead(ReadRequest request, bool memoryOnly, LogSlices into)
-    {
-        if (resources.ReadAhead.Take(this, request.NextOffset, onlyIfDone: memoryOnly) is not { } ahead)
-            return false;
-        try
-        {
-            return ahead.Plan.MaxBytes == request.MaxBytes && (ahead.IsDone || ahead.Run()) && IsCurrent(ahead.Plan)
-                && ahead.TryMoveTo(into, request.Limit, request.AtLeastOne);
-        }
-        finally
-        {
-            ahead.Discard();
-        }
-    }
-
-    private ReadAhead? PlanNext(Offset from, Offset next, Offset limit, long maxBytes)
-    {
-        ReadAheadPlan plan;
-        lock (state.Gate)
-        {
-            bool isSequential = trim.Consumers.Record(from, next, maxBytes);
-            if (!isSequential || next >= limit || (state.Tail.Count > 0 && state.Tail[0].Offset <= next))
-                return null;
-            plan = new(next, limit, maxBytes, state.Segments, state.Truncations, resources.Time.GetTimestamp());
-        }
-
-        resources.ReadAhead.Expire(resources.Time);
-        return resources.ReadAhead.TryAdd(this, plan);
-    }
-
-    private bool IsCurrent(in ReadAheadPlan plan)
-    {
-        lock (state.Gate)
-            return !state.IsClosed && state.Segments == plan.Segments && state.Truncations == plan.Truncations;
     }
 }

@@ -17,15 +17,19 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
     public ReadOutcome Read(ReadRequest request, LogSlices into)
     {
         into.Clear();
+        return Continue(request, into);
+    }
+
+    /// <summary>Adds the rest of a read to what it has returned so far.</summary>
+    public ReadOutcome Continue(ReadRequest request, LogSlices into)
+    {
         while (true)
         {
             Plan plan;
             lock (state.Gate)
             {
-                if (Refuse(request, into) is { } refusal)
-                    return refusal;
-                if (request.IsDone(into, state) || TryTakeFromTail(request, into))
-                    return ReadOutcome.Ok;
+                if (TryFinishFromMemory(request, into) is { } outcome)
+                    return outcome;
                 if (request.MemoryOnly)
                     return ReadOutcome.NotInMemory;
                 plan = PlanPiece(request, into);
@@ -38,6 +42,22 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
             else if (!TryReadPiece(request, into, plan, out string problem) && IsDamage(plan))
                 return Report(request, into, plan, problem);
         }
+    }
+
+    /// <summary>Under the gate. Null if the read has to continue before the tail cache.</summary>
+    public ReadOutcome? TryFinishFromMemory(ReadRequest request, LogSlices into) =>
+        Refuse(request, into)
+        ?? (request.IsDone(into, state) || TryTakeFromTail(request, into) ? ReadOutcome.Ok : null);
+
+    /// <summary>Under the gate. False if the index shows that the batch at an offset is too large to add.</summary>
+    public bool HasMoreWithin(Offset offset, long bytes)
+    {
+        if (state.SegmentOf(offset) is not { Index: { } index } segment)
+            return true;
+        int floor = index.FloorByOffset(offset);
+        long start = floor >= 0 ? index[floor].Position : segment.Beginning.Position;
+        long end = floor + 1 < index.Count ? index[floor + 1].Position : segment.Length;
+        return end - start <= bytes + SegmentIndex.Spacing;
     }
 
     private ReadOutcome? Refuse(ReadRequest request, LogSlices into)

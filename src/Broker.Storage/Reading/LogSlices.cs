@@ -20,6 +20,11 @@ public sealed class LogSlices : IDisposable
     /// <summary>If set, a read of batches charges each buffer it holds, and stops when the budget is used up.</summary>
     public MemoryBudget? Budget { get; init; }
 
+    /// <summary>
+    /// Distinguishes this consumer from others at the same offsets, and is cancelled when it leaves. Optional.
+    /// </summary>
+    public CancellationToken Connection { get; set; }
+
     /// <summary>Whether the read stopped because <see cref="Budget"/> was used up.</summary>
     public bool IsThrottled { get; private set; }
 
@@ -87,16 +92,6 @@ public sealed class LogSlices : IDisposable
         if (!IsThrottled)
             _reserved += entry.Buffer.Capacity;
         return !IsThrottled;
-    }
-
-    /// <summary>Takes over another read's batches, if the budget allows. This one must be empty.</summary>
-    internal bool TryTakeBatchesOf(LogSlices other)
-    {
-        if (!Budget!.TryReserve(other._reserved))
-            return false;
-        SwapBatches(other);
-        other.Clear();
-        return true;
     }
 
     private void SwapBatches(LogSlices other)

@@ -15,7 +15,7 @@ internal sealed class FrameCursor : IDisposable
     /// <summary>For a search that ends soon.</summary>
     public const int ShortPiece = 64 << 10;
 
-    private readonly IFile _file;
+    private readonly IFile? _file;
     private readonly long _end;
     private readonly int _pieceSize;
     private SharedBuffer? _piece;
@@ -27,9 +27,18 @@ internal sealed class FrameCursor : IDisposable
     /// <param name="end">Where to stop reading: a length of the file.</param>
     /// <param name="piece">How much to read at once.</param>
     public FrameCursor(IFile file, in IndexRecord at, long end, int piece = LongPiece)
+        : this(at, end) => (_file, _pieceSize) = (file, piece);
+
+    /// <summary>Walks a buffer that holds the file's bytes from <paramref name="position"/> to the end.</summary>
+    public FrameCursor(SharedBuffer bytes, long position, in IndexRecord at, long end)
+        : this(at, end)
     {
-        _pieceSize = piece;
-        _file = file;
+        bytes.Retain();
+        (_piece, _pieceStart, _pieceLength) = (bytes, position, (int)(end - position));
+    }
+
+    private FrameCursor(in IndexRecord at, long end)
+    {
         _end = end;
         _pieceStart = at.Position;
         Position = at.Position;
@@ -137,7 +146,7 @@ internal sealed class FrameCursor : IDisposable
             _piece?.Release();
             int want = (int)Math.Min(Math.Max(_pieceSize, length), _end - Position);
             _piece = SharedBuffer.Rent(want);
-            int read = _file.Read(_piece.Span, Position);
+            int read = _file!.Read(_piece.Span, Position);
             _piece.Span[read..want].Clear();
             _pieceStart = Position;
             _pieceLength = want;

@@ -16,6 +16,8 @@ internal sealed class FencedFileSystem(IFileSystem inner, DiskFaults faults, str
 
     public UnflushedWrites Unflushed { get; } = new();
 
+    public bool SupportsDirectReads => inner.SupportsDirectReads;
+
     private DiskFaults Faults => faults;
 
     /// <summary>Rejects further changes, and completes when those in flight have finished.</summary>
@@ -132,6 +134,10 @@ internal sealed class FencedFileSystem(IFileSystem inner, DiskFaults faults, str
         public long Length => inner.Length;
 
         public int Read(Span<byte> into, long position) => inner.Read(into, position);
+
+        public int ReadDirect(Span<byte> into, long position) => inner.ReadDirect(into, position);
+
+        public bool IsCached(long from, long to) => inner.IsCached(from, to);
 
         public void Write(ReadOnlySpan<byte> bytes, long position)
         {

@@ -13,6 +13,8 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
     private int _flushes;
     private int _afterFailure;
 
+    public bool SupportsDirectReads => inner.SupportsDirectReads;
+
     /// <summary>How many flushes have failed.</summary>
     public int Failed => Volatile.Read(ref _failed);
 
@@ -121,6 +123,14 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
             system._hang?.Pass(DiskOperationKind.Read, path);
             return inner.Read(into, position);
         }
+
+        public int ReadDirect(Span<byte> into, long position)
+        {
+            system._hang?.Pass(DiskOperationKind.Read, path);
+            return inner.ReadDirect(into, position);
+        }
+
+        public bool IsCached(long from, long to) => inner.IsCached(from, to);
 
         public void Write(ReadOnlySpan<byte> bytes, long position)
         {

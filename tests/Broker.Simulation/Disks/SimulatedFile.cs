@@ -18,6 +18,7 @@ internal sealed class SimulatedFile(SimulatedFileSystem disk, Inode inode, strin
     public int Read(Span<byte> into, long position)
     {
         ThrowIfClosed();
+        disk.BytesRead += into.Length;
         if (inode.MeetsDecay(position, into.Length))
             disk.DecayMet?.Invoke();
         return disk.IsUnreadable(path)

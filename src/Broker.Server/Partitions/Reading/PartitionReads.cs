@@ -129,7 +129,7 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
         bool atLeastOne,
         LogSlices into)
     {
-        var slices = new LogSlices { Budget = into.Budget };
+        var slices = new LogSlices { Budget = into.Budget, Connection = into.Connection };
         ReadOutcome read;
         try
         {

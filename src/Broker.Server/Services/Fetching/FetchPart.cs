@@ -68,6 +68,7 @@ internal sealed class FetchPart(MemoryBudget budget)
     public void Clear()
     {
         Slices.Clear();
+        Slices.Connection = default;
         (Topic, Partition, Outcome, Error) = (null, null, default, ErrorCode.None);
         (Key, Remembered) = (default, null);
     }

@@ -92,6 +92,13 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
             _parts[i].Stay(stays);
     }
 
+    /// <summary>Lets the read cache keep records for this consumer until its connection closes.</summary>
+    public void SetConnection(CancellationToken closed)
+    {
+        for (int i = 0; i < Count; i++)
+            _parts[i].Slices.Connection = closed;
+    }
+
     public void Watch(FetchWait wait)
     {
         for (int i = 0; i < Count; i++)
