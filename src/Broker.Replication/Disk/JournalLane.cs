@@ -3,31 +3,30 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// The background loop of the shared journal. It creates the files and runs checkpoints, so that write lanes wait for
-/// neither. All members: any thread.
+/// The background loop of one write lane's journal. It runs checkpoints, and one of these loops creates the files, so
+/// that write lanes wait for neither. All members: any thread.
 /// </summary>
 internal sealed class JournalLane : IDisposable
 {
     private readonly SharedJournal _journal;
-    private readonly WriteLane[] _lanes;
-    private readonly Task?[] _rotations;
+    private readonly JournalWriter _writer;
+    private readonly WriteLane _lane;
     private readonly Action<Exception> _fatal;
     private readonly ILoop _loop;
+    private Task _rotation = Task.CompletedTask;
     private volatile bool _isEnabled;
     private bool _hasFailed;
 
-    public JournalLane(SharedJournal journal, WriteLane[] lanes, IScheduler scheduler, LaneServices services)
+    public JournalLane(int number, SharedJournal journal, WriteLane lane, IScheduler scheduler, Action<Exception> fatal)
     {
         _journal = journal;
-        _lanes = lanes;
-        _rotations = new Task?[lanes.Length];
-        _fatal = services.Fatal;
-        _loop = scheduler.CreateLoop("journal", LoopKind.Disk, Round);
-        foreach (WriteLane lane in lanes)
-            lane.Journal = journal.AddWriter(_loop.Signal);
-        services.Metrics.ObserveJournal(journal.Writers);
+        _lane = lane;
+        _fatal = fatal;
+        _loop = scheduler.CreateLoop($"journal-{number}", LoopKind.Disk, Round);
+        lane.Journal = _writer = journal.AddWriter(_loop.Signal);
     }
 
+    /// <summary>Makes this loop start the journal, for all lanes.</summary>
     public void Enable()
     {
         if (_isEnabled)
@@ -42,21 +41,22 @@ internal sealed class JournalLane : IDisposable
     {
         if (_isEnabled && !_journal.IsStarted)
             _loop.Signal();
-        for (int i = 0; i < _lanes.Length; i++)
-        {
-            if (_lanes[i].Journal is { HasRecords: true } writer && _rotations[i] is not { IsCompleted: false })
-                _rotations[i] = _lanes[i].RunAsync(writer.Rotate);
-        }
+        if (_writer.HasRecords && _rotation.IsCompleted)
+            _rotation = _lane.RunAsync(_writer.Rotate);
     }
 
     public void Dispose() => _loop.Dispose();
 
     private void Round()
     {
+        if (_hasFailed)
+            return;
+
         try
         {
-            if (!_hasFailed)
-                _journal.Maintain();
+            if (_isEnabled)
+                _journal.Start();
+            _writer.Maintain();
         }
         catch (Exception failure)
         {

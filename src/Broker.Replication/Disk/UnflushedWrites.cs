@@ -10,16 +10,19 @@ namespace Broker.Replication;
 internal sealed class UnflushedWrites(GroupLog log, bool isRelaxed, long mostBytes)
 {
     private long _bytes;
-    private bool _isDue;
+    private volatile bool _isDue;
     private Offset _flushedOffset;
 
     public bool IsRelaxed => isRelaxed;
 
-    /// <summary>The lane's: where it is on its list of those that it has to flush in the end; -1: nowhere.</summary>
+    /// <summary>Its position in the lane's <see cref="UnflushedLogs"/>, or -1.</summary>
     public int ListedAt { get; set; } = -1;
 
-    /// <summary>The next round flushes it.</summary>
+    /// <summary>Any thread. The next round flushes it.</summary>
     public void Demand() => _isDue = true;
+
+    /// <summary>Whether a round that writes so many bytes would flush what a relaxed log has accumulated.</summary>
+    public bool IsBacklogDue(long bytes) => isRelaxed && (_isDue || _bytes + bytes >= mostBytes);
 
     public bool MustFlush(in WriteOutcome outcome)
     {

@@ -1,44 +1,55 @@
-using Broker.Model;
 using Broker.Storage;
 
 namespace Broker.Replication;
 
 /// <summary>
 /// A disk loop and the groups whose logs it writes. A round writes what waits in each of them, makes all of it durable
-/// with one flush, and tells each owner; what arrives meanwhile goes into the next round.
+/// with one flush, and reports to each group; what arrives meanwhile goes into the next round.
 /// </summary>
+/// <remarks>
+/// Small appends must not wait for slow work, so the loop lends logs with large appends, large flushes or segments to
+/// delete to its bulk thread, for one round. Only the loop uses the journal. A lent log is touched by nothing else:
+/// the loop skips it, and runs no job until the bulk thread is idle.
+/// </remarks>
 internal sealed class WriteLane : IDisposable
 {
     private readonly ILoop _loop;
-    private readonly FlushPlanner _planner;
-    private readonly ReplicationMetrics _metrics;
-    private readonly DiskReserve _reserve;
-    private readonly TimeProvider _time;
-    private readonly Action<Exception> _fatal;
+    private readonly ILoop _bulkLoop;
+    private readonly WriteRound _round;
+    private readonly WriteRound _bulkRound;
+    private readonly LaneJobs _jobs;
+    private readonly LaneServices _services;
+    private readonly long _bulkBytes;
+    private readonly Func<bool> _areWritesWaiting;
+    private readonly UnflushedLogs _unflushed = new();
     private readonly Lock _gate = new();
-    private readonly OwnerReports _reports = new();
-    private readonly List<Round> _round = [];
+    private readonly List<GroupOwner> _small = [];
+    private readonly List<GroupOwner> _bulk = [];
+    private readonly HashSet<GroupOwner> _lent = [];
     private List<GroupOwner> _incoming = [];
     private List<GroupOwner> _taken = [];
-    private readonly Queue<(Action Run, Action<Exception> Refuse)> _jobs = new();
-    private volatile Exception? _failure;
+    private volatile bool _hasFailed;
     private volatile bool _mustLook;
-    private readonly List<GroupOwner> _unflushed = [];
-    private volatile bool _hasUnflushed;
-    private long _shortestFlushInterval = long.MaxValue;
     private volatile bool _mustFlushAll;
 
-    public WriteLane(string name, IScheduler scheduler, FlushPlanner planner, LaneServices services)
-    {
-        _planner = planner;
-        _metrics = services.Metrics;
-        _reserve = services.Reserve;
-        _time = services.Time;
-        _fatal = services.Fatal;
-        _loop = scheduler.CreateLoop(name, LoopKind.Disk, RunRound);
-    }
+    /// <summary>While set, the bulk thread owns <see cref="_bulk"/> and <see cref="_bulkTime"/>.</summary>
+    private volatile bool _isBulkBusy;
+    private TimeSpan _bulkTime;
+    private bool _isJobsTurn;
 
-    private readonly record struct Round(GroupOwner Owner, int Truncations, WriteOutcome Outcome, bool IsFlushed);
+    /// <param name="bulkBytes">A log with more bytes waiting than this is written by the bulk thread.</param>
+    public WriteLane(
+        int number, IScheduler scheduler, Func<FlushPlanner> newPlanner, LaneServices services, long bulkBytes)
+    {
+        _services = services;
+        _bulkBytes = bulkBytes;
+        _jobs = new LaneJobs(services.Time);
+        _areWritesWaiting = AreWritesWaiting;
+        _round = new WriteRound(newPlanner(), _unflushed, services, Enqueue);
+        _bulkRound = new WriteRound(newPlanner(), _unflushed, services, Enqueue);
+        _loop = scheduler.CreateLoop($"disk-{number}", LoopKind.Disk, Guarded(RunRound));
+        _bulkLoop = scheduler.CreateLoop($"bulk-{number}", LoopKind.Disk, Guarded(RunBulkRound));
+    }
 
     /// <summary>Set before the first round. If null, every log flushes its own segment.</summary>
     public JournalWriter? Journal { get; set; }
@@ -46,24 +57,16 @@ internal sealed class WriteLane : IDisposable
     /// <summary>
     /// DISK: a directory in which something was made; durable before anything is reported that was written since.
     /// </summary>
-    public void AddDirectory(string path) => _planner.AddDirectory(path);
+    public void AddDirectory(string path) => _round.AddDirectory(path);
 
     /// <summary>Any thread: the group's log has something to write.</summary>
     public void Enqueue(GroupOwner owner)
     {
-        lock (_gate)
-        {
-            if (owner.IsQueuedForDisk)
-                return;
-
-            owner.IsQueuedForDisk = true;
-            _incoming.Add(owner);
-        }
-
-        _loop.Signal();
+        if (TryAdd(owner))
+            _loop.Signal();
     }
 
-    /// <summary>Any thread: the room on the disk is measured in the next round.</summary>
+    /// <summary>Any thread: the free disk space is measured in the next round.</summary>
     public void LookSoon()
     {
         _mustLook = true;
@@ -71,13 +74,12 @@ internal sealed class WriteLane : IDisposable
     }
 
     /// <summary>Any thread: the broker's interval, or that of an unflushed log whose topic has a shorter one.</summary>
-    public TimeSpan FlushInterval(TimeSpan longest) =>
-        TimeSpan.FromTicks(Math.Min(longest.Ticks, Volatile.Read(ref _shortestFlushInterval)));
+    public TimeSpan FlushInterval(TimeSpan longest) => _unflushed.FlushInterval(longest);
 
     /// <summary>Any thread: what relaxed groups have written is flushed in the next round.</summary>
     public void FlushSoon()
     {
-        if (!_hasUnflushed)
+        if (_unflushed.IsEmpty)
             return;
 
         _mustFlushAll = true;
@@ -89,62 +91,124 @@ internal sealed class WriteLane : IDisposable
     {
         owner.Unflushed.Demand();
         Write(owner);
-        Flush();
+        _round.Flush(_loop);
     }
 
     /// <summary>
     /// Any thread: work that blocks on this lane's files, between two rounds. After a failure of the lane, or by it, it
     /// is not done and fails in the same way: whoever stops the broker must not wait for it.
     /// </summary>
-    public Task<T> RunAsync<T>(Func<T> job)
+    public Task<T> RunAsync<T>(Func<T> job) => Add(job, isForBulk: false);
+
+    /// <summary>
+    /// Like <see cref="RunAsync"/> and in order with its jobs, but small appends go on meanwhile, to any log.
+    /// </summary>
+    public Task<T> RunBesideAppendsAsync<T>(Func<T> job) => Add(job, isForBulk: true);
+
+    public void Dispose()
     {
-        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_gate)
-        {
-            if (_failure is { } failure)
-                return Task.FromException<T>(failure);
-
-            _jobs.Enqueue((() => Complete(job, done), refused => done.TrySetException(refused)));
-        }
-
-        _loop.Signal();
-        return done.Task;
+        _loop.Dispose();
+        _bulkLoop.Dispose();
     }
 
-    public void Dispose() => _loop.Dispose();
-
-    private void RunRound()
+    private Task<T> Add<T>(Func<T> job, bool isForBulk)
     {
-        if (_failure is not null)
-            return;
+        Task<T> done = _jobs.Add(job, isForBulk);
+        _loop.Signal();
+        return done;
+    }
 
+    private bool TryAdd(GroupOwner owner)
+    {
+        lock (_gate)
+        {
+            if (owner.IsQueuedForDisk)
+                return false;
+
+            owner.IsQueuedForDisk = true;
+            _incoming.Add(owner);
+            return true;
+        }
+    }
+
+    private bool AreWritesWaiting()
+    {
+        lock (_gate)
+            return _incoming.Count > 0;
+    }
+
+    private Action Guarded(Action round) => () =>
+    {
         try
         {
-            LookAtDisk();
-            Take();
-            foreach (GroupOwner owner in _taken)
-                Write(owner);
-            _taken.Clear();
-            Flush();
-            RunJobs();
-            _hasUnflushed = _unflushed.Count > 0;
+            if (!_hasFailed)
+                round();
         }
         catch (Exception failure)
         {
             // A flush that failed is never tried again: what the disk holds is not known any more.
-            _fatal(failure);
-            RefuseJobs(failure);
+            _hasFailed = true;
+            _services.Fatal(failure);
+            _jobs.Refuse(failure);
         }
+    };
+
+    private void RunRound()
+    {
+        long begun = _services.Time.GetTimestamp();
+        LookAtDisk();
+        Take();
+        bool isBulkIdle = !_isBulkBusy;
+        if (isBulkIdle)
+        {
+            _bulk.Clear();
+            _lent.Clear();
+        }
+
+        // Jobs need an idle bulk thread, so they and its rounds take turns.
+        bool? isJobForBulk = _jobs.IsNextForBulk;
+        bool mayLend = isBulkIdle && !(_isJobsTurn && isJobForBulk == false);
+        bool hasPostponed = Sort(mayLend);
+        if (mayLend && (_bulk.Count > 0 || isJobForBulk == true))
+        {
+            (isBulkIdle, _isJobsTurn, _isBulkBusy) = (false, true, true);
+            _bulkLoop.Signal();
+        }
+
+        foreach (GroupOwner owner in _small)
+            Write(owner);
+        _small.Clear();
+        _round.Flush(_loop);
+
+        // A busy bulk thread signals the loop when it is done.
+        if (!isBulkIdle)
+            return;
+
+        TimeSpan share = _services.Time.GetElapsedTime(begun) + (hasPostponed ? _bulkTime : TimeSpan.Zero);
+        _jobs.Run(isBulk: false, share, _areWritesWaiting);
+        _isJobsTurn = false;
+        if (hasPostponed || _jobs.IsNextForBulk is not null)
+            _loop.Signal();
     }
 
-    private void RefuseJobs(Exception failure)
+    private void RunBulkRound()
     {
-        lock (_gate)
+        long begun = _services.Time.GetTimestamp();
+        foreach (GroupOwner owner in _bulk)
         {
-            _failure = failure;
-            while (_jobs.TryDequeue(out (Action Run, Action<Exception> Refuse) job))
-                job.Refuse(failure);
+            PartitionLog log = owner.Log.Log;
+            int truncations = log.Truncations;
+            if (!log.IsShortOfDescriptors && log.TryWriteWithoutJournal() is { } outcome)
+                _bulkRound.Add(owner, truncations, outcome, forcesFlush: false);
+            else
+                Enqueue(owner);
         }
+
+        _bulkRound.Flush(_bulkLoop);
+        _bulkTime = _services.Time.GetElapsedTime(begun);
+        _jobs.Run(isBulk: true, _bulkTime, _areWritesWaiting);
+        _isBulkBusy = false;
+        _loop.Signal();
     }
 
     private void LookAtDisk()
@@ -153,41 +217,67 @@ internal sealed class WriteLane : IDisposable
             return;
 
         _mustLook = false;
-        _reserve.Look();
+        _services.Reserve.Look();
     }
 
     private void Take()
     {
+        if (_mustFlushAll)
+        {
+            _mustFlushAll = false;
+            foreach (GroupOwner owner in _unflushed.DemandAll())
+                TryAdd(owner);
+        }
+
         lock (_gate)
         {
-            if (_mustFlushAll)
-                DemandAll();
             (_incoming, _taken) = (_taken, _incoming);
             foreach (GroupOwner owner in _taken)
                 owner.IsQueuedForDisk = false;
         }
     }
 
-    private void DemandAll()
+    /// <summary>Assigns the taken logs to the two threads. Returns whether some must wait for a later round.</summary>
+    private bool Sort(bool mayLend)
     {
-        _mustFlushAll = false;
-        Volatile.Write(ref _shortestFlushInterval, long.MaxValue);
-        foreach (GroupOwner owner in _unflushed)
+        bool hasPostponed = false;
+        foreach (GroupOwner owner in _taken)
         {
-            owner.Unflushed.Demand();
-            if (!owner.IsQueuedForDisk)
+            if (!_lent.Contains(owner) && !IsBulk(owner))
             {
-                owner.IsQueuedForDisk = true;
-                _incoming.Add(owner);
+                _small.Add(owner);
+            }
+            else if (mayLend)
+            {
+                _bulk.Add(owner);
+                _lent.Add(owner);
+            }
+            else
+            {
+                TryAdd(owner);
+                hasPostponed = true;
             }
         }
+
+        _taken.Clear();
+        return hasPostponed;
+    }
+
+    // New directories are flushed by the loop's own round, and truncations and a lack of descriptors need the journal.
+    private bool IsBulk(GroupOwner owner)
+    {
+        PartitionLog log = owner.Log.Log;
+        return !owner.IsClosed && !_round.HasDirectories && log.UnwrittenBytes is { } bytes
+            && (bytes > _bulkBytes || owner.Unflushed.IsBacklogDue(bytes)
+                || (owner.Log.IsMaintenanceDue && log.HasSegmentBelowStart))
+            && !log.IsShortOfDescriptors;
     }
 
     private void Write(GroupOwner owner)
     {
         if (owner.IsClosed)
         {
-            Unlist(owner);
+            _unflushed.Remove(owner);
             return;
         }
 
@@ -195,128 +285,13 @@ internal sealed class WriteLane : IDisposable
         log.UseJournal(owner.Unflushed.IsRelaxed ? null : Journal);
         int truncations = log.Truncations;
         WriteOutcome outcome = log.WritePending();
-        _metrics.CountWritten(outcome.Bytes);
         bool isShortOfDescriptors = log.IsShortOfDescriptors;
-        bool flushes = owner.Unflushed.MustFlush(outcome) || isShortOfDescriptors;
-        var round = new Round(owner, truncations, outcome, flushes && outcome.NeedsFlush);
-        if (round.IsFlushed)
-            log.CollectDirty(_planner);
-        else if (outcome.NeedsFlush)
-            List(owner);
-
-        // What is written counts: it need not wait for what others have to flush.
-        if (flushes)
-            _round.Add(round);
-        else
-            Report(round);
-
+        _round.Add(owner, truncations, outcome, forcesFlush: isShortOfDescriptors);
         if (isShortOfDescriptors)
         {
-            Flush();
+            _round.Flush(_loop);
             Journal?.Checkpoint();
             FlushSoon();
-        }
-    }
-
-    private void List(GroupOwner owner)
-    {
-        Volatile.Write(ref _shortestFlushInterval, FlushInterval(owner.Log.Log.WriteOptions.FlushInterval).Ticks);
-        if (owner.Unflushed.ListedAt >= 0)
-            return;
-
-        owner.Unflushed.ListedAt = _unflushed.Count;
-        _unflushed.Add(owner);
-    }
-
-    // The last one takes its place: all of them may leave the list in one round.
-    private void Unlist(GroupOwner owner)
-    {
-        int at = owner.Unflushed.ListedAt;
-        if (at < 0)
-            return;
-
-        GroupOwner last = _unflushed[^1];
-        (_unflushed[at], last.Unflushed.ListedAt) = (last, at);
-        _unflushed.RemoveAt(_unflushed.Count - 1);
-        owner.Unflushed.ListedAt = -1;
-    }
-
-    private void Flush()
-    {
-        _reports.Deliver(_loop);
-        if (_round.Count == 0)
-            return;
-
-        long begun = _time.GetTimestamp();
-        _planner.Flush();
-        _metrics.CountFlush(_time.GetElapsedTime(begun));
-        foreach (Round round in _round)
-            Report(round);
-        _round.Clear();
-        _reports.Deliver(_loop);
-    }
-
-    private void Report(in Round round)
-    {
-        PartitionLog log = round.Owner.Log.Log;
-        WriteOutcome outcome = round.Outcome;
-        if (round.IsFlushed)
-        {
-            log.Flushed(outcome);
-            round.Owner.Unflushed.Flushed();
-            Unlist(round.Owner);
-        }
-
-        if (!outcome.IsJournaled)
-            log.RecordProgress(outcome.LastIndex);
-        if (round.Owner.Log.TakeMaintenance())
-            log.Maintain();
-
-        var report = new DiskReport(
-            outcome.LastIndex,
-            outcome.LastTerm,
-            round.Truncations,
-            outcome.Status != WriteStatus.Ok,
-            outcome.Bytes,
-            outcome.Status == WriteStatus.Failed ? outcome.Error?.Message : null);
-        _reports.Add(round.Owner, report);
-        if (outcome.HasMore && outcome.Status == WriteStatus.Ok)
-            Enqueue(round.Owner);
-    }
-
-    private void RunJobs()
-    {
-        // Bounded, so that open logs are written while thousands of others wait to be opened.
-        const int JobsPerRound = 128;
-        for (int i = 0; i < JobsPerRound; i++)
-        {
-            (Action Run, Action<Exception> Refuse) job;
-            lock (_gate)
-            {
-                if (!_jobs.TryDequeue(out job))
-                    return;
-            }
-
-            job.Run();
-        }
-
-        _loop.Signal();
-    }
-
-    private static void Complete<T>(Func<T> job, TaskCompletionSource<T> done)
-    {
-        try
-        {
-            done.TrySetResult(job());
-        }
-        catch (FlushFailedException failure)
-        {
-            done.TrySetException(failure);
-            throw;
-        }
-        catch (Exception failure)
-        {
-            done.TrySetException(failure);
         }
     }
 }

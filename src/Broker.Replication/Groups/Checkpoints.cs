@@ -111,7 +111,13 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
         bool isWritten = false;
         try
         {
-            return isWritten = await owner.Lane.RunAsync(() => Write(checkpoint, replacesDamaged));
+            // These cases use the log's segments, so its appends must wait.
+            PartitionLog log = owner.Log.Log;
+            if (owner.Unflushed.IsRelaxed || replacesDamaged || log.AwaitsCheckpoint)
+                return isWritten = await owner.Lane.RunAsync(() => Write(checkpoint, replacesDamaged));
+
+            isWritten = await owner.Lane.RunBesideAppendsAsync(() => WriteFile(checkpoint));
+            return await owner.Lane.RunAsync(DeleteCoveredSegments);
         }
         finally
         {
@@ -124,7 +130,6 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
         }
     }
 
-    // What had to wait for it may go.
     private bool Write(LogCheckpoint checkpoint, bool replacesDamaged)
     {
         if (!HoldsFlushed(owner, checkpoint.Index))
@@ -133,9 +138,19 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
         PartitionLog log = owner.Log.Log;
         if (replacesDamaged && !log.IsCheckpointWhole())
             log.SetCheckpointAside();
-        log.WriteCheckpoint(checkpoint.Index, checkpoint.Term, checkpoint.State.Span);
-        if (log.AwaitsCheckpoint)
-            log.Maintain();
+        return WriteFile(checkpoint) && DeleteCoveredSegments();
+    }
+
+    private bool WriteFile(LogCheckpoint checkpoint)
+    {
+        owner.Log.Log.WriteCheckpoint(checkpoint.Index, checkpoint.Term, checkpoint.State.Span);
+        return true;
+    }
+
+    private bool DeleteCoveredSegments()
+    {
+        if (!owner.IsClosed && owner.Log.Log.AwaitsCheckpoint)
+            owner.Log.Log.Maintain();
         return true;
     }
 }

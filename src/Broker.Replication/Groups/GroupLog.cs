@@ -134,6 +134,9 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         return had;
     }
 
+    /// <summary>Any thread. What <see cref="TakeMaintenance"/> would return.</summary>
+    public bool IsMaintenanceDue => _isDue;
+
     /// <summary>DISK. True once after the log start moved: segments may go.</summary>
     public bool TakeMaintenance()
     {

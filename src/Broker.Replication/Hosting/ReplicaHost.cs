@@ -17,7 +17,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private readonly OwnerLoop[] _loops;
     private readonly WriteLane[] _lanes;
     private readonly VoteLane _votes;
-    private readonly JournalLane? _journal;
+    private readonly JournalLane[] _journals = [];
     private readonly CatchUpLane _catchUp;
     private readonly ScrubLane? _scrub;
     private readonly Rebuilds _rebuilds;
@@ -67,9 +67,13 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         _loops = [.. Enumerable.Range(0, loops)
             .Select(i => NewLoop($"groups-{i}"))];
         _lanes = [.. Enumerable.Range(0, options.DiskLoops)
-            .Select(i => new WriteLane($"disk-{i}", environment.Scheduler, NewPlanner(), services))];
+            .Select(i => new WriteLane(i, environment.Scheduler, NewPlanner, services, options.BulkWriteBytes))];
         if (environment.SharedJournal is { } journal)
-            _journal = new JournalLane(journal, _lanes, environment.Scheduler, services);
+        {
+            _journals = [.. _lanes.Select((lane, i) => new JournalLane(i, journal, lane, environment.Scheduler, Fail))];
+            metrics.ObserveJournal(journal.Writers);
+        }
+
         _router = new MessageRouter(self, memory, _stalls, item => Tell(item));
         _context = new GroupContext
         {
@@ -129,7 +133,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     public void SpreadElections() => _context.SpreadsElections = true;
 
     /// <summary>Starts the shared journal. Older releases cannot open the data directory afterwards.</summary>
-    public void EnableSharedJournal() => _journal?.Enable();
+    public void EnableSharedJournal() => _journals.FirstOrDefault()?.Enable();
 
     /// <summary>
     /// Replaces the set of brokers that should not lead, because their disks are hung or slow. No leadership is
@@ -342,8 +346,14 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         // Marks and commit indexes ride on the flushes of votes; where nobody votes, one flush for all of them.
         if (_ticks % _options.InTicks(_options.MarkInterval) == 0 && _environment.Storage.Journal.HasUnflushed)
             _votes.FlushSoon();
-        if (_ticks % _options.InTicks(_options.MarkInterval) == 0)
-            _journal?.CheckpointSoon();
+
+        // Spread over the interval, because the lanes share a disk.
+        int interval = _options.InTicks(_options.MarkInterval);
+        for (int i = 0; i < _journals.Length; i++)
+        {
+            if (_ticks % interval == i * interval / _journals.Length)
+                _journals[i].CheckpointSoon();
+        }
     }
 
     private bool ReleaseUnused()
@@ -359,7 +369,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         {
             _environment.Storage.Journal.Flush();
             _environment.Power?.Stop();
-            _journal?.Dispose();
+            Array.ForEach(_journals, journal => journal.Dispose());
             return true;
         });
     }
@@ -418,7 +428,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         foreach (WriteLane lane in _lanes)
             lane.Dispose();
         _votes.Dispose();
-        _journal?.Dispose();
+        Array.ForEach(_journals, journal => journal.Dispose());
         _rebuilds.End();
         _catchUp.Dispose();
         _scrub?.Dispose();

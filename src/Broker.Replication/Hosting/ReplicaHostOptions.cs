@@ -26,8 +26,11 @@ public sealed record ReplicaHostOptions
     /// <summary>Loops that own groups; 0 takes one per processor.</summary>
     public int OwnerLoops { get; init; }
 
-    /// <summary>Loops that write and flush, a thread each.</summary>
+    /// <summary>Loops that write and flush, with threads for small appends, bulk writes and the journal.</summary>
     public int DiskLoops { get; init; } = 2;
+
+    /// <summary>A log with more bytes waiting than this is written by its disk loop's bulk thread.</summary>
+    internal long BulkWriteBytes { get; init; } = 128 << 10;
 
     /// <summary>Proposals of one group that are not answered yet; more are not taken.</summary>
     public int MaxProposals { get; init; } = 16 * 1024;

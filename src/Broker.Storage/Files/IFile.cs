@@ -31,6 +31,11 @@ public interface IFile : IDisposable
     /// <summary>fsync: data, and everything else that is known of the file. Needed after it was cut.</summary>
     void FlushWithMetadata();
 
+    /// <summary>Advice: starts writing changed pages to the disk. It does not make them durable.</summary>
+    void StartWriteBack()
+    {
+    }
+
     /// <summary>Advice: these bytes need not stay in the page cache. Only flushed bytes really leave it.</summary>
     void DropCacheBehind(long from, long to);
 }

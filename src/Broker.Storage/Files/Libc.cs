@@ -16,6 +16,7 @@ internal static class Libc
     public const int NoSpace = 28;
     public const int QuotaExceeded = 122;
     private const int DontNeed = 4;
+    private const int StartWriting = 2; // SYNC_FILE_RANGE_WRITE
     private const int FileSystemWords = 14; // struct statvfs on 64 bits, with what it reserves
     private const int FileSystemFlags = 9; // the place of f_flag in it
     private const ulong ReadOnly = 1;
@@ -39,6 +40,7 @@ internal static class Libc
     private static readonly DescriptorFunction FdatasyncFunction = Find<DescriptorFunction>("fdatasync");
     private static readonly DescriptorFunction FsyncFunction = Find<DescriptorFunction>("fsync");
     private static readonly DescriptorFunction SyncfsFunction = Find<DescriptorFunction>("syncfs");
+    private static readonly AdviseFunction SyncFileRange = Find<AdviseFunction>("sync_file_range");
     private static readonly OpenFunction OpenPath = Find<OpenFunction>("open");
     private static readonly DescriptorFunction CloseFunction = Find<DescriptorFunction>("close");
     private static readonly AdviseFunction AdviseDescriptor = Find<AdviseFunction>("posix_fadvise");
@@ -87,6 +89,9 @@ internal static class Libc
     public static void Fsync(int descriptor, string path) => Flush(FsyncFunction, descriptor, "fsync", path);
 
     public static void Syncfs(int descriptor, string path) => Flush(SyncfsFunction, descriptor, "syncfs", path);
+
+    /// <summary>Without the flags that wait, this leaves write-back errors for the next flush to report.</summary>
+    public static void StartWriteBack(int descriptor) => SyncFileRange(descriptor, 0, 0, StartWriting);
 
     /// <summary>Returns a descriptor, or −1 with the error number in <paramref name="errno"/>.</summary>
     public static int OpenDirectory(string path, out int errno) => Open(path, DirectoryOnly, out errno);

@@ -169,6 +169,12 @@ public sealed class MonitoredFileSystem(IFileSystem inner, DiskActivity activity
                 inner.Flush();
         }
 
+        public void StartWriteBack()
+        {
+            using (activity.Begin(DiskOperationKind.Write, path))
+                inner.StartWriteBack();
+        }
+
         public void FlushWithMetadata()
         {
             using (activity.Begin(DiskOperationKind.Flush, path))

@@ -102,6 +102,12 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
 
     public void FlushWithMetadata() => Flush(Libc.Fsync);
 
+    public void StartWriteBack()
+    {
+        if (portable is null)
+            WithDescriptor(static (descriptor, _) => Libc.StartWriteBack(descriptor));
+    }
+
     public void FlushPortably()
     {
         try

@@ -18,19 +18,24 @@ public sealed class JournalWriter
     /// </summary>
     private const long CheckpointBytesPerSegment = 256 << 10;
 
+    /// <summary>One busy segment among many idle ones must not leave more than this to a checkpoint's step.</summary>
+    private const long WriteBackBytes = 1 << 20;
+
     private const int GrowthFactor = 8;
     private const int FreeSpaceFactor = 16;
 
     private readonly LogResources _resources;
     private readonly string _root;
     private readonly Action _requestMaintenance;
-    private readonly FlushPlanner _planner;
+    private readonly CheckpointFlusher _flusher;
     private readonly JournalBlock _block = new();
     private readonly Lock _checkpointing = new();
     private volatile Slot? _active;
     private volatile Slot? _sealed;
     private volatile Slot? _empty;
     private volatile FlushFailedException? _failure;
+    private volatile bool _isAwaited;
+    private bool _isClosed;
     private int _maxSectors;
     private long _discardedGeneration;
 
@@ -39,7 +44,7 @@ public sealed class JournalWriter
         _resources = resources;
         _root = root;
         _requestMaintenance = requestMaintenance;
-        _planner = new FlushPlanner(resources.FileSystem, root);
+        _flusher = new CheckpointFlusher(resources.FileSystem, root, resources.Time);
     }
 
     /// <summary>Any thread, approximate. Whether <see cref="Rotate"/> has anything to do.</summary>
@@ -74,14 +79,17 @@ public sealed class JournalWriter
     /// <summary>Flushes and releases every segment that depends on the journal, and durably empties it.</summary>
     public void Checkpoint()
     {
+        _isAwaited = true;
         CheckpointSealed();
-        if (!HasRecords)
-            return;
+        if (HasRecords)
+        {
+            // The segments of this round's records are flushed with the others.
+            _block.Clear();
+            Seal();
+            CheckpointSealed();
+        }
 
-        // The segments of this round's records are flushed with the others.
-        _block.Clear();
-        Seal();
-        CheckpointSealed();
+        _isAwaited = false;
     }
 
     internal static bool HasSpaceFor(LogResources resources, string root, int sectors)
@@ -128,6 +136,12 @@ public sealed class JournalWriter
         }
 
         covered.LastIndex = segment.LastIndex;
+        if ((covered.UnwrittenBytes += length) >= WriteBackBytes)
+        {
+            covered.Lease.File.StartWriteBack();
+            covered.UnwrittenBytes = 0;
+        }
+
         long position = segment.Length - length;
         _block.Add(
             new(segment.Header.Group, segment.FirstIndex, covered.Checksum, position, length, segment.LastIndex),
@@ -169,8 +183,25 @@ public sealed class JournalWriter
             Checkpoint();
     }
 
-    /// <summary>Any thread that may block.</summary>
-    internal void CheckpointSealed()
+    /// <summary>Any thread that may block. Checkpoints the sealed file, unless the journal was disposed.</summary>
+    public void Maintain()
+    {
+        lock (_checkpointing)
+        {
+            if (!_isClosed)
+                CheckpointSealed();
+        }
+    }
+
+    /// <summary>Any thread. Waits for a running checkpoint; no further one starts.</summary>
+    internal void Close()
+    {
+        _isAwaited = true;
+        lock (_checkpointing)
+            _isClosed = true;
+    }
+
+    private void CheckpointSealed()
     {
         lock (_checkpointing)
         {
@@ -178,12 +209,14 @@ public sealed class JournalWriter
             if (_sealed is not { } slot)
                 return;
 
+            ObjectDisposedException.ThrowIf(_isClosed, this);
+
             long generation = slot.File.Header.Generation;
             try
             {
-                foreach (Covered covered in slot.Segments.Values)
-                    _planner.Add(covered.Lease.File);
-                _planner.Flush();
+                (IFile, long)[] segments =
+                    [.. slot.Segments.Values.Select(covered => (covered.Lease.File, covered.UnwrittenBytes))];
+                _flusher.Flush(segments, IsCheckpointUrgent);
                 slot.File.Reset(generation + 2, NextSize(slot));
             }
             catch (StorageException error)
@@ -200,16 +233,17 @@ public sealed class JournalWriter
         }
     }
 
+    // The checkpoint must end before the active file is full.
+    private bool IsCheckpointUrgent() => _isAwaited
+        || (_active is { } slot && (slot.IsFull || slot.File.FreeSectors < slot.File.Header.Sectors / 4 * 3));
+
     private void Seal()
     {
         // Journaled rounds skip the progress file, because replay restores it. That ends with the checkpoint.
         Slot slot = _active!;
         ProgressFile progress = _resources.Journal.Progress;
         foreach ((Segment segment, Covered covered) in slot.Segments)
-        {
-            if (progress.Find(segment.Header.Group) < covered.LastIndex)
-                progress.RecordLog(segment.Header.Group, covered.LastIndex);
-        }
+            progress.RaiseLog(segment.Header.Group, covered.LastIndex);
 
         _active = _empty;
         _empty = null;
@@ -247,5 +281,7 @@ public sealed class JournalWriter
     private sealed record Covered(FileLease Lease, uint Checksum)
     {
         public LogIndex LastIndex { get; set; }
+
+        public long UnwrittenBytes { get; set; }
     }
 }

@@ -66,20 +66,23 @@ public sealed class SharedJournal : IDisposable
         return _writers[^1];
     }
 
-    /// <summary>
-    /// DISK, in the background. Starts the journal, after which older releases refuse the directory, and checkpoints
-    /// the files that writers have sealed. Until the start, writers accept nothing.
-    /// </summary>
+    /// <summary>DISK. <see cref="Start"/>, then <see cref="JournalWriter.Maintain"/> for all writers.</summary>
     public void Maintain()
+    {
+        Start();
+        _writers.ForEach(writer => writer.Maintain());
+    }
+
+    /// <summary>
+    /// DISK, in the background. Starts the journal if it can, after which older releases refuse the directory. Until
+    /// then, writers accept nothing.
+    /// </summary>
+    public void Start()
     {
         lock (_gate)
         {
-            if (_isDisposed)
-                return;
-            if (!_isStarted)
+            if (!_isDisposed && !_isStarted)
                 TryStart();
-            foreach (JournalWriter writer in _writers)
-                writer.CheckpointSealed();
         }
     }
 
@@ -89,6 +92,7 @@ public sealed class SharedJournal : IDisposable
         lock (_gate)
         {
             _isDisposed = true;
+            _writers.ForEach(writer => writer.Close());
             CloseFiles();
         }
     }

@@ -22,6 +22,7 @@ internal sealed class LogWriter
     private bool _isDirty;
     private bool _isDirectoryDirty;
     private bool _mustCut;
+    private bool _usesJournal;
 
     public LogWriter(
         LogFiles files, LogState state, LogMarks marks, LogOptions options, LogResources resources, CacheTrim trim)
@@ -45,38 +46,30 @@ internal sealed class LogWriter
 
     public WriteOutcome WritePending()
     {
+        _usesJournal = true;
         LogIndex? cut = _state.TakeUnwritten(_batch, Options.RoundBytes, out bool hasMore);
-        long bytes = 0;
-        StorageException? error = null;
-        try
+        return Write(cut, hasMore);
+    }
+
+    /// <summary>A round that never touches the journal. Null if a cut is pending, because that needs it.</summary>
+    public WriteOutcome? TryWriteWithoutJournal()
+    {
+        bool hasMore;
+        lock (_state.Gate)
         {
-            if (cut is { } from)
-                CutFrom(from);
-            cut = null;
-            CutUnfinished();
-            bytes = WriteBatch();
-        }
-        catch (StorageException failure) when (failure is not FlushFailedException)
-        {
-            error = failure;
-            _mustCut = true;
-            Room.Failed(failure);
-        }
-        finally
-        {
-            foreach (LogEntry entry in _batch)
-                entry.Buffer.Release();
-            _batch.Clear();
-            _pieces.Clear();
-            _points.Clear();
+            if (_state.PendingCut is not null)
+                return null;
+            _state.TakeUnwritten(_batch, Options.RoundBytes, out hasMore);
         }
 
-        return Finish(cut, bytes, hasMore, error);
+        _usesJournal = false;
+        Journal.CoversSegment = false;
+        return Write(null, hasMore);
     }
 
     public void CollectDirty(FlushPlanner planner)
     {
-        if (Journal.Writer is { } journal)
+        if (_usesJournal && Journal.Writer is { } journal)
             planner.Add(journal);
         if (_isDirty && _lease is not null && !Journal.CoversSegment)
             planner.Add(_lease.File);
@@ -174,6 +167,36 @@ internal sealed class LogWriter
         LetGo();
     }
 
+    private WriteOutcome Write(LogIndex? cut, bool hasMore)
+    {
+        long bytes = 0;
+        StorageException? error = null;
+        try
+        {
+            if (cut is { } from)
+                CutFrom(from);
+            cut = null;
+            CutUnfinished();
+            bytes = WriteBatch();
+        }
+        catch (StorageException failure) when (failure is not FlushFailedException)
+        {
+            error = failure;
+            _mustCut = true;
+            Room.Failed(failure);
+        }
+        finally
+        {
+            foreach (LogEntry entry in _batch)
+                entry.Buffer.Release();
+            _batch.Clear();
+            _pieces.Clear();
+            _points.Clear();
+        }
+
+        return Finish(cut, bytes, hasMore, error);
+    }
+
     private WriteOutcome Finish(LogIndex? cutLeft, long bytes, bool hasMore, StorageException? error)
     {
         lock (_state.Gate)
@@ -214,7 +237,7 @@ internal sealed class LogWriter
                 end = Place(segment, end, _batch[at++]);
             while (at < count && Fits(segment, end, _batch[at]) && !DeletesFrom(segment, _batch[at]));
 
-            bool followsDurable = !_isDirty || Journal.CoversSegment;
+            bool followsDurable = _usesJournal && (!_isDirty || Journal.CoversSegment);
             MarkDirty();
             Hold(segment).File.Write(_pieces.Pieces, segment.Length);
             bytes += _pieces.Bytes;

@@ -10,6 +10,21 @@ public sealed partial class PartitionLog
     /// <summary>Any thread. Whether a disk round has something to do.</summary>
     public bool HasPending => Locked(static state => state.Written < state.LastIndex || state.PendingCut is not null);
 
+    /// <summary>Any thread. The bytes that wait to be written; null while a truncation is pending.</summary>
+    public long? UnwrittenBytes
+    {
+        get
+        {
+            lock (_state.Gate)
+            {
+                long bytes = 0;
+                if (_state.Written < _state.LastIndex && _state.Tail.Contains(_state.Written + 1))
+                    _state.Tail.LastIndexWithin(_state.Written + 1, _state.LastIndex, int.MaxValue, out bytes);
+                return _state.PendingCut is null ? bytes : null;
+            }
+        }
+    }
+
     /// <summary>
     /// Any thread. Whether the records that wait may take room that is kept for other entries: those that stand behind
     /// them can't be written otherwise. Only where no more records are taken on.
@@ -38,6 +53,19 @@ public sealed partial class PartitionLog
         _writer.Options = _given ?? _writer.Options;
         WriteOutcome outcome = _writer.WritePending();
         if (outcome.Error is LogDamagedException met)
+            OnDamage(met.Damage);
+        return outcome;
+    }
+
+    /// <summary>
+    /// DISK. Like <see cref="WritePending"/>, but the round does not touch the journal, so it can run on another thread
+    /// than the journal's. Returns null, and does nothing, if a truncation is pending.
+    /// </summary>
+    public WriteOutcome? TryWriteWithoutJournal()
+    {
+        _writer.Options = _given ?? _writer.Options;
+        WriteOutcome? outcome = _writer.TryWriteWithoutJournal();
+        if (outcome?.Error is LogDamagedException met)
             OnDamage(met.Damage);
         return outcome;
     }

@@ -73,6 +73,16 @@ internal sealed class ProgressFile(IFileSystem fileSystem, string directory, Inc
         }
     }
 
+    /// <summary>Records an index, unless a higher one is recorded.</summary>
+    public void RaiseLog(PartitionId group, LogIndex index)
+    {
+        lock (_gate)
+        {
+            if (Find(group) < index)
+                RecordLog(group, index);
+        }
+    }
+
     /// <summary>Call after a journal block is flushed.</summary>
     public void RecordBlock(long generation, long sequence)
     {

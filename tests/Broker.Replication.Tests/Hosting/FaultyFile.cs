@@ -2,7 +2,7 @@ using Broker.Storage;
 
 namespace Broker.Replication.Tests.Hosting;
 
-internal sealed class FaultyFile(FaultyFileSystem system, IFile inner, bool isLog) : IFile
+internal sealed class FaultyFile(FaultyFileSystem system, IFile inner, string path) : IFile
 {
     public long Length => inner.Length;
 
@@ -28,12 +28,14 @@ internal sealed class FaultyFile(FaultyFileSystem system, IFile inner, bool isLo
 
     public void Flush() => system.Do(() =>
     {
+        system.BeforeFlush?.Invoke(path);
         system.RefuseFlush();
         inner.Flush();
     });
 
     public void FlushWithMetadata() => system.Do(() =>
     {
+        system.BeforeFlush?.Invoke(path);
         system.RefuseFlush();
         inner.FlushWithMetadata();
     });
@@ -44,7 +46,7 @@ internal sealed class FaultyFile(FaultyFileSystem system, IFile inner, bool isLo
 
     private void RefuseWrite()
     {
-        if (isLog && system.IsFull)
+        if (path.EndsWith(".log", StringComparison.Ordinal) && system.IsFull)
             throw new StorageFullException("the disk was made full");
     }
 }

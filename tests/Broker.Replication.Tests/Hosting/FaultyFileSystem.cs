@@ -26,6 +26,9 @@ internal sealed class FaultyFileSystem(IFileSystem inner) : IFileSystem
         set => _failsFlush = value;
     }
 
+    /// <summary>Gets the path of a file that is about to be flushed, and may block or throw.</summary>
+    public Action<string>? BeforeFlush { get; set; }
+
     /// <summary>When it completes, nothing that the process still does reaches a file.</summary>
     public Task TakeAwayAsync()
     {
@@ -33,8 +36,7 @@ internal sealed class FaultyFileSystem(IFileSystem inner) : IFileSystem
         return Eventually.BecomesTrue(() => Volatile.Read(ref _underWay) == 0);
     }
 
-    public IFile Open(string path, FileMode mode) => Do(() =>
-        new FaultyFile(this, inner.Open(path, mode), path.EndsWith(".log", StringComparison.Ordinal)));
+    public IFile Open(string path, FileMode mode) => Do(() => new FaultyFile(this, inner.Open(path, mode), path));
 
     public bool FileExists(string path) => Do(() => inner.FileExists(path));
 

@@ -76,6 +76,7 @@ public abstract class World
     {
         OwnerLoops = 1 + Queue.Random.Next(2),
         DiskLoops = 1 + Queue.Random.Next(2),
+        BulkWriteBytes = Seed % 3 == 0 ? 200 + (Seed * 37 % 4000) : ReplicaHostOptions.Default.BulkWriteBytes,
         Raft = RaftOptions.Default with
         {
             MaxMessageBytes = Queue.Draw(2, 32) << 10,

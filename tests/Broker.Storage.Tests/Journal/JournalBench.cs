@@ -38,6 +38,9 @@ internal sealed class JournalBench : IDisposable
 
     public bool IsEnabled { get; set; }
 
+    /// <summary>Writes as a bulk thread does, which leaves a log with a pending truncation to the disk loop.</summary>
+    public bool BypassesJournal { get; set; }
+
     public long MaxBytes { get; set; } = 128 << 10;
 
     public DataDirectory Directory { get; private set; } = null!;
@@ -101,7 +104,8 @@ internal sealed class JournalBench : IDisposable
                 continue;
             LogEntry entry = LogBench.Make(Logs[i], EntryKind.Data, _term, sizes[i], 1, -1);
             Logs[i].Append(entry);
-            written.Add((i, Describe(entry), Logs[i].WritePending()));
+            WriteOutcome? bypassed = BypassesJournal ? Logs[i].TryWriteWithoutJournal() : null;
+            written.Add((i, Describe(entry), bypassed ?? Logs[i].WritePending()));
             entry.Buffer.Release();
             Logs[i].CollectDirty(_planner);
         }

@@ -1,6 +1,7 @@
 using System.Text;
 using Broker.Simulation.Disks;
 using Broker.Storage.Inspection;
+using Broker.Storage.Tests.Logs;
 using Xunit;
 
 namespace Broker.Storage.Tests.Journal;
@@ -43,6 +44,63 @@ public sealed class SharedJournalTests
         Assert.Equal((4, 0), (bench.Writer.Appends, bench.Writer.Overflows));
         bench.AssertSurvivesPowerLoss();
     }
+
+    [Fact]
+    public void A_round_without_the_journal_flushes_the_segment_and_leaves_the_pending_block_alone()
+    {
+        using var bench = new JournalBench();
+        bench.Round(100, 100);
+        LogEntry pending = LogBench.Make(bench.Logs[2], EntryKind.Data, 1, 100, 1, -1);
+        bench.Logs[2].Append(pending);
+        pending.Buffer.Release();
+        Assert.True(bench.Logs[2].WritePending().IsJournaled);
+        List<string> operations = [];
+        bench.Disk.BeforeOperation = (operation, path) => operations.Add($"{operation} {Path.GetExtension(path)}");
+        var planner = new FlushPlanner(bench.Disk, "/data");
+        LogEntry entry = LogBench.Make(bench.Logs[0], EntryKind.Data, 1, 100, 1, -1);
+        bench.Logs[0].Append(entry);
+        entry.Buffer.Release();
+        Assert.Equal(entry.Length, bench.Logs[0].UnwrittenBytes);
+
+        Assert.False(bench.Logs[0].TryWriteWithoutJournal()?.IsJournaled);
+        bench.Logs[0].CollectDirty(planner);
+        planner.Flush();
+
+        Assert.Equal(["Write .log", "Flush .log"], operations);
+    }
+
+    [Fact]
+    public void A_pending_truncation_is_left_to_a_round_with_the_journal()
+    {
+        using var bench = new JournalBench();
+        bench.Round(100);
+        bench.Truncate(0);
+
+        Assert.Null(bench.Logs[0].UnwrittenBytes);
+        Assert.Null(bench.Logs[0].TryWriteWithoutJournal());
+        bench.Round(200);
+        bench.AssertSurvivesPowerLoss();
+    }
+
+    [Fact]
+    public void Rounds_with_and_without_it_survive_power_losses() => Assert.All(Enumerable.Range(1, 20), seed =>
+    {
+        var random = new Random(seed);
+        using var bench = new JournalBench(seed);
+        for (int step = 0; step < 30; step++)
+        {
+            bench.BypassesJournal = random.Next(2) == 0;
+            if (random.Next(6) == 0)
+                bench.Truncate(0);
+            bench.Round(1 + random.Next(3000), random.Next(2) * 500, random.Next(2) * 40_000);
+            if (random.Next(4) == 0)
+                bench.Shared.Maintain();
+            if (random.Next(8) == 0)
+                bench.AssertSurvivesPowerLoss();
+        }
+
+        bench.AssertSurvivesPowerLoss();
+    });
 
     [Fact]
     public void A_checkpoint_flushes_the_segments_before_it_discards_their_records()
