@@ -20,15 +20,14 @@ public sealed partial record BrokerEnvironment
         SharedBuffer.LimitPool(limits.BufferPoolBytes);
         SharedBuffer.TrimPoolPeriodically(time);
         HeapGuard.Limit = limits.HeapBytes;
-
-        // More loops than the cores can run only make rounds, sends and flushes smaller.
-        int loops = Math.Max(1, Environment.ProcessorCount / 2);
+        ThreadCounts threads = ThreadSettings.DefaultsFor(Environment.ProcessorCount, limits.HeapBytes);
         return new BrokerEnvironment
         {
             Time = time,
             Limits = limits,
             Scheduler = new ThreadScheduler(),
-            Replicas = ReplicaHostOptions.Default with { OwnerLoops = loops, DiskLoops = Math.Min(loops, 2) },
+            Replicas = new ReplicaHostOptions { OwnerLoops = threads.GroupLoops, DiskLoops = threads.DiskLoops },
+            Threads = threads,
             Files = files,
             BootId = PosixFileSystem.ReadBootId(),
             PeerNetwork = new TcpPeerNetwork(),

@@ -45,6 +45,9 @@ public sealed partial record BrokerEnvironment
     /// <summary>The heap and file descriptors that this broker's default budgets are derived from.</summary>
     public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;
 
+    /// <summary>The default thread counts. Those of the loops are in <see cref="Replicas"/>.</summary>
+    internal ThreadCounts Threads { get; init; } = ThreadSettings.DefaultsFor(processors: 1, long.MaxValue);
+
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }
 }

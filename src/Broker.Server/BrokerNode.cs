@@ -47,7 +47,8 @@ public sealed class BrokerNode
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
-        _options = DerivedDefaults.Apply(options, environment.Limits);
+        _options = ThreadSettings.Apply(DerivedDefaults.Apply(options, environment.Limits), environment);
+        environment.Scheduler.UseNetworkThreads(_options.Threads.Network);
         Security = new NodeSecurity(_options, environment, () => Cluster!);
         _loggers = new PartitionLoggers(
             environment.Loggers,

@@ -1,3 +1,5 @@
+using Broker.Storage;
+
 namespace Broker.Replication;
 
 /// <summary>Frames to be used again. A frame that is not returned is only garbage.</summary>
@@ -5,26 +7,13 @@ internal sealed class PeerFramePool
 {
     private const int Kept = 1024;
 
-    private readonly Stack<PeerFrame> _frames = new();
+    private readonly StripedPool<PeerFrame> _frames = new(Kept);
 
-    public PeerFrame Begin(PeerFrameKind kind)
-    {
-        lock (_frames)
-        {
-            if (_frames.TryPop(out PeerFrame? frame))
-                return frame.Begin(kind);
-        }
-
-        return new PeerFrame().Begin(kind);
-    }
+    public PeerFrame Begin(PeerFrameKind kind) => (_frames.TryTake() ?? new PeerFrame()).Begin(kind);
 
     public void Return(PeerFrame frame)
     {
         frame.Release();
-        lock (_frames)
-        {
-            if (_frames.Count < Kept)
-                _frames.Push(frame);
-        }
+        _frames.TryAdd(frame);
     }
 }

@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Broker.Replication;
 
 /// <summary>
-/// The process's I/O threads, one for every two cores, on one edge-triggered epoll instance. A thread that receives
+/// The process's I/O threads, on one edge-triggered epoll instance. A thread that receives
 /// events runs their continuations itself; the runtime's poller would wake a pool thread for them. Linux only.
 /// </summary>
 internal sealed class SocketPoller
@@ -27,7 +27,7 @@ internal sealed class SocketPoller
     private static object? _starting;
 
     private readonly ConcurrentDictionary<long, PolledSocket> _sockets = new();
-    private readonly RunQueue?[] _threads = new RunQueue?[Math.Clamp(Environment.ProcessorCount / 2, 1, MaxThreads)];
+    private readonly RunQueue?[] _threads = new RunQueue?[ThreadCount];
     private readonly int _epoll = LinuxCalls.EpollCreate(CloseOnExec);
     private long _lastKey;
 
@@ -40,6 +40,9 @@ internal sealed class SocketPoller
             new Thread(() => Run(index)) { IsBackground = true, Name = $"io-{index}" }.UnsafeStart();
         StallWatchdog.Watch(this);
     }
+
+    /// <summary>Read once, when <see cref="Shared"/> is first used.</summary>
+    public static int ThreadCount { get; set; } = Math.Clamp(Environment.ProcessorCount / 2, 1, MaxThreads);
 
     public static SocketPoller Shared => LazyInitializer.EnsureInitialized(ref _shared, ref _starting, () => new());
 

@@ -18,4 +18,11 @@ public interface IScheduler
     void CompensateBlockedThreads(int change)
     {
     }
+
+    /// <summary>
+    /// Sets how many threads serve sockets. A process has one set of them, so this has no effect once it has used one.
+    /// </summary>
+    void UseNetworkThreads(int count)
+    {
+    }
 }

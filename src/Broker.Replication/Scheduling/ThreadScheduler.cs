@@ -11,4 +11,6 @@ public sealed class ThreadScheduler : IScheduler
     };
 
     public void CompensateBlockedThreads(int change) => StallWatchdog.AddPoolThreads(change);
+
+    public void UseNetworkThreads(int count) => SocketPoller.ThreadCount = Math.Max(1, count);
 }

@@ -85,6 +85,8 @@ public sealed record BrokerOptions
     /// <summary>The maximum size of the shared journal; 0 disables it.</summary>
     public long JournalBytes { get; init; } = 64L << 20;
 
+    internal ThreadCounts Threads { get; init; }
+
     /// <summary>How long a jump of the system clock must last before a broker without peers accepts it.</summary>
     internal TimeSpan ClockStepDelay { get; init; } = TimeSpan.FromMinutes(5);
 

@@ -123,6 +123,7 @@ public static class BrokerOptionsLoader
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
             DiskStallTimeout = values.Get(Settings.DiskStallTimeout),
             JournalBytes = values.Get(Settings.JournalBytes),
+            Threads = ThreadSettings.Bind(values),
             Given = values.Given,
         };
 

@@ -202,6 +202,7 @@ public static class Settings
     public static readonly Setting<long> JournalBytes = SettingKind.Long(
         "log.journal.bytes", 67_108_864, 0, long.MaxValue,
         "The maximum size of the shared journal, which makes small writes to many partitions durable with one flush. "
+        + "The default is for every two disk loops. "
         + "It grows on demand, to at most a quarter of the heap limit; 0: flush each partition separately.");
 
     public static readonly Setting<TimeSpan> Tick = SettingKind.Milliseconds(
@@ -357,7 +358,7 @@ public static class Settings
         RequestBytes, RequestPartitions, QueuedRequestBytes, QueuedResponseBytes, ConnectionResponseBytes, FetchBytes,
         FetchSessions, FetchSessionPatience,
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,
-        TailCacheBytes, PageCacheTrim, DiskReserveBytes, DiskStallTimeout, JournalBytes,
+        TailCacheBytes, PageCacheTrim, DiskReserveBytes, DiskStallTimeout, JournalBytes, .. ThreadSettings.All,
         Tick, Heartbeat, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
         BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,

@@ -19,7 +19,7 @@ internal sealed class NodeListeners : IDisposable
     {
         _options = options;
         _environment = environment;
-        Deadlines = new Deadlines(environment.Time);
+        Deadlines = new Deadlines(environment.Time, queues: Math.Max(1, options.Threads.Network));
     }
 
     public Deadlines Deadlines { get; }

@@ -22,7 +22,6 @@ namespace Broker.Server.Node;
 /// order.</summary>
 internal sealed class NodeReplicas : IAsyncDisposable
 {
-    private const int DiskReadLoops = 4;
     private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan HandOverPoll = TimeSpan.FromMilliseconds(2);
 
@@ -41,8 +40,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
         Action<Exception> fatal)
     {
         _time = environment.Time;
-        _diskReads = new DiskReads(environment.Scheduler, DiskReadLoops);
-        _decompression = new DiskReads(environment.Scheduler, 1, "decompress");
+        _diskReads = new DiskReads(environment.Scheduler, options.Threads.Read);
+        _decompression = new DiskReads(environment.Scheduler, options.Threads.Decompression, "decompress");
         _host = NewHost(parts, options, environment, fatal);
         ILogger logger = environment.Loggers.CreateLogger("Broker.Partitions");
         Partitions = new HostedPartitions(NewPartitionResources(parts, control, options), control.StatusChanged);
@@ -305,6 +304,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     internal static ReplicaHostOptions OptionsOf(ReplicaHostOptions unset, BrokerOptions options) => unset with
     {
+        OwnerLoops = options.Threads.GroupLoops > 0 ? options.Threads.GroupLoops : unset.OwnerLoops,
+        DiskLoops = options.Threads.DiskLoops > 0 ? options.Threads.DiskLoops : unset.DiskLoops,
         Tick = options.Raft.Tick,
         PeerMemoryBytes = Math.Min(unset.PeerMemoryBytes, options.Resources.HeapBytes / 8),
         LagLimit = options.Raft.ReplicaLag,

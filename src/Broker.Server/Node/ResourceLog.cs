@@ -5,7 +5,7 @@ namespace Broker.Server.Node;
 
 internal static partial class ResourceLog
 {
-    /// <summary>Logs the settings that resource limits changed.</summary>
+    /// <summary>Logs the settings that resource limits changed, and the thread counts.</summary>
     public static void Report(ILogger logger, BrokerOptions configured, BrokerOptions effective)
     {
         (long heap, int descriptors) = effective.Resources;
@@ -15,6 +15,9 @@ internal static partial class ResourceLog
             DefaultsLowered(logger, heap >> 20, descriptors, settings);
         }
 
+        (int network, int groupLoops, int diskLoops, int read, int decompression) = effective.Threads;
+        Threads(logger, network, groupLoops, diskLoops, read, decompression);
+
         int allowed = effective.Connections.MaxConnections;
         if (configured.Given.ContainsKey(Settings.Connections.Key) && allowed < configured.Connections.MaxConnections)
             ConnectionsCapped(logger, configured.Connections.MaxConnections, descriptors, allowed);
@@ -23,6 +26,12 @@ internal static partial class ResourceLog
     [LoggerMessage(2380, LogLevel.Information,
         "Defaults for a heap of {HeapMiB} MiB and {Descriptors} file descriptors: {Settings}.")]
     private static partial void DefaultsLowered(ILogger logger, long heapMiB, int descriptors, string settings);
+
+    [LoggerMessage(2379, LogLevel.Information,
+        "Threads: num.network.threads={Network}, num.group.loops={GroupLoops}, num.disk.loops={DiskLoops}, "
+        + "num.disk.read.threads={Read}, num.decompression.threads={Decompression}.")]
+    private static partial void Threads(
+        ILogger logger, int network, int groupLoops, int diskLoops, int read, int decompression);
 
     [LoggerMessage(2381, LogLevel.Warning,
         "max.connections is {Configured}, but {Descriptors} file descriptors allow only {Allowed} clients. "

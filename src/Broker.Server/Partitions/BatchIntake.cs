@@ -9,7 +9,7 @@ namespace Broker.Server.Partitions;
 
 /// <summary>
 /// Validates and recompresses a partition's incoming batches, and proposes them in call order. Ordinary batches are
-/// handled on the caller's thread. Expensive ones go to the broker's single decompression loop, which bounds their
+/// handled on the caller's thread. Expensive ones go to one of the broker's decompression loops, which bounds their
 /// memory and keeps them from starving Raft of threads.
 /// </summary>
 internal sealed class BatchIntake(Partition partition, PartitionResources resources)
@@ -32,7 +32,8 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
     private async ValueTask<ProduceOutcome> QueueAsync(DiskReads loop, ProduceBatch batch, ProduceTerms terms)
     {
         Interlocked.Increment(ref _queued);
-        return await await loop.RunAsync(() =>
+        int key = partition.Id.Topic.Value.GetHashCode() + partition.Id.Index;
+        return await await loop.RunInOrderAsync(key, () =>
         {
             try
             {

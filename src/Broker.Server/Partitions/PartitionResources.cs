@@ -23,7 +23,7 @@ internal sealed record PartitionResources
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>One loop for batches that are expensive to decompress. If null, callers do that work.</summary>
+    /// <summary>The loops for batches that are expensive to decompress. If null, callers do that work.</summary>
     public DiskReads? Decompression { get; init; }
 
     public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;

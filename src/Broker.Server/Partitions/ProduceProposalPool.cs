@@ -8,8 +8,7 @@ internal sealed class ProduceProposalPool(Deadlines deadlines, long maxBytes = l
 {
     private const int MostKept = 4096;
 
-    private readonly Lock _gate = new();
-    private readonly Stack<ProduceProposal> _kept = new();
+    private readonly StripedPool<ProduceProposal> _kept = new(MostKept);
 
     public Deadlines Deadlines => deadlines;
 
@@ -19,23 +18,7 @@ internal sealed class ProduceProposalPool(Deadlines deadlines, long maxBytes = l
     /// </summary>
     public MemoryBudget Memory { get; } = new(maxBytes);
 
-    public ProduceProposal Rent()
-    {
-        lock (_gate)
-        {
-            if (_kept.TryPop(out ProduceProposal? kept))
-                return kept;
-        }
+    public ProduceProposal Rent() => _kept.TryTake() ?? new ProduceProposal(this);
 
-        return new ProduceProposal(this);
-    }
-
-    public void Return(ProduceProposal proposal)
-    {
-        lock (_gate)
-        {
-            if (_kept.Count < MostKept)
-                _kept.Push(proposal);
-        }
-    }
+    public void Return(ProduceProposal proposal) => _kept.TryAdd(proposal);
 }

@@ -29,7 +29,7 @@ internal static class BufferPool
         int largest = UsesExactClasses ? smallest : Math.Min(smallest + ClassesToAnOctave, Shelves.Length - 1);
         for (int i = smallest; i <= largest; i++)
         {
-            if (Shelves[i].TryTake() is not { } bytes)
+            if (Shelves[i].Kept.TryTake() is not { } bytes)
                 continue;
             Interlocked.Add(ref _kept, -bytes.Length);
             return bytes;
@@ -41,7 +41,7 @@ internal static class BufferPool
     public static void Give(byte[] bytes)
     {
         if (Interlocked.Add(ref _kept, bytes.Length) <= MaxKeptBytes && bytes.Length <= LargestPooled)
-            Shelves[ClassOf(bytes.Length)].Give(bytes);
+            Shelves[ClassOf(bytes.Length)].Kept.TryAdd(bytes);
         else
             Discard(bytes);
     }
@@ -49,10 +49,7 @@ internal static class BufferPool
     public static void Trim()
     {
         foreach (Shelf shelf in Shelves)
-        {
-            for (int unused = shelf.CountUnused(); unused > 0 && shelf.TryTake() is { } bytes; unused--)
-                Discard(bytes);
-        }
+            shelf.Kept.Trim(Discard);
     }
 
     public static void TrimPeriodically(TimeProvider time)
@@ -97,51 +94,8 @@ internal static class BufferPool
         return [.. shelves];
     }
 
-    private sealed class Shelf(int size)
+    private sealed record Shelf(int Size)
     {
-        private readonly Lock _gate = new();
-        private byte[]?[] _kept = [];
-        private int _count;
-        private int _lowestCount;
-
-        public int Size => size;
-
-        public byte[]? TryTake()
-        {
-            if (Volatile.Read(ref _count) == 0)
-                return null;
-            lock (_gate)
-            {
-                if (_count == 0)
-                    return null;
-                byte[]? bytes = _kept[--_count];
-                _kept[_count] = null;
-                _lowestCount = Math.Min(_lowestCount, _count);
-                return bytes;
-            }
-        }
-
-        /// <summary>How many arrays were not needed since the previous call.</summary>
-        public int CountUnused()
-        {
-            lock (_gate)
-            {
-                int unused = _lowestCount;
-                _lowestCount = _count;
-                if (_count == 0)
-                    _kept = [];
-                return unused;
-            }
-        }
-
-        public void Give(byte[] bytes)
-        {
-            lock (_gate)
-            {
-                if (_count == _kept.Length)
-                    Array.Resize(ref _kept, Math.Max(4, _count * 2));
-                _kept[_count++] = bytes;
-            }
-        }
+        public StripedPool<byte[]> Kept { get; } = new(int.MaxValue);
     }
 }

@@ -7,7 +7,7 @@ namespace Broker.Storage;
 public sealed class DiskActivity
 {
     /// <summary>More than the threads that do I/O. Operations beyond it are not tracked.</summary>
-    private const int Capacity = 64;
+    private const int Capacity = 256;
     private const int DeleteAllowance = 10;
 
     private readonly Slot[] _slots = [.. Enumerable.Range(0, Capacity).Select(_ => new Slot())];
@@ -23,8 +23,12 @@ public sealed class DiskActivity
         long now = Volatile.Read(ref _sample);
         if (kind == DiskOperationKind.Flush)
             Volatile.Write(ref _lastFlush, now);
-        foreach (Slot slot in _slots)
+
+        // Each thread starts at its own slot, so that threads do not compete for the first ones.
+        int first = Stripes.First(Capacity / 2);
+        for (int i = 0; i < Capacity; i++)
         {
+            Slot slot = _slots[(first + i) % Capacity];
             if (slot.TryBegin(now, kind, path))
                 return slot;
         }

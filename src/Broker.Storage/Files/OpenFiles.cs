@@ -1,53 +1,64 @@
+using System.Collections.Concurrent;
+
 namespace Broker.Storage;
 
 /// <summary>
 /// The open files of all logs: a bounded number, the longest unused go first, and what is unused for long goes too. A
 /// file that somebody holds a lease on is never closed, and whoever has unflushed writes keeps its lease: a handle that
 /// is opened anew does not report the write-back errors of the one before. So the bound can be exceeded by files in
-/// use. Any thread.
+/// use. Any thread. Sharing a held file takes no lock, and files are opened and closed outside it.
 /// </summary>
 public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.DefaultCapacity) : IDisposable
 {
     public const int DefaultCapacity = 1024;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, FileLease> _byPath = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, FileLease> _byPath = new(StringComparer.Ordinal);
     private readonly LinkedList<FileLease> _idle = new();
+    private int _count;
     private long _sweeps;
+    private long _forgets;
 
     /// <summary>With more files open than this, writers flush early so that theirs can be closed.</summary>
     public int Limit { get; init; } = int.MaxValue;
 
     public bool IsOverLimit => Count > Limit;
 
-    public int Count
-    {
-        get
-        {
-            lock (_gate)
-                return _byPath.Count;
-        }
-    }
+    public int Count => Volatile.Read(ref _count);
 
     /// <summary>Opens a file, or shares the open one. Give it back by <see cref="FileLease.Dispose"/>.</summary>
     internal FileLease Lease(string path, FileMode mode = FileMode.Open)
     {
+        if (_byPath.TryGetValue(path, out FileLease? lease) && lease.TryAddHolders(1))
+            return lease;
+
+        long forgets;
         lock (_gate)
         {
-            if (!_byPath.TryGetValue(path, out FileLease? lease))
-            {
-                lease = new FileLease(this, path, fileSystem.Open(path, mode));
-                _byPath.Add(path, lease);
-            }
-            else if (lease.Holders == 0)
-            {
-                _idle.Remove(lease.Place);
-            }
-
-            lease.Holders++;
-            CloseOldest();
-            return lease;
+            if (TryShare(path) is { } shared)
+                return shared;
+            forgets = _forgets;
         }
+
+        IFile file = fileSystem.Open(path, mode);
+        try
+        {
+            lock (_gate)
+            {
+                // After a Forget, the path may name another file than the one that was just opened.
+                lease = TryShare(path) ?? Add(path, forgets == _forgets ? file : fileSystem.Open(path, mode));
+            }
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+
+        if (lease.File != file)
+            file.Dispose();
+        CloseExcess();
+        return lease;
     }
 
     /// <summary>
@@ -55,58 +66,65 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
     /// </summary>
     internal void Forget(string path)
     {
+        FileLease? lease;
         lock (_gate)
         {
-            if (!_byPath.Remove(path, out FileLease? lease))
+            _forgets++;
+            if (!_byPath.TryRemove(path, out lease))
                 return;
+            _count--;
             lease.IsForgotten = true;
-            if (lease.Holders == 0)
-            {
-                _idle.Remove(lease.Place);
-                lease.File.Dispose();
-            }
+            if (lease.Holders > 0)
+                return;
+            _idle.Remove(lease.Place);
         }
+
+        lease.File.Dispose();
     }
 
     /// <summary>The same for all files of a directory that is gone.</summary>
     public void ForgetBelow(string directory)
     {
         lock (_gate)
+            _forgets++;
+        string prefix = directory + Path.DirectorySeparatorChar;
+        foreach (string path in _byPath.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal))
         {
-            string prefix = directory + Path.DirectorySeparatorChar;
-            string[] below = [.. _byPath.Keys.Where(path => path.StartsWith(prefix, StringComparison.Ordinal))];
-            foreach (string path in below)
-                Forget(path);
+            Forget(path);
         }
     }
 
     internal void GiveBack(FileLease lease)
     {
+        if (lease.TryAddHolders(-1))
+            return;
+
+        bool isForgotten;
         lock (_gate)
         {
-            if (--lease.Holders > 0)
+            if (lease.AddHolders(-1) > 0)
                 return;
-            if (lease.IsForgotten)
-            {
-                lease.File.Dispose();
-                return;
-            }
-
+            isForgotten = lease.IsForgotten;
             lease.IdleSince = _sweeps;
-            _idle.AddLast(lease.Place);
-            CloseOldest();
+            if (!isForgotten)
+                _idle.AddLast(lease.Place);
         }
+
+        if (isForgotten)
+            lease.File.Dispose();
+        else
+            CloseExcess();
     }
 
     /// <summary>Closes what nobody has used since the call before the last. DISK.</summary>
     public void CloseUnused()
     {
+        long sweep;
         lock (_gate)
-        {
-            while (_idle.First is { } oldest && oldest.Value.IdleSince < _sweeps)
-                Close(oldest);
-            _sweeps++;
-        }
+            sweep = _sweeps++;
+        while (TryTakeOldest(idleBefore: sweep) is { } file)
+            file.Dispose();
     }
 
     public void Dispose()
@@ -117,19 +135,43 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
                 lease.File.Dispose();
             _byPath.Clear();
             _idle.Clear();
+            _count = 0;
         }
     }
 
-    private void CloseOldest()
+    private FileLease? TryShare(string path)
     {
-        while (_byPath.Count > capacity && _idle.First is { } oldest)
-            Close(oldest);
+        if (_byPath.TryGetValue(path, out FileLease? lease) && lease.AddHolders(1) == 1)
+            _idle.Remove(lease.Place);
+        return lease;
     }
 
-    private void Close(LinkedListNode<FileLease> idle)
+    private FileLease Add(string path, IFile file)
     {
-        _idle.Remove(idle);
-        _byPath.Remove(idle.Value.Path);
-        idle.Value.File.Dispose();
+        var lease = new FileLease(this, path, file);
+        lease.AddHolders(1);
+        _byPath[path] = lease;
+        _count++;
+        return lease;
+    }
+
+    private void CloseExcess()
+    {
+        while (Count > capacity && TryTakeOldest(idleBefore: 0) is { } file)
+            file.Dispose();
+    }
+
+    /// <summary>Removes the longest unused file, if there are too many or it became idle before that sweep.</summary>
+    private IFile? TryTakeOldest(long idleBefore)
+    {
+        lock (_gate)
+        {
+            if (_idle.First?.Value is not { } oldest || (_count <= capacity && oldest.IdleSince >= idleBefore))
+                return null;
+            _idle.RemoveFirst();
+            _byPath.TryRemove(oldest.Path, out _);
+            _count--;
+            return oldest.File;
+        }
     }
 }

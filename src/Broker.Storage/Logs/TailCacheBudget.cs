@@ -76,16 +76,13 @@ public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
     {
         for (int i = 0; i < SweptAtOnce && IsExceeded; i++)
         {
-            PartitionLog log;
-            lock (_gate)
-            {
-                if (_logs.Count == 0)
-                    return;
-                _hand = (_hand + 1) % _logs.Count;
-                log = _logs[_hand];
-            }
+            // Appends do not wait for each other: the thread that has the lock is sweeping too.
+            if (!_gate.TryEnter())
+                return;
 
-            log.DropFromTail();
+            PartitionLog? log = _logs.Count > 0 ? _logs[_hand = (_hand + 1) % _logs.Count] : null;
+            _gate.Exit();
+            log?.DropFromTail();
         }
     }
 }

@@ -29,6 +29,22 @@ public sealed class DeadlinesTests : IDisposable
     }
 
     [Fact]
+    public void Several_queues_expire_and_remove_their_deadlines_like_one()
+    {
+        using var deadlines = new Deadlines(_time, queues: 3);
+        Noted[] all = [.. Enumerable.Range(0, 6).Select(i => new Noted(() => _expired.Add($"{i}")))];
+        for (int i = 0; i < all.Length; i++)
+            deadlines.Add(all[i], deadlines.After(TimeSpan.FromMilliseconds(600 - (100 * i))));
+
+        Assert.True(deadlines.Remove(all[4]));
+        for (int step = 0; step < 20; step++)
+            _time.Advance(TimeSpan.FromMilliseconds(50));
+
+        Assert.Equal(["5", "3", "2", "1", "0"], _expired);
+        Assert.False(deadlines.Remove(all[0]));
+    }
+
+    [Fact]
     public void What_is_taken_back_does_not_expire()
     {
         Noted early = Add("early", 100);

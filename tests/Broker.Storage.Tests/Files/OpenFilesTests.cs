@@ -1,3 +1,4 @@
+using System.Reflection;
 using Xunit;
 
 namespace Broker.Storage.Tests.Files;
@@ -65,5 +66,54 @@ public sealed class OpenFilesTests : IDisposable
         Assert.Equal(5, new FileInfo(file).Length);
     }
 
+    [Fact]
+    public void A_file_that_is_replaced_while_it_is_being_opened_is_not_cached()
+    {
+        string path = Path.Combine(_directory, "file");
+        File.WriteAllBytes(path, new byte[1]);
+        using var disk = new PosixFileSystem();
+        IFileSystem system = DispatchProxy.Create<IFileSystem, OpenHook>();
+        using var files = new OpenFiles(system);
+        ((OpenHook)system).Open = () =>
+        {
+            IFile opened = disk.Open(path, FileMode.Open);
+            if (opened.Length == 1)
+            {
+                File.Delete(path);
+                File.WriteAllBytes(path, new byte[2]);
+                files.Forget(path);
+            }
+
+            return opened;
+        };
+
+        using FileLease lease = files.Lease(path);
+
+        Assert.Equal(2, lease.File.Length);
+    }
+
+    [Fact]
+    public void A_held_file_stays_open_while_other_threads_share_evict_and_forget_it()
+    {
+        Parallel.For(0, 5000, i =>
+        {
+            using FileLease lease = Lease(i % 5);
+            if (i % 7 == 0)
+                _files.Forget(lease.Path);
+            Assert.Equal(0, lease.File.Length);
+        });
+
+        _files.CloseUnused();
+        _files.CloseUnused();
+        Assert.Equal(0, _files.Count);
+    }
+
     private FileLease Lease(int file) => _files.Lease(Path.Combine(_directory, $"{file}"), FileMode.OpenOrCreate);
+
+    public class OpenHook : DispatchProxy
+    {
+        public Func<IFile> Open { get; set; } = null!;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => Open();
+    }
 }

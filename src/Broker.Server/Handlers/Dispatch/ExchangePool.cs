@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Storage;
 
 namespace Broker.Server.Handlers.Dispatch;
 
@@ -9,22 +10,13 @@ internal sealed class ExchangePool<TRequest, TResponse>
 {
     private const int MostKept = 128;
 
-    private readonly Lock _gate = new();
-    private readonly Stack<Exchange<TRequest, TResponse>> _kept = new();
+    private readonly StripedPool<Exchange<TRequest, TResponse>> _kept = new(MostKept);
 
-    public Exchange<TRequest, TResponse> Rent()
-    {
-        lock (_gate)
-            return _kept.TryPop(out Exchange<TRequest, TResponse>? exchange) ? exchange : new();
-    }
+    public Exchange<TRequest, TResponse> Rent() => _kept.TryTake() ?? new();
 
     public void Return(Exchange<TRequest, TResponse> exchange)
     {
         exchange.Reset();
-        lock (_gate)
-        {
-            if (_kept.Count < MostKept)
-                _kept.Push(exchange);
-        }
+        _kept.TryAdd(exchange);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Broker.Server.Security;
 using Broker.Server.Services.Fetching;
 
@@ -5,17 +6,17 @@ namespace Broker.Server.Handlers.Fetching;
 
 /// <summary>
 /// A broker's fetch sessions, no more than there are slots. A session that was not used for long enough gives way to a
-/// new one, and so does one that has lived for that long and is smaller. Any thread.
+/// new one, and so does one that has lived for that long and is smaller. Any thread; using a session takes no lock.
 /// </summary>
 /// <param name="patience">How long an unused session keeps its slot, and a small one against a larger.</param>
 /// <param name="newId">Draws a number above 0.</param>
 internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvider time, Func<int> newId)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, FetchSession> _byId = [];
+    private readonly ConcurrentDictionary<int, FetchSession> _byId = [];
 
-    // The one that was used last stands last.
-    private readonly LinkedList<FetchSession> _byUse = [];
+    // In the order of creation.
+    private readonly LinkedList<FetchSession> _sessions = [];
 
     /// <summary>The most partitions in all sessions together.</summary>
     public int MaxPartitions { get; init; } = int.MaxValue;
@@ -25,8 +26,8 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     {
         lock (_gate)
         {
-            long total = partitions + _byUse.Sum(static session => (long)session.Count);
-            while (total > MaxPartitions && _byUse.First?.Value is { } oldest && IsOver(oldest.UsedAt))
+            long total = partitions + _sessions.Sum(static session => (long)session.Count);
+            while (total > MaxPartitions && LeastRecentlyUsed() is { } oldest && IsOver(oldest.UsedAt))
             {
                 total -= oldest.Count;
                 Remove(oldest);
@@ -39,16 +40,11 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     /// <summary>Null: there is none of that id, or none any more.</summary>
     public FetchSession? Use(int id, Principal? user = null)
     {
-        lock (_gate)
-        {
-            if (!_byId.TryGetValue(id, out FetchSession? session) || session.Owner != user)
-                return null;
+        if (!_byId.TryGetValue(id, out FetchSession? session) || session.Owner != user)
+            return null;
 
-            session.UsedAt = time.GetTimestamp();
-            _byUse.Remove(session.Node);
-            _byUse.AddLast(session.Node);
-            return session;
-        }
+        session.UsedAt = time.GetTimestamp();
+        return session;
     }
 
     /// <summary>Makes a session of a full fetch that was answered.</summary>
@@ -58,7 +54,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     {
         lock (_gate)
         {
-            if ((_byId.Count >= slots && !TryEvict(round.Count)) || !Fits(round.Count))
+            if ((_sessions.Count >= slots && !TryEvict(round.Count)) || !Fits(round.Count))
                 return 0;
 
             int id = newId();
@@ -66,8 +62,8 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
                 id = newId();
             var session = new FetchSession(id, byId, round) { Owner = user };
             session.MadeAt = session.UsedAt = time.GetTimestamp();
-            _byId.Add(id, session);
-            _byUse.AddLast(session.Node);
+            _byId[id] = session;
+            _sessions.AddLast(session.Node);
             return id;
         }
     }
@@ -86,7 +82,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
 
     private bool TryEvict(int partitions)
     {
-        FetchSession? leaver = _byUse.First?.Value;
+        FetchSession? leaver = LeastRecentlyUsed();
         if (leaver is null || !IsOver(leaver.UsedAt))
             leaver = SmallestOfAge() is { } small && small.Count < partitions ? small : null;
         if (leaver is not null)
@@ -94,10 +90,12 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
         return leaver is not null;
     }
 
+    private FetchSession? LeastRecentlyUsed() => _sessions.MinBy(static session => session.UsedAt);
+
     private FetchSession? SmallestOfAge()
     {
         FetchSession? smallest = null;
-        foreach (FetchSession session in _byUse)
+        foreach (FetchSession session in _sessions)
         {
             if (IsOver(session.MadeAt) && session.Count < (smallest?.Count ?? int.MaxValue))
                 smallest = session;
@@ -110,7 +108,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
 
     private void Remove(FetchSession session)
     {
-        _byId.Remove(session.Id);
-        _byUse.Remove(session.Node);
+        _byId.TryRemove(session.Id, out _);
+        _sessions.Remove(session.Node);
     }
 }

@@ -4,12 +4,10 @@ namespace Broker.Server.Network.Frames;
 
 /// <summary>
 /// The memory that requests of all clients together may take, from before a frame is received until it is answered.
-/// When it
-/// is used up, connections wait, which stops their reading: TCP slows the clients down.
-/// <para>Fairness: a quarter is kept for connections that hold nothing, and they are served first, so that whoever
-/// already
-/// has requests under way cannot shut others out. While somebody waits, a connection that took memory for a frame and
-/// then
+/// When it is used up, connections wait, which stops their reading: TCP slows the clients down. While no connection
+/// waits, requests take no lock.
+/// <para>Fairness: a quarter is kept for connections that hold nothing, and they are served first, so that connections
+/// with requests in flight cannot shut others out. While one waits, a connection that took memory for a frame and then
 /// hardly sends it is cut off.</para>
 /// </summary>
 internal sealed class RequestMemory : Deadline
@@ -24,9 +22,12 @@ internal sealed class RequestMemory : Deadline
     private readonly Deadlines _deadlines;
     private readonly Queue<RequestAccount> _newcomers = new();
     private readonly Queue<RequestAccount> _holders = new();
-    private readonly List<RequestAccount> _receiving = [];
+    private readonly List<RequestAccount> _accounts = [];
     private long _used;
     private bool _isWatching;
+
+    /// <summary>Set before a waiter's last look at the free memory, and read after every release.</summary>
+    private bool _hasWaiters;
 
     public RequestMemory(long capacity, Deadlines deadlines)
     {
@@ -39,14 +40,29 @@ internal sealed class RequestMemory : Deadline
 
     internal bool TryTake(RequestAccount account, int bytes)
     {
+        if (account.Place >= 0 && !Volatile.Read(ref _hasWaiters) && TryReserve(account, bytes))
+            return true;
+
         lock (_gate)
         {
-            bool isNewcomer = account.Held == 0;
-            Queue<RequestAccount> queue = isNewcomer ? _newcomers : _holders;
-            bool isFirst = _newcomers.Count == 0 && queue.Count == 0;
-            if (account.IsClosed || (isFirst && Fits(account, bytes)))
+            if (account.IsClosed)
             {
-                Take(account, bytes);
+                Interlocked.Add(ref _used, bytes);
+                account.Hold(bytes);
+                return true;
+            }
+
+            if (account.Place < 0)
+            {
+                account.Place = _accounts.Count;
+                _accounts.Add(account);
+            }
+
+            Interlocked.Exchange(ref _hasWaiters, true);
+            Queue<RequestAccount> queue = account.Held == 0 ? _newcomers : _holders;
+            if (_newcomers.Count == 0 && queue.Count == 0 && TryReserve(account, bytes))
+            {
+                Volatile.Write(ref _hasWaiters, _holders.Count > 0);
                 return true;
             }
 
@@ -59,18 +75,13 @@ internal sealed class RequestMemory : Deadline
 
     internal void Give(RequestAccount account, int bytes)
     {
-        lock (_gate)
-        {
-            account.Held -= bytes;
-            _used -= bytes;
-            Serve();
-        }
-    }
+        account.Hold(-bytes);
+        Interlocked.Add(ref _used, -bytes);
+        if (!Volatile.Read(ref _hasWaiters))
+            return;
 
-    internal void FrameComplete(RequestAccount account)
-    {
         lock (_gate)
-            StopReceiving(account);
+            Serve();
     }
 
     internal void Close(RequestAccount account)
@@ -78,7 +89,7 @@ internal sealed class RequestMemory : Deadline
         lock (_gate)
         {
             account.IsClosed = true;
-            StopReceiving(account);
+            Unlist(account);
             if (account.Wanted > 0)
             {
                 account.Wanted = 0;
@@ -98,10 +109,8 @@ internal sealed class RequestMemory : Deadline
             if (_newcomers.Count + _holders.Count == 0)
                 return;
 
-            stalled = _receiving.FindAll(account => account.Received - account.ReceivedAtLastLook < LeastReceived);
-            foreach (RequestAccount account in _receiving)
-                account.ReceivedAtLastLook = account.Received;
-
+            stalled = _accounts.FindAll(
+                account => account.IsReceiving && account.Received - account.ReceivedAtLastLook < LeastReceived);
             Watch();
         }
 
@@ -115,29 +124,35 @@ internal sealed class RequestMemory : Deadline
             return;
 
         _isWatching = true;
-        foreach (RequestAccount account in _receiving)
-            account.ReceivedAtLastLook = account.Received;
+        foreach (RequestAccount account in _accounts)
+        {
+            if (account.IsReceiving)
+                account.ReceivedAtLastLook = account.Received;
+        }
 
         _deadlines.Add(this, _deadlines.After(Look));
     }
 
-    private bool Fits(RequestAccount account, int bytes)
+    private bool TryReserve(RequestAccount account, int bytes)
     {
-        long limit = account.Held == 0 ? _capacity : _capacity / 4 * 3;
+        bool isNewcomer = account.Held == 0;
+        long limit = isNewcomer ? _capacity : _capacity / 4 * 3;
+        long used;
+        do
+        {
+            // A request larger than the whole budget is admitted alone.
+            used = Used;
+            if (used + bytes > limit && !(used == 0 && isNewcomer))
+                return false;
+        }
+        while (Interlocked.CompareExchange(ref _used, used + bytes, used) != used);
 
-        // A request larger than the whole budget is admitted alone.
-        return _used + bytes <= limit || (_used == 0 && account.Held == 0);
-    }
-
-    private void Take(RequestAccount account, int bytes)
-    {
-        account.Held += bytes;
-        _used += bytes;
+        account.Hold(bytes);
 
         // The next check may come at once, so the connection passes that one without having sent anything.
         account.ReceivedAtLastLook = account.Received - LeastReceived;
-        account.Place = _receiving.Count;
-        _receiving.Add(account);
+        account.IsReceiving = true;
+        return true;
     }
 
     private void Serve()
@@ -149,6 +164,7 @@ internal sealed class RequestMemory : Deadline
         ServeFrom(_newcomers);
         if (_newcomers.Count == 0)
             ServeFrom(_holders);
+        Volatile.Write(ref _hasWaiters, _newcomers.Count + _holders.Count > 0);
     }
 
     private void ServeFrom(Queue<RequestAccount> queue)
@@ -157,10 +173,9 @@ internal sealed class RequestMemory : Deadline
         {
             if (account.Wanted > 0)
             {
-                if (!Fits(account, account.Wanted))
+                if (!TryReserve(account, account.Wanted))
                     return;
 
-                Take(account, account.Wanted);
                 account.Wanted = 0;
                 account.Grant();
             }
@@ -169,15 +184,15 @@ internal sealed class RequestMemory : Deadline
         }
     }
 
-    private void StopReceiving(RequestAccount account)
+    private void Unlist(RequestAccount account)
     {
         if (account.Place < 0)
             return;
 
-        RequestAccount last = _receiving[^1];
-        _receiving[account.Place] = last;
+        RequestAccount last = _accounts[^1];
+        _accounts[account.Place] = last;
         last.Place = account.Place;
-        _receiving.RemoveAt(_receiving.Count - 1);
+        _accounts.RemoveAt(_accounts.Count - 1);
         account.Place = -1;
     }
 }

@@ -13,12 +13,14 @@ namespace Broker.Server.Partitions.Reading;
 internal sealed class DiskReads : IDisposable
 {
     private readonly ConcurrentQueue<Read> _waiting = new();
+    private readonly ConcurrentQueue<Read>[] _ordered;
     private readonly ILoop[] _loops;
     private readonly Read?[] _running;
     private int _next;
 
     public DiskReads(IScheduler scheduler, int loops, string name = "disk-read")
     {
+        _ordered = [.. Enumerable.Range(0, loops).Select(_ => new ConcurrentQueue<Read>())];
         _loops = new ILoop[loops];
         _running = new Read?[loops];
         foreach (int i in Enumerable.Range(0, loops))
@@ -28,6 +30,16 @@ internal sealed class DiskReads : IDisposable
     /// <summary>Runs <paramref name="read"/> on one of the loops; it may block. Its bound is the requests in
     /// flight.</summary>
     public Task<T> RunAsync<T>(Func<T> read) => Enqueue(new Read<T>(read, null));
+
+    /// <summary>Runs work after all earlier work with the same key, which always uses the same loop.</summary>
+    public Task<T> RunInOrderAsync<T>(int key, Func<T> work)
+    {
+        var job = new Read<T>(work, null);
+        int loop = (key & int.MaxValue) % _loops.Length;
+        _ordered[loop].Enqueue(job);
+        _loops[loop].Signal();
+        return job.Task;
+    }
 
     /// <summary>Runs a read that a client is waiting for.</summary>
     /// <param name="read">Must write to nothing that the caller reuses, because it can outlive the call.</param>
@@ -57,7 +69,12 @@ internal sealed class DiskReads : IDisposable
     private Task<T> Enqueue<T>(Read<T> job)
     {
         _waiting.Enqueue(job);
-        _loops[(uint)Interlocked.Increment(ref _next) % _loops.Length].Signal();
+
+        // An idle loop if there is one, so that the job does not wait behind a slow read.
+        int loop = (Interlocked.Increment(ref _next) & int.MaxValue) % _loops.Length;
+        for (int tried = 0; tried < _loops.Length && Volatile.Read(ref _running[loop]) is not null; tried++)
+            loop = (loop + 1) % _loops.Length;
+        _loops[loop].Signal();
         return job.Task;
     }
 
@@ -65,18 +82,30 @@ internal sealed class DiskReads : IDisposable
     {
         foreach (ILoop loop in _loops)
             loop.Dispose();
-        while (_waiting.TryDequeue(out Read? read))
-            read.Refuse();
+        foreach (ConcurrentQueue<Read> queue in _ordered.Append(_waiting))
+        {
+            while (queue.TryDequeue(out Read? read))
+                read.Refuse();
+        }
     }
 
     private void ReadAll(int loop)
     {
-        while (_waiting.TryDequeue(out Read? read))
+        // Both queues in turn, so that neither starves the other.
+        while (TryRun(_ordered[loop], loop) | TryRun(_waiting, loop))
         {
-            _running[loop] = read;
-            read.Run();
-            _running[loop] = null;
         }
+    }
+
+    private bool TryRun(ConcurrentQueue<Read> queue, int loop)
+    {
+        if (!queue.TryDequeue(out Read? read))
+            return false;
+
+        _running[loop] = read;
+        read.Run();
+        _running[loop] = null;
+        return true;
     }
 
     private abstract class Read

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Broker.Model.Quotas;
 using Broker.Server.Controller;
 using Broker.Server.Security;
@@ -6,7 +7,8 @@ namespace Broker.Server.Services.Access;
 
 /// <summary>
 /// Tracks usage against client quotas on this broker. Each quota is a token bucket that holds one second's worth and
-/// may go into debt; the throttle time is the time until the debt is paid. Adapters enforce it. Thread-safe.
+/// may go into debt; the throttle time is the time until the debt is paid. Adapters enforce it. Thread-safe:
+/// a request locks only its bucket, unless it creates one or is throttled.
 /// </summary>
 internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long affordableBuckets = long.MaxValue)
 {
@@ -21,8 +23,7 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
 
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();
-    private readonly Dictionary<(QuotaEntity, string), ClientQuota> _quotas = [];
-    private readonly Dictionary<(QuotaEntity, string), Bucket> _buckets = [];
+    private readonly ConcurrentDictionary<(QuotaEntity, string), Bucket> _buckets = [];
     private readonly Dictionary<string, (long Count, TimeSpan Time)> _throttled = new()
     {
         [ClientQuota.ProducerByteRate] = default,
@@ -31,7 +32,8 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
         [ClientQuota.ConnectionCreationRate] = default,
     };
 
-    private object? _source;
+    private volatile QuotaIndex _index = new(null, []);
+    private int _bucketCount;
     private double _nextSweep;
 
     public TimeProvider Time => time;
@@ -40,50 +42,43 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
     public bool IsActive => !cluster.Image.Access.Quotas.IsEmpty;
 
     /// <summary>The caller's limit, or null if it has none.</summary>
-    public double? LimitOf(in CallContext call, string key)
-    {
-        lock (_gate)
-            return Find(call, key)?.Value;
-    }
+    public double? LimitOf(in CallContext call, string key) => Find(call, key)?.Value;
 
     /// <summary>Records usage, and returns how long the caller must now pause.</summary>
     /// <param name="amount">Bytes, or for request time hundredths of a second.</param>
     public TimeSpan Charge(in CallContext call, string key, double amount)
     {
-        lock (_gate)
-        {
-            if (Find(call, key) is not { } quota)
-                return TimeSpan.Zero;
+        if (Find(call, key) is not { } quota)
+            return TimeSpan.Zero;
 
-            Bucket bucket = BucketOf(quota, new QuotaEntity(
-                quota.Entity.User is null ? null : call.Principal.Name,
-                quota.Entity.ClientId is null ? null : call.ClientId[..Math.Min(call.ClientId.Length, MaxNameLength)]));
-            bucket.Tokens -= amount;
+        var owner = new QuotaEntity(
+            quota.Entity.User is null ? null : call.Principal.Name,
+            quota.Entity.ClientId is null ? null : call.ClientId[..Math.Min(call.ClientId.Length, MaxNameLength)]);
+        Bucket bucket = EnterBucket(quota, owner);
+        bucket.Tokens -= amount;
 
-            // A pause of the broker, such as a garbage collection, must not lock a client out for long.
-            if (key == ClientQuota.RequestPercentage)
-                bucket.Tokens = Math.Max(bucket.Tokens, -quota.Value * BurstSeconds);
-            return amount > 0 && bucket.Tokens < 0 ? Throttle(key, bucket.Delay) : bucket.Delay;
-        }
+        // A pause of the broker, such as a garbage collection, must not lock a client out for long.
+        if (key == ClientQuota.RequestPercentage)
+            bucket.Tokens = Math.Max(bucket.Tokens, -quota.Value * BurstSeconds);
+        (bool isThrottled, TimeSpan delay) = (amount > 0 && bucket.Tokens < 0, bucket.Delay);
+        bucket.Gate.Exit();
+        return isThrottled ? Throttle(key, delay) : delay;
     }
 
     /// <summary>How long a new connection must wait. Null if that would exceed a second: close it instead.</summary>
     public TimeSpan? ChargeConnection(string address)
     {
-        lock (_gate)
-        {
-            if (Find([new(Ip: address), new(Ip: Default)], ClientQuota.ConnectionCreationRate) is not { } quota)
-                return TimeSpan.Zero;
+        if (Find([new(Ip: address), new(Ip: Default)], ClientQuota.ConnectionCreationRate) is not { } quota)
+            return TimeSpan.Zero;
 
-            Bucket bucket = BucketOf(quota, new QuotaEntity(Ip: address));
-            if (bucket.Tokens - 1 < -quota.Value * BurstSeconds)
-            {
-                Throttle(quota.Key, TimeSpan.Zero);
-                return null;
-            }
-
-            return --bucket.Tokens < 0 ? Throttle(quota.Key, bucket.Delay) : TimeSpan.Zero;
-        }
+        Bucket bucket = EnterBucket(quota, new QuotaEntity(Ip: address));
+        bool isRefused = bucket.Tokens - 1 < -quota.Value * BurstSeconds;
+        bool isThrottled = isRefused || --bucket.Tokens < 0;
+        TimeSpan? delay = isRefused ? null : bucket.Delay;
+        bucket.Gate.Exit();
+        if (isThrottled)
+            Throttle(quota.Key, delay ?? TimeSpan.Zero);
+        return delay;
     }
 
     /// <summary>How often each kind of quota was exceeded, and the sum of the throttle times.</summary>
@@ -95,8 +90,12 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
 
     private TimeSpan Throttle(string key, TimeSpan delay)
     {
-        (long count, TimeSpan total) = _throttled.GetValueOrDefault(key);
-        _throttled[key] = (count + 1, total + delay);
+        lock (_gate)
+        {
+            (long count, TimeSpan total) = _throttled.GetValueOrDefault(key);
+            _throttled[key] = (count + 1, total + delay);
+        }
+
         return delay;
     }
 
@@ -122,55 +121,93 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
 
     private ClientQuota? Find(ReadOnlySpan<QuotaEntity> candidates, string key)
     {
-        if (cluster.Image.Access.Quotas is var current && !ReferenceEquals(current, _source))
+        QuotaIndex index = _index;
+        if (cluster.Image.Access.Quotas is var current && !ReferenceEquals(current, index.Source))
         {
-            _source = current;
-            _quotas.Clear();
+            index = new QuotaIndex(current, []);
             foreach (ClientQuota quota in current)
             {
                 string? address = quota.Entity.Ip is { } ip ? ClientAddress.Normalize(ip) ?? ip : null;
-                _quotas[(quota.Entity with { Ip = address }, quota.Key)] = quota;
+                index.Quotas[(quota.Entity with { Ip = address }, quota.Key)] = quota;
             }
+
+            _index = index;
         }
 
         foreach (QuotaEntity entity in candidates)
         {
-            if (_quotas.TryGetValue((entity, key), out ClientQuota? quota))
+            if (index.Quotas.TryGetValue((entity, key), out ClientQuota? quota))
                 return quota;
         }
 
         return null;
     }
 
-    private Bucket BucketOf(ClientQuota quota, QuotaEntity owner)
+    /// <summary>Returns the bucket refilled and locked. The caller exits its gate.</summary>
+    private Bucket EnterBucket(ClientQuota quota, QuotaEntity owner)
     {
         double now = time.GetElapsedTime(_start).TotalSeconds;
-        if (now >= _nextSweep)
+        if (now >= Volatile.Read(ref _nextSweep))
             Sweep(now);
-        if (_buckets.Count >= Math.Min(MaxBuckets, affordableBuckets) && !_buckets.ContainsKey((owner, quota.Key)))
-            owner = quota.Entity;
-        if (!_buckets.TryGetValue((owner, quota.Key), out Bucket? bucket))
-            _buckets.Add((owner, quota.Key), bucket = new Bucket());
-        bucket.Rate = quota.Value;
-        bucket.Refill(now);
-        return bucket;
+        while (true)
+        {
+            if (!_buckets.TryGetValue((owner, quota.Key), out Bucket? bucket))
+                bucket = AddBucket(quota, owner);
+            bucket.Gate.Enter();
+            if (!bucket.IsDropped)
+            {
+                bucket.Rate = quota.Value;
+                bucket.Refill(now);
+                return bucket;
+            }
+
+            bucket.Gate.Exit();
+        }
+    }
+
+    private Bucket AddBucket(ClientQuota quota, QuotaEntity owner)
+    {
+        lock (_gate)
+        {
+            if (_bucketCount >= Math.Min(MaxBuckets, affordableBuckets) && !_buckets.ContainsKey((owner, quota.Key)))
+                owner = quota.Entity;
+            if (_buckets.TryGetValue((owner, quota.Key), out Bucket? bucket))
+                return bucket;
+            _bucketCount++;
+            return _buckets[(owner, quota.Key)] = new Bucket();
+        }
     }
 
     /// <summary>Drops full buckets, which behave like new ones.</summary>
     private void Sweep(double now)
     {
-        _nextSweep = now + BurstSeconds;
-        foreach (((QuotaEntity, string) key, Bucket bucket) in _buckets)
+        lock (_gate)
         {
-            bucket.Refill(now);
-            if (bucket.Tokens >= bucket.Rate * BurstSeconds)
-                _buckets.Remove(key);
+            if (now < _nextSweep)
+                return;
+            Volatile.Write(ref _nextSweep, now + BurstSeconds);
+            foreach (((QuotaEntity, string) key, Bucket bucket) in _buckets)
+            {
+                lock (bucket.Gate)
+                {
+                    bucket.Refill(now);
+                    bucket.IsDropped = bucket.Tokens >= bucket.Rate * BurstSeconds && _buckets.TryRemove(key, out _);
+                    _bucketCount -= bucket.IsDropped ? 1 : 0;
+                }
+            }
         }
     }
+
+    /// <summary>The quotas of one metadata image. Never changed once it is published.</summary>
+    private sealed record QuotaIndex(object? Source, Dictionary<(QuotaEntity, string), ClientQuota> Quotas);
 
     private sealed class Bucket
     {
         private double _refilledAt;
+
+        public Lock Gate { get; } = new();
+
+        public bool IsDropped { get; set; }
 
         public double Rate { get; set; }
 
@@ -178,7 +215,11 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
 
         public TimeSpan Delay => TimeSpan.FromSeconds(Math.Clamp(-Tokens / Rate, 0, MaxThrottleSeconds));
 
-        public void Refill(double now) =>
-            (Tokens, _refilledAt) = (Math.Min(Tokens + ((now - _refilledAt) * Rate), Rate * BurstSeconds), now);
+        // Threads read the clock before they get the lock, so the time can be an earlier one.
+        public void Refill(double now)
+        {
+            Tokens = Math.Min(Tokens + (Math.Max(0, now - _refilledAt) * Rate), Rate * BurstSeconds);
+            _refilledAt = Math.Max(_refilledAt, now);
+        }
     }
 }

@@ -34,6 +34,28 @@ public sealed class RequestMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Concurrent_connections_stay_within_the_capacity_and_none_is_left_waiting()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(i => Task.Run(() => UseAsync(Account($"{i}")), token)))
+            .WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, token);
+
+        Assert.Equal(0, _memory.Used);
+
+        async Task UseAsync(RequestAccount account)
+        {
+            for (int i = 0; i < 2000; i++)
+            {
+                Assert.True(await account.TakeAsync(400));
+                account.FrameComplete();
+                Assert.InRange(_memory.Used, 400, 1000);
+                await Task.Yield();
+                account.Give(400);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_quarter_is_kept_for_those_who_hold_nothing()
     {
         RequestAccount greedy = Account("greedy");

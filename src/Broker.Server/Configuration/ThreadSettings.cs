@@ -1,0 +1,71 @@
+namespace Broker.Server.Configuration;
+
+/// <summary>The settings for thread counts, and how their defaults follow from the cores and the heap.</summary>
+internal static class ThreadSettings
+{
+    private const long MiB = 1 << 20;
+
+    /// <summary>Every thread has buffers of its own, so a small heap is run like a host with fewer cores.</summary>
+    private const long HeapPerCore = 32 * MiB;
+
+    // Either kind of thread can need 1/48 of the heap, up to 256 MiB, to decompress one batch.
+    private const long HeapPerReadThread = 1024 * MiB;
+    private const long HeapPerDecompressionThread = 2048 * MiB;
+
+    private const int MinReadThreads = 4;
+    private const string Derived = "0: [derived from the cores](limits.md#threads).";
+
+    private static readonly Setting<int> Network = SettingKind.Integer(
+        "num.network.threads", 0, 0, 1024,
+        $"Threads that serve client and peer sockets, and handle requests, for all listeners together; {Derived}");
+
+    private static readonly Setting<int> GroupLoops = SettingKind.Integer(
+        "num.group.loops", 0, 0, 1024, $"Loops that run the partitions' Raft groups in parallel; {Derived}");
+
+    private static readonly Setting<int> DiskLoops = SettingKind.Integer(
+        "num.disk.loops", 0, 0, 32, $"Loops that write and flush logs, each with its own journal files; {Derived}");
+
+    private static readonly Setting<int> Read = SettingKind.Integer(
+        "num.disk.read.threads", 0, 0, 128, $"Threads for reads that are not served from memory; {Derived}");
+
+    private static readonly Setting<int> Decompression = SettingKind.Integer(
+        "num.decompression.threads", 0, 0, 64,
+        $"Threads for batches that are expensive to decompress or recompress; {Derived}");
+
+    public static IReadOnlyList<SettingDefinition> All { get; } = [Network, GroupLoops, DiskLoops, Read, Decompression];
+
+    public static ThreadCounts Bind(SettingValues values) => new(
+        values.Get(Network), values.Get(GroupLoops), values.Get(DiskLoops), values.Get(Read),
+        values.Get(Decompression));
+
+    /// <summary>A host's defaults. More loops than its cores can run only make rounds and flushes smaller.</summary>
+    public static ThreadCounts DefaultsFor(int processors, long heapBytes)
+    {
+        int cores = (int)Math.Min(processors, Math.Max(4, heapBytes / HeapPerCore));
+        return new ThreadCounts(
+            Network: Math.Clamp(cores / 2, 1, 32),
+            GroupLoops: Math.Clamp(cores / 2, 1, 64),
+            DiskLoops: cores < 4 ? 1 : Math.Clamp(cores / 4, 2, 16),
+            Read: (int)Math.Clamp(Math.Min(cores / 2, heapBytes / HeapPerReadThread), MinReadThreads, 64),
+            Decompression: (int)Math.Clamp(Math.Min(cores / 4, heapBytes / HeapPerDecompressionThread), 1, 16));
+    }
+
+    /// <summary>Fills in the environment's counts where none is set, and scales the journal's default.</summary>
+    public static BrokerOptions Apply(BrokerOptions options, BrokerEnvironment environment)
+    {
+        (ThreadCounts set, ThreadCounts host) = (options.Threads, environment.Threads);
+        var threads = new ThreadCounts(
+            Or(set.Network, host.Network),
+            Or(set.GroupLoops, environment.Replicas.OwnerLoops),
+            Or(set.DiskLoops, environment.Replicas.DiskLoops),
+            Or(set.Read, host.Read),
+            Or(set.Decompression, host.Decompression));
+        int journals = options.Given.ContainsKey(Settings.JournalBytes.Key) ? 1 : Math.Max(1, threads.DiskLoops / 2);
+        return options with { Threads = threads, JournalBytes = options.JournalBytes * journals };
+
+        static int Or(int given, int fallback) => given > 0 ? given : fallback;
+    }
+}
+
+/// <summary>How many threads or loops of each kind a broker runs; 0 where the default applies.</summary>
+internal readonly record struct ThreadCounts(int Network, int GroupLoops, int DiskLoops, int Read, int Decompression);

@@ -1,0 +1,77 @@
+namespace Broker.Server.Timing;
+
+/// <summary>A heap of deadlines by due time, and a timer that is armed only for the first. Thread-safe.</summary>
+internal sealed class DeadlineQueue : IDisposable
+{
+    /// <summary>What is due so soon after the timer fired expires with it: many waits cost one wake-up.</summary>
+    private static readonly TimeSpan Grain = TimeSpan.FromMilliseconds(2);
+
+    private readonly Lock _gate = new();
+    private readonly Deadlines _clock;
+    private readonly ITimer _timer;
+    private readonly DeadlineHeap _waiting = new();
+    private readonly List<Deadline> _expired = [];
+    private long _armedFor = long.MaxValue;
+    private bool _firing;
+
+    public DeadlineQueue(Deadlines clock)
+    {
+        _clock = clock;
+        _timer = clock.Time.CreateTimer(
+            static self => ((DeadlineQueue)self!).Fire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    public void Add(Deadline deadline, long due)
+    {
+        lock (_gate)
+        {
+            _waiting.Add(deadline, due);
+            Arm();
+        }
+    }
+
+    public bool Remove(Deadline deadline)
+    {
+        lock (_gate)
+            return _waiting.Remove(deadline);
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private void Fire()
+    {
+        lock (_gate)
+        {
+            _firing = true;
+            long due = _clock.After(Grain);
+            while (_waiting.First is { } first && first.Due <= due)
+            {
+                _waiting.Remove(first);
+                _expired.Add(first);
+            }
+        }
+
+        // Outside the lock, because what expires may add or remove. Until it is done the timer stays unarmed, so that
+        // no second firing meets this list in use.
+        foreach (Deadline deadline in _expired)
+            deadline.Expired();
+
+        _expired.Clear();
+        lock (_gate)
+        {
+            _firing = false;
+            _armedFor = long.MaxValue;
+            Arm();
+        }
+    }
+
+    private void Arm()
+    {
+        if (_firing || _waiting.First is not { } first || first.Due >= _armedFor)
+            return;
+
+        _armedFor = first.Due;
+        double milliseconds = Math.Min(Math.Ceiling(_clock.Until(first.Due).TotalMilliseconds), int.MaxValue);
+        _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
+    }
+}
