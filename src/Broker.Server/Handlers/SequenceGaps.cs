@@ -10,11 +10,13 @@ using Broker.Server.Partitions.Producers;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// A producer that numbers its batches sends the next before it hears of the last. Where that one was refused for want
-/// of a leader, and this broker was elected since, the next is out of order by no fault of the producer's: it is
-/// refused for the same reason, and comes again: also where another broker took that one meanwhile. Kafka answers
-/// OUT_OF_ORDER_SEQUENCE_NUMBER; librdkafka before 2.3 takes that for lost records and gives up for good.
+/// An idempotent producer has several batches in flight. If one fails with a retriable error whose cause then passes,
+/// the next is out of order by no fault of the producer's, and gets a retriable error too.
 /// </summary>
+/// <remarks>
+/// Kafka returns OUT_OF_ORDER_SEQUENCE_NUMBER. librdkafka before 2.3 counts a batch as acknowledged once it has timed
+/// out or lost its connection, so it takes that error on the next batch for lost records, and fails permanently.
+/// </remarks>
 internal sealed class SequenceGaps
 {
     /// <summary>Idempotent producers have five batches under way at most: so many are sent before the first is
@@ -22,6 +24,11 @@ internal sealed class SequenceGaps
     private const int SentUnknowing = 4;
 
     private readonly ConditionalWeakTable<ClientSession, Dictionary<(string Topic, int Partition), Gap>> _gaps = [];
+
+    /// <summary>Whether a batch with this error can leave a gap in the sequence that its retry will fill.</summary>
+    public static bool LeavesGap(ErrorCode error) => error is ErrorCode.NotLeaderOrFollower
+        or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.RequestTimedOut
+        or ErrorCode.KafkaStorageError;
 
     /// <summary>Changes the answers that a refusal before them explains.</summary>
     /// <param name="unled">What this broker refused for want of a leader, whatever became of it.</param>
@@ -35,14 +42,15 @@ internal sealed class SequenceGaps
         {
             bool isOutOfOrder = batch.Answer.ErrorCode == ErrorCode.OutOfOrderSequenceNumber;
             bool isUnled = unled.Contains(batch);
-            if ((!isOutOfOrder && !isUnled) || !IsNumbered(batch.Data, out RecordBatchHeader header))
+            bool leavesGap = isUnled || LeavesGap(batch.Answer.ErrorCode);
+            if ((!isOutOfOrder && !leavesGap) || !IsNumbered(batch.Data, out RecordBatchHeader header))
                 continue;
 
             (string, int) partition = (batch.Topic, batch.Data.Index);
             if (isOutOfOrder && gaps.TryGetValue(partition, out Gap? gap) && gap.Explains(header))
-                (batch.Answer.ErrorCode, batch.Answer.ErrorMessage) = (ErrorCode.NotLeaderOrFollower, null);
-            if (isUnled)
-                gaps[partition] = new Gap(header);
+                (batch.Answer.ErrorCode, batch.Answer.ErrorMessage) = gap.Error;
+            if (leavesGap)
+                gaps[partition] = new Gap(header, isUnled);
         }
     }
 
@@ -55,11 +63,16 @@ internal sealed class SequenceGaps
     }
 
     /// <summary>Behind a batch that was refused.</summary>
-    private sealed class Gap(in RecordBatchHeader refused)
+    private sealed class Gap(in RecordBatchHeader refused, bool isUnled)
     {
         private readonly (ProducerId Producer, short Epoch) _producer = (refused.ProducerId, refused.ProducerEpoch);
         private readonly int _sequence = refused.BaseSequence;
         private int _left = SentUnknowing;
+
+        /// <summary>Clients read both codes as "not written, retry".</summary>
+        public (ErrorCode Code, string? Message) Error => isUnled
+            ? (ErrorCode.NotLeaderOrFollower, null)
+            : (ErrorCode.NotEnoughReplicas, "An earlier batch of this producer failed. Retry from that batch.");
 
         public bool Explains(in RecordBatchHeader batch) =>
             _producer == (batch.ProducerId, batch.ProducerEpoch)

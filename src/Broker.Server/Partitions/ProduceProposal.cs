@@ -136,10 +136,11 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
                 case SequenceVerdict.OutOfOrder when !Target.Producers.Contains(batch.Producer):
                     if (_mayStartSequence)
                         break;
-                    End(new ProduceOutcome(PartitionFault.OutOfOrderSequence) { IsProducerUnknown = true });
+                    _ = RejectGapAsync(isProducerUnknown: true);
                     return ProposalStep.Done;
                 case SequenceVerdict.OutOfOrder:
-                    return Refuse(PartitionFault.OutOfOrderSequence);
+                    _ = RejectGapAsync(isProducerUnknown: false);
+                    return ProposalStep.Done;
                 case SequenceVerdict.NotOfTransaction:
                     return Refuse(PartitionFault.NotOfTransaction);
                 case SequenceVerdict.StaleEpoch:
@@ -200,6 +201,12 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         End(_success);
         return ProposalStep.Done;
     }
+
+    // Producers treat a sequence error as final, and a deposed leader may just lack what its successor acknowledged.
+    private async Task RejectGapAsync(bool isProducerUnknown) =>
+        End(await Target.Replica.ReadBarrierAsync(CancellationToken.None)
+            ? new ProduceOutcome(PartitionFault.OutOfOrderSequence) { IsProducerUnknown = isProducerUnknown }
+            : new ProduceOutcome(PartitionFault.NotLeader));
 
     private ProposalStep Refuse(PartitionFault fault)
     {

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Broker.Server.Tests.Handlers;
 
-/// <summary>A leader is elected between two batches that a producer sent one behind the other.</summary>
+/// <summary>The cause of an error passes between two batches that a producer has in flight.</summary>
 public sealed class SequenceGapsTests : IDisposable
 {
     private const short Version = 9;
@@ -40,6 +40,25 @@ public sealed class SequenceGapsTests : IDisposable
                 .Responses[0].PartitionResponses[0].ErrorCode);
             _bench.Session.Sent(response);
         }
+    }
+
+    [Theory]
+    [InlineData(PartitionFault.NotEnoughReplicas)]
+    [InlineData(PartitionFault.NotEnoughReplicasAfterAppend)]
+    [InlineData(PartitionFault.Busy)]
+    [InlineData(PartitionFault.TimedOut)]
+    [InlineData(PartitionFault.Storage)]
+    public async Task The_batch_after_any_retriable_error_is_retriable_too(PartitionFault fault)
+    {
+        await AskAsync(fault, 7, 5);
+        Assert.Equal(ErrorCode.NotEnoughReplicas, await AskAsync(PartitionFault.OutOfOrderSequence, 7, 6));
+    }
+
+    [Fact]
+    public async Task The_batch_after_a_permanent_error_is_out_of_order()
+    {
+        await AskAsync(PartitionFault.BatchTooLarge, 7, 5);
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, await AskAsync(PartitionFault.OutOfOrderSequence, 7, 6));
     }
 
     [Theory]

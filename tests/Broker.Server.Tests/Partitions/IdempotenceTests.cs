@@ -60,6 +60,14 @@ public sealed class IdempotenceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_leader_that_cannot_confirm_its_leadership_reports_no_gap()
+    {
+        await _bench.StoreAsync(sequence: 0);
+        _bench.Group.IsCutOff = true;
+        Assert.Equal(PartitionFault.NotLeader, (await _bench.StoreAsync(sequence: 2)).Fault);
+    }
+
+    [Fact]
     public async Task A_gap_in_the_sequence_and_an_older_epoch_are_refused_and_nothing_is_written()
     {
         await _bench.StoreAsync(sequence: 0, epoch: 4);

@@ -60,8 +60,8 @@ public sealed class ClientBatch
     /// <summary>Some attempt ended without an answer that tells its fate.</summary>
     public bool MayBeWritten { get; set; }
 
-    /// <summary>The last answer was that this broker does not lead; its client has to find who does.</summary>
-    public bool WantsLeader { get; set; }
+    /// <summary>Its last attempt got a retriable error, so the batch after it must get one too.</summary>
+    public bool MustBeRetried { get; set; }
 
     public bool IsIdempotent => Producer != ProducerId.None;
 

@@ -162,7 +162,7 @@ internal sealed class ProducerClient
 
     private async Task SendAsync(KafkaLink link, PartitionLedger partition, ClientBatch batch, ClientBatch? before)
     {
-        batch.WantsLeader = false;
+        batch.MustBeRetried = false;
         var request = new ProduceRequest { Acks = batch.Acks, TimeoutMs = _client.Random.Next(200, 2000) };
         ProduceRequest.TopicProduceData topic = request.TopicData.Add();
         topic.Name = partition.Topic.Name;
@@ -172,8 +172,8 @@ internal sealed class ProducerClient
         {
             ProduceResponse response = await link.AskAsync(request, 12, Patience + TimeSpan.FromSeconds(1));
             ProduceResponse.PartitionProduceResponse answer = response.Responses[0].PartitionResponses[0];
-            if (answer.ErrorCode == ErrorCode.OutOfOrderSequenceNumber && before is { WantsLeader: true })
-                _client.Complain($"{batch} is out of order, and before it {before} was refused for want of a leader");
+            if (answer.ErrorCode == ErrorCode.OutOfOrderSequenceNumber && before is { MustBeRetried: true })
+                _client.Complain($"{batch} is out of order, and before it {before} got a retriable error");
             Hear(partition, batch, answer);
         }
         catch (LinkLostException)
@@ -194,17 +194,20 @@ internal sealed class ProducerClient
                 Succeeded(partition, batch, new Offset(answer.BaseOffset));
                 return;
             case ErrorCode.NotLeaderOrFollower:
-                batch.WantsLeader = true;
+                batch.MustBeRetried = true;
                 _client.Forget(partition.Id);
                 if (answer.CurrentLeader is { } leader)
                     _client.Heard(partition.Id, leader.LeaderId, leader.LeaderEpoch);
                 return;
             case ErrorCode.KafkaStorageError or ErrorCode.NotEnoughReplicas:
+                batch.MustBeRetried = true;
+                _client.Forget(partition.Id);
+                return;
             case ErrorCode.UnknownTopicOrPartition:
                 _client.Forget(partition.Id);
                 return;
             case ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend:
-                batch.MayBeWritten = true;
+                batch.MayBeWritten = batch.MustBeRetried = true;
                 return;
             case ErrorCode.OutOfOrderSequenceNumber when !IsNext(partition, batch):
                 return;

@@ -35,6 +35,9 @@ internal sealed class ProduceRedirects(
 
     private static bool IsNotLeader(AnsweredBatch batch) => batch.Answer.ErrorCode == ErrorCode.NotLeaderOrFollower;
 
+    private static bool AffectsSequence(AnsweredBatch batch) =>
+        batch.Answer.ErrorCode == ErrorCode.OutOfOrderSequenceNumber || SequenceGaps.LeavesGap(batch.Answer.ErrorCode);
+
     private async ValueTask<bool> CompleteFailedAsync(
         ProduceRequest request, ProduceResponse response, RequestContext context)
     {
@@ -44,7 +47,7 @@ internal sealed class ProduceRedirects(
         List<AnsweredBatch> batches = [.. AnsweredBatch.Of(request, response)];
         List<AnsweredBatch> moved = batches.FindAll(IsNotLeader);
         bool isForwarded = isFromClient && moved.Count > 0 && await late.PassOnAsync(request, response, context);
-        if (moved.Count > 0 || batches.Exists(batch => batch.Answer.ErrorCode == ErrorCode.OutOfOrderSequenceNumber))
+        if (moved.Count > 0 || batches.Exists(AffectsSequence))
             await _gaps.SettleAsync(request, response, moved, context);
 
         moved = batches.FindAll(IsNotLeader);
