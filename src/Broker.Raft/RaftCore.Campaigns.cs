@@ -6,6 +6,9 @@ public sealed partial class RaftCore
     /// <summary>The number of terms that this replica has entered since it last knew a leader.</summary>
     private int _leaderlessTerms;
 
+    /// <summary>The tick at which the failover from a dead leader stops retrying early.</summary>
+    private long _failoverEnd;
+
     /// <summary>
     /// Why it asked for votes the last time; what it repeats for want of an answer is the same campaign still.
     /// </summary>
@@ -18,7 +21,15 @@ public sealed partial class RaftCore
     internal int ElectionBackoffTicks =>
         _leaderlessTerms < 3 ? 0 : Options.ElectionTicks << Math.Min(_leaderlessTerms - 3, 2);
 
-    internal void EndElectionBackoff() => _leaderlessTerms = 0;
+    internal void EndElectionBackoff() => (_leaderlessTerms, _failoverEnd) = (0, 0);
+
+    internal void BeginFailover() => _failoverEnd = Now + Options.ElectionTicks;
+
+    /// <summary>
+    /// For one election timeout after a leader's death, a ballot that only dead voters could still win is repeated at
+    /// the next tick. Either the vote was split, or a voter had not noticed the death yet.
+    /// </summary>
+    internal bool RetriesEarly(Ballot ballot) => Now < _failoverEnd && ballot.IsLostWithout(IsGone);
 
     internal void BecomePreCandidate(CampaignReason reason)
     {

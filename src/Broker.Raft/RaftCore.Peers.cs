@@ -5,6 +5,9 @@ namespace Broker.Raft;
 // What a replica is told of its peers' processes, by whoever has connections with them.
 public sealed partial class RaftCore
 {
+    /// <summary>Peers whose process ended, until their next session. Affects the timing of elections only.</summary>
+    private readonly List<BrokerId> _gone = [];
+
     /// <summary>
     /// Asked before a leader sends this many bytes of entries to a follower. If it returns false, the leader asks again
     /// by the next heartbeat. Null admits everything.
@@ -24,10 +27,18 @@ public sealed partial class RaftCore
     public Func<bool> PrefersHigherId { get; set; } = static () => false;
 
     /// <summary>
+    /// Whether a peer's broker sends no heartbeats. A leader may hibernate without such a follower, so the owner must
+    /// call <see cref="PeerReturned"/> when this becomes false.
+    /// </summary>
+    public Func<BrokerId, bool> IsOffline { get; set; } = static _ => false;
+
+    /// <summary>
     /// A peer's process is known to be gone (reset, then refused): nothing more is to be expected of it.
     /// </summary>
     public void PeerGone(BrokerId peer)
     {
+        if (!IsGone(peer))
+            _gone.Add(peer);
         WakeFor(peer);
         _role.PeerGone(peer);
     }
@@ -38,6 +49,7 @@ public sealed partial class RaftCore
     /// </summary>
     public void PeerSession(BrokerId peer)
     {
+        _gone.Remove(peer);
         WakeFor(peer);
         _role.PeerSession(peer);
     }
@@ -56,7 +68,20 @@ public sealed partial class RaftCore
         Wake(BrokerId.None);
         if (slept)
             _role.SleptThrough(silence);
+
+        // The last messages of a dead leader can arrive after PeerGone, and make this replica follow it again.
+        if (peer == Leader && IsGone(peer))
+            _role.PeerGone(peer);
     }
+
+    /// <summary>An offline peer sends heartbeats again. A leader that hibernates without it wakes.</summary>
+    public void PeerReturned(BrokerId peer)
+    {
+        if (IsAsleep && _role is Leader leader && leader.SleepsWithout(peer))
+            Wake(BrokerId.None);
+    }
+
+    internal bool IsGone(BrokerId peer) => _gone.Contains(peer);
 
     private void WakeFor(BrokerId peer)
     {

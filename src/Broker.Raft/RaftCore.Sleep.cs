@@ -4,8 +4,8 @@ namespace Broker.Raft;
 
 // A group that has nothing to do sleeps: nobody ticks it, and it says nothing. How it gets there and back:
 //
-//   a leader that has been idle for a while, and whose voters all hold all of its log on disk, offers sleep with its
-//     heartbeats
+//   a leader that has been idle for a while, and whose online voters are a majority and hold all of its log on disk,
+//     offers them sleep with its heartbeats
 //   a follower that was offered sleep and has nothing to do either says so, and sleeps
 //   a leader to whom all have said so sleeps
 //   any input but this talk itself wakes; a leader's heartbeats then wake the others, a follower tells its leader
@@ -14,7 +14,8 @@ namespace Broker.Raft;
 //     forgotten that it did, offers it anew
 //
 // Time stands still for a sleeper, so it rests on its owner: of a session with each voter, on which everything arrives
-// in order or which ends; and of a sign of life from each voter's broker. What happens to either is told to PeerLost.
+// in order or which ends; and of a sign of life from each voter's broker. What happens to either is told to PeerLost,
+// and the return of an offline voter to PeerReturned.
 public sealed partial class RaftCore
 {
     /// <summary>Need not be ticked, and sends nothing, until an input wakes it.</summary>
@@ -26,7 +27,7 @@ public sealed partial class RaftCore
 
     /// <summary>
     /// Once per tick, after it: whether the replica sleeps from here on. <paramref name="isIdle"/>: nothing around the
-    /// core needs its ticks either, and there is a session with every voter.
+    /// core needs its ticks either, and a follower receives the heartbeats of its leader's broker.
     /// </summary>
     public bool TrySleep(bool isIdle)
     {

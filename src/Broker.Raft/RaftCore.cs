@@ -128,6 +128,7 @@ public sealed partial class RaftCore
         // A pre-vote speaks of a term that nobody has entered, so it is outside the comparison of terms (9.6).
         if (message.Kind == MessageKind.PreVote)
         {
+            _role.PreVoteRequested(message);
             if (_elector.AnswerPreVote(message))
                 _role.PreVoteGranted(message);
             else if (!_elector.IsUpToDate(message))

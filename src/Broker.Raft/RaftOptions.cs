@@ -17,9 +17,10 @@ public sealed record RaftOptions
     public int? ElectionJitterTicks { get; init; }
 
     /// <summary>
-    /// Once its leader's process is known to be gone, a follower campaigns after 0 to this many ticks.
+    /// Once its leader's process is known to be gone, a follower campaigns after 0 to this many ticks. The default
+    /// is no delay, because the pre-vote breaks ties.
     /// </summary>
-    public int PeerGoneTicks { get; init; } = 1;
+    public int PeerGoneTicks { get; init; }
 
     /// <summary>
     /// A follower that stopped receiving what was sent to it is sent it again after this many ticks.

@@ -31,6 +31,14 @@ internal sealed class Ballot(Configuration configuration, BrokerId candidate, bo
         && configuration.AllVoters.All(voter => HasGranted(voter) || _quarantined.Contains(voter))
         && configuration.Elects(candidate, HasGranted, _quarantined.Contains);
 
+    /// <summary>Whether a voter has refused, and the rest cannot elect without those that are gone.</summary>
+    public bool IsLostWithout(Predicate<BrokerId> isGone) => _refused.Count > 0 && !configuration.Elects(
+        candidate,
+        voter => !_refused.Contains(voter) && !_grantedAbstaining.Contains(voter) && !isGone(voter),
+        _abstaining.Contains);
+
+    public bool WasRefusedBy(BrokerId voter) => _refused.Contains(voter);
+
     public void Record(in RaftMessage reply)
     {
         if (HasGranted(reply.From) || _refused.Contains(reply.From))

@@ -67,6 +67,9 @@ internal sealed class FollowerProgress
     /// <summary>The offer to sleep that it accepted last; 0 when it is awake.</summary>
     public ulong SleepRound { get; set; }
 
+    /// <summary>Left out of the current offer to sleep. Meaningless while no offer stands.</summary>
+    public bool IsOffline { get; set; }
+
     public bool CanSend => State switch
     {
         ProgressState.Replicate => !_inflight.IsFull,
@@ -106,8 +109,12 @@ internal sealed class FollowerProgress
         LacksTailOnly = reply.LacksTailOnly;
     }
 
-    /// <summary>While everybody slept, by its broker. Nobody sleeps who lacks something.</summary>
-    public void WasHeard(long at) => HeardAt = AdvancedAt = at;
+    /// <summary>Its broker's heartbeats stood in for it while the group slept, unless it was offline.</summary>
+    public void WasHeard(long at)
+    {
+        if (!IsOffline)
+            HeardAt = AdvancedAt = at;
+    }
 
     /// <summary>An append went out. While probing, one at a time; an empty one asks where the logs meet.</summary>
     public void Sent(LogIndex last, long bytes)

@@ -5,7 +5,7 @@ namespace Broker.Raft;
 /// <summary>
 /// A leader's offer that its group sleep: made with its heartbeats once it has been idle for a while, under the number
 /// of a round of its own, and withdrawn as soon as there is something to do. Who accepts names the round, so that
-/// nobody is taken to sleep who was woken since.
+/// nobody is taken to sleep who was woken since. Offline followers are left out, as long as a majority remains.
 /// </summary>
 internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds rounds)
 {
@@ -72,22 +72,29 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
 
     private bool IsEverybodyLevel()
     {
+        bool isAnyOffline = false;
         foreach (FollowerProgress follower in followers.All)
         {
+            follower.IsOffline =
+                core.Now - follower.HeardAt > core.Options.ElectionTicks && core.IsOffline(follower.Peer);
+            isAnyOffline |= follower.IsOffline;
             bool isLevel = follower is { State: ProgressState.Replicate, Abstains: false }
                 && follower.Match == core.Log.LastIndex && core.Now - follower.HeardAt <= core.Options.ElectionTicks;
-            if (!isLevel)
+            if (!isLevel && !follower.IsOffline)
                 return false;
         }
 
-        return true;
+        return !isAnyOffline || IsMajorityOnline();
     }
+
+    private bool IsMajorityOnline() =>
+        core.Configuration.ReachedByMajority(voter => followers.Find(voter) is { IsOffline: true } ? 0 : 1) > 0;
 
     private bool HaveAllAccepted()
     {
         foreach (FollowerProgress follower in followers.All)
         {
-            if (follower.SleepRound != _round)
+            if (follower.SleepRound != _round && !follower.IsOffline)
                 return false;
         }
 

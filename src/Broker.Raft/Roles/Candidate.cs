@@ -5,7 +5,7 @@ namespace Broker.Raft;
 /// <summary>
 /// Asks for votes in a term of its own (3.4). Legal transitions: to leader once a majority voted for it, its own vote
 /// counting when it is durable; to follower when a majority refused, when the leader of the term turns up, or on any
-/// message of a higher term; to pre-candidate when its election timeout passes.
+/// message of a higher term; to pre-candidate when its election timeout passes, or on a split vote in a failover.
 /// </summary>
 internal sealed class Candidate(RaftCore core, bool forced) : RoleState(core)
 {
@@ -31,7 +31,7 @@ internal sealed class Candidate(RaftCore core, bool forced) : RoleState(core)
 
     public override void Tick()
     {
-        if (++_ticks >= _timeout + Core.ElectionBackoffTicks)
+        if (++_ticks >= _timeout + Core.ElectionBackoffTicks || Core.RetriesEarly(_ballot))
             Core.BecomePreCandidate(Core.LastCampaign);
     }
 

@@ -110,8 +110,7 @@ internal sealed class Follower : RoleState
     }
 
     /// <summary>
-    /// The last contact is forgotten, so that votes are answered by the log alone; and this node asks for them soon.
-    /// The small random delay keeps several survivors from asking at once.
+    /// The last contact is forgotten, so that votes are answered by the log alone; and this node asks for them.
     /// </summary>
     public override void PeerGone(BrokerId peer)
     {
@@ -120,6 +119,7 @@ internal sealed class Follower : RoleState
 
         ForgetLeader();
         _leaderIsGone = true;
+        Core.BeginFailover();
         _silentTicks = 0;
         _timeout = Core.DrawPeerGoneDelay();
         if (_timeout == 0)

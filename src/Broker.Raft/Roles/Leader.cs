@@ -190,6 +190,8 @@ internal sealed partial class Leader : RoleState
 
     public override bool SleepsThrough(in RaftMessage message) => _sleep.IsAcceptedBy(message);
 
+    public bool SleepsWithout(BrokerId peer) => Find(peer) is { IsOffline: true };
+
     public override void Stirred() => _sleep.Withdraw();
 
     /// <summary>The others wake when they hear of it.</summary>
@@ -381,7 +383,7 @@ internal sealed partial class Leader : RoleState
             Abstention = mayCount ? follower.Abstention : 0,
             LastIndex = mayCount ? follower.AbstainsBefore : LogIndex.Zero,
             ReadRound = _reads.Current,
-            Sleep = _sleep.Stands,
+            Sleep = _sleep.Stands && !follower.IsOffline,
         });
     }
 

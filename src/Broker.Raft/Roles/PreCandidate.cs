@@ -29,7 +29,7 @@ internal sealed class PreCandidate(RaftCore core) : RoleState(core)
 
     public override void Tick()
     {
-        if (++_ticks >= _timeout)
+        if (++_ticks >= _timeout || Core.RetriesEarly(_ballot))
             Core.BecomePreCandidate(Core.LastCampaign);
     }
 
@@ -53,14 +53,24 @@ internal sealed class PreCandidate(RaftCore core) : RoleState(core)
     public override void VoteGranted() => Core.BecomeFollower(Core.CurrentTerm, BrokerId.None);
 
     /// <summary>
+    /// The requester refused this node while it still followed the leader. If this node wins their tie, it asks again
+    /// ahead of its response, so that the requester gives way. Otherwise the last broker to notice a death would win
+    /// every group.
+    /// </summary>
+    public override void PreVoteRequested(in RaftMessage request)
+    {
+        if (request.Term == Core.CurrentTerm.Next() && _ballot.WasRefusedBy(request.From) && WinsTie(request))
+            Core.BecomePreCandidate(Core.LastCampaign);
+    }
+
+    /// <summary>
     /// Two that ask at once would split the vote. One of them gives way to the other: the shorter log, and among
     /// equals the id that the group does not prefer. Whatever this decides is safe;
     /// at worst an election timeout is lost.
     /// </summary>
     public override void PreVoteGranted(in RaftMessage request)
     {
-        bool equal = request.PrevTerm == Core.Log.LastTerm && request.PrevIndex == Core.Log.LastIndex;
-        if (!equal || (Core.PrefersHigherId() ? request.From > Core.Self : request.From < Core.Self))
+        if (!WinsTie(request))
             Core.BecomeFollower(Core.CurrentTerm, BrokerId.None);
     }
 
@@ -68,6 +78,10 @@ internal sealed class PreCandidate(RaftCore core) : RoleState(core)
     /// Whoever asks misses the leader. It may have refused this node while it did not, and would not now.
     /// </summary>
     public override void PreVoteOutranked() => Core.BecomePreCandidate(Core.LastCampaign);
+
+    private bool WinsTie(in RaftMessage request) =>
+        request.PrevTerm == Core.Log.LastTerm && request.PrevIndex == Core.Log.LastIndex
+        && (Core.PrefersHigherId() ? Core.Self > request.From : Core.Self < request.From);
 
     private RaftMessage Request(BrokerId voter) => new()
     {

@@ -46,6 +46,11 @@ internal abstract class RoleState(RaftCore core)
     {
     }
 
+    /// <summary>Called before the response is sent.</summary>
+    public virtual void PreVoteRequested(in RaftMessage request)
+    {
+    }
+
     public virtual void PreVoteGranted(in RaftMessage request)
     {
     }

@@ -115,7 +115,7 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
         foreach (BrokerId member in core.Configuration.Members)
         {
             if (core.Progress(member) is not { } progress || progress.Match >= lowest
-                || core.Now - signOf(progress) > timeoutTicks)
+                || owner.TicksSince(signOf(progress), progress) > timeoutTicks)
                 continue;
 
             lowest = progress.Match;

@@ -16,13 +16,24 @@ internal sealed partial class GroupOwner
 
     private bool IsIdle => !_isDamaged && !LostState.IsLost && !_room.IsFull && !_sender.HasRefused
         && _checkpoints.CanWait && !_proposals.HasWaiting && _proposals.Pending.IsEmpty && !_avoidance.IsLeaving
-        && _reads.IsEmpty && _transfers.IsEmpty && (_core.Role != RaftRole.Leader || _inSync.IsComplete) && HearsAll();
+        && _reads.IsEmpty && _transfers.IsEmpty
+        && (_core.Role == RaftRole.Leader ? IsInSyncSetSettled() : Loop.Beats.IsHeard(_core.Leader));
 
     /// <summary>Nobody sleeps on account of a peer that was lost, or is silent.</summary>
     public void PeerLost(BrokerId peer, Func<BrokerId, int> silence) => _core.PeerLost(peer, silence);
 
     /// <summary>Something that all groups look at in their ticks is not what it was.</summary>
     public void Rouse() => _core.Rouse();
+
+    /// <summary>
+    /// Ticks from an event of a follower until now. The core's clock stops during hibernation, so for an offline
+    /// follower this is at least the absence of its broker.
+    /// </summary>
+    public long TicksSince(long tick, in ReplicaProgress follower) =>
+        Math.Max(_core.Now - tick, IsOffline(follower) ? Loop.Beats.AbsenceOf(follower.Peer) : 0);
+
+    private bool IsOffline(in ReplicaProgress follower) =>
+        _core.Now - follower.HeardAt > _context.Options.Raft.ElectionTicks && !Loop.Beats.IsHeard(follower.Peer);
 
     private void TrySleep()
     {
@@ -31,11 +42,12 @@ internal sealed partial class GroupOwner
             RecordCommit();
     }
 
-    private bool HearsAll()
+    /// <summary>The set cannot change during hibernation, so it must hold exactly the online voters.</summary>
+    private bool IsInSyncSetSettled()
     {
         foreach (BrokerId voter in _core.Configuration.AllVoters)
         {
-            if (voter != _context.Self && !Loop.Beats.IsHeard(voter))
+            if (voter != _context.Self && Loop.Beats.IsHeard(voter) != _inSync.Brokers.Contains(voter))
                 return false;
         }
 

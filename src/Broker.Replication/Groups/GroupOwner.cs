@@ -51,6 +51,7 @@ internal sealed partial class GroupOwner
         _room = new DiskRoom(_core, context.Reserve, _leaderless, loop.Beats);
         _avoidance = new LeaderAvoidance(_core, context, _room, _leaderless, loop.Random);
         _core.DeclinesLeadership = _avoidance.DeclinesLeadership;
+        _core.IsOffline = peer => !loop.Beats.IsHeard(peer);
         _core.PrefersHigherId = () => context.SpreadsElections && ElectionTies.GoToHigherId(replica.Id);
         _proposals = new GroupProposals(_core, Log, replica.Quota, context.Metrics);
         LogStarts = new LogStarts(this, _core, context);
@@ -243,7 +244,13 @@ internal sealed partial class GroupOwner
 
     public LogIndex CleanPoint() => _stopped ? LogIndex.Zero : LogStarts.CleanPoint;
 
-    public void JoinRead(TaskCompletionSource<bool> read) => _reads.Join(read);
+    public void JoinRead(TaskCompletionSource<bool> read)
+    {
+        if (_stopped)
+            read.TrySetResult(false);
+        else
+            _reads.Join(read);
+    }
 
     public void Transfer(BrokerId? wanted, TaskCompletionSource<bool> done)
     {

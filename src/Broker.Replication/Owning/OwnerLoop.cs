@@ -130,7 +130,7 @@ internal sealed class OwnerLoop : IDisposable
         switch (item.Kind)
         {
             case ReplicaEventKind.Beat:
-                Beats.Heard(item.Peer);
+                Heard(item.Peer);
                 break;
             case ReplicaEventKind.PeerLost:
                 Beats.Lost(item.Peer);
@@ -150,6 +150,14 @@ internal sealed class OwnerLoop : IDisposable
         }
     }
 
+    private void Heard(BrokerId peer)
+    {
+        bool hasReturned = !Beats.IsHeard(peer);
+        Beats.Heard(peer);
+        if (hasReturned)
+            WakeThose(static (group, returned) => group.Core.PeerReturned(returned), peer);
+    }
+
     private void PeerLost(BrokerId peer) => WakeThose((group, lost) => group.PeerLost(lost, Beats.SilenceOf), peer);
 
     private void WakeThose(Action<GroupOwner, BrokerId> wake, BrokerId peer)
@@ -158,7 +166,7 @@ internal sealed class OwnerLoop : IDisposable
         {
             bool slept = group.IsAsleep;
             wake(group, peer);
-            if (slept && !group.IsAsleep)
+            if ((slept && !group.IsAsleep) || group.Core.HasReady)
                 Touch(group);
         }
     }

@@ -10,12 +10,13 @@ internal sealed class PeerBeats(int electionTicks, Func<BrokerId, int>? graceTic
 {
     private readonly List<Peer> _peers = [];
     private readonly List<BrokerId> _silent = [];
+    private long _now;
 
     public void Heard(BrokerId broker)
     {
         if (Find(broker) is not { } peer)
             _peers.Add(peer = new Peer(broker));
-        (peer.Silence, peer.IsLost, peer.HasTimedOut) = (0, false, false);
+        (peer.Silence, peer.IsLost, peer.HasTimedOut, peer.HeardAt) = (0, false, false, _now);
     }
 
     /// <summary>Until it is heard again, over another session, nobody falls asleep on its account.</summary>
@@ -31,9 +32,13 @@ internal sealed class PeerBeats(int electionTicks, Func<BrokerId, int>? graceTic
     /// <summary>In ticks, at most an election timeout and its grace.</summary>
     public int SilenceOf(BrokerId broker) => Find(broker)?.Silence ?? electionTicks;
 
+    /// <summary>Ticks since the broker's last heartbeat, or since this loop started, without a limit.</summary>
+    public long AbsenceOf(BrokerId broker) => _now - (Find(broker)?.HeardAt ?? 0);
+
     /// <summary>Who has been silent for an election timeout, as of this tick.</summary>
     public IReadOnlyList<BrokerId> Tick()
     {
+        _now++;
         _silent.Clear();
         foreach (Peer peer in _peers)
         {
@@ -63,6 +68,8 @@ internal sealed class PeerBeats(int electionTicks, Func<BrokerId, int>? graceTic
         public BrokerId Broker { get; } = broker;
 
         public int Silence { get; set; }
+
+        public long HeardAt { get; set; }
 
         public bool IsLost { get; set; }
 

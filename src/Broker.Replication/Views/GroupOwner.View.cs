@@ -60,19 +60,20 @@ internal sealed partial class GroupOwner
     private FollowerView Follower(in ReplicaProgress progress)
     {
         // A sleeper's own time stands still; then it is the sign of life of the follower's broker that counts, and
-        // the follower had all there is.
-        TimeSpan? beat = IsAsleep ? Loop.Beats.SilenceOf(progress.Peer) * _context.Options.Tick : null;
+        // the follower had all there is, unless it is offline.
+        TimeSpan? beat =
+            IsAsleep && !IsOffline(progress) ? Loop.Beats.SilenceOf(progress.Peer) * _context.Options.Tick : null;
         return new FollowerView(
             progress,
             EndOf(progress.Match),
-            beat ?? Since(progress.HeardAt),
-            beat ?? Since(progress.CaughtUpAt),
+            beat ?? Since(progress.HeardAt, progress),
+            beat ?? Since(progress.CaughtUpAt, progress),
             _inSync.Brokers.Contains(progress.Peer),
             _room.IsKnownFull(progress.Peer));
     }
 
-    private TimeSpan? Since(long tick) =>
-        tick < 0 ? null : (_core.Now - tick) * _context.Options.Tick;
+    private TimeSpan? Since(long tick, in ReplicaProgress follower) =>
+        tick < 0 ? null : TicksSince(tick, follower) * _context.Options.Tick;
 
     private Offset? EndOf(LogIndex match)
     {

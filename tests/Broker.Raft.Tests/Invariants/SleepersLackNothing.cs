@@ -6,7 +6,7 @@ namespace Broker.Raft.Tests.Invariants;
 
 /// <summary>
 /// Who sleeps knows all that it has to be committed; and when a leader falls asleep, all of its log is on the disk of
-/// every voter.
+/// every online voter.
 /// </summary>
 public sealed class SleepersLackNothing : Invariant
 {
@@ -25,7 +25,9 @@ public sealed class SleepersLackNothing : Invariant
         if (!_asleep.Add(node.Id) || !node.IsLeader)
             return;
 
-        foreach (BrokerId voter in node.Core.Configuration.AllVoters)
+        BrokerId[] online = [.. node.Core.Configuration.AllVoters.Where(voter => !node.Core.IsOffline(voter))];
+        Require(online.Length >= node.Core.Configuration.Voters.Majority, $"{node.Id} sleeps without a majority");
+        foreach (BrokerId voter in online)
         {
             Node other = world.Nodes[voter.Value - 1];
             Require(

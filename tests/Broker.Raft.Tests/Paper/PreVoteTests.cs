@@ -81,15 +81,29 @@ public sealed class PreVoteTests
             Group group = WhereSomeAreBehind(voters, seed);
             group[1].Crash();
             LosePeer(group, 2);
-            group.Tick(RaftOptions.Default.PeerGoneTicks);
+            group.Settle();
             Assert.False(group[2].IsLeader);
 
             for (int id = group.Voters.Majority + 1; id <= voters; id++)
                 LosePeer(group, id);
+            group.Settle();
             int ticks = group.TickUntil(() => group.Nodes.Any(node => node.IsLeader));
             Assert.InRange(ticks, 0, RaftOptions.Default.PeerGoneTicks);
             Assert.True(group[2].IsLeader);
         }
+    }
+
+    [Fact]
+    public void A_follower_with_the_longer_log_does_not_wait_for_its_own_timeout()
+    {
+        Group group = WhereSomeAreBehind(voters: 3, seed: 1);
+        group[1].Crash();
+        group[2].Core.StaysBack = true;
+        LosePeer(group, 2);
+        group[2].Core.StaysBack = false;
+        LosePeer(group, 3);
+        group.Settle();
+        Assert.True(group[2].IsLeader);
     }
 
     [Fact]

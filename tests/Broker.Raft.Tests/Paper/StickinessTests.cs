@@ -57,6 +57,7 @@ public sealed class StickinessTests
         group[1].Crash();
         foreach (int id in new[] { 2, 3 })
             group[id].Input(() => group[id].Core.PeerGone(new BrokerId(1)));
+        group.Settle();
         int ticks = group.TickUntil(() => group.Nodes.Any(node => node.IsLeader));
         Assert.InRange(ticks, 0, RaftOptions.Default.PeerGoneTicks);
     }

@@ -47,6 +47,51 @@ public sealed class SleepOfferTests
     }
 
     [Fact]
+    public void A_group_sleeps_without_an_offline_follower_which_catches_up_when_it_returns()
+    {
+        Group group = AsleepWithout(voters: 3, offline: 3);
+        Assert.True(group[3].Log.LastIndex < group[1].Log.LastIndex);
+
+        group.Mend();
+        group[1].Core.IsOffline = _ => false;
+        group[1].Input(() => group[1].Core.PeerReturned(new BrokerId(3)));
+        Assert.False(group[1].Core.IsAsleep);
+        group.TickUntil(() => AllSleep(group), limit: 2 * Election);
+        Assert.Equal(group[1].Log.LastIndex, group[3].Core.CommitIndex);
+    }
+
+    [Fact]
+    public void A_group_that_sleeps_without_a_follower_fails_over()
+    {
+        Group group = AsleepWithout(voters: 5, offline: 5);
+        group[1].Crash();
+        for (int id = 2; id <= 4; id++)
+            group[id].Input(() => group[id].Core.PeerGone(new BrokerId(1)));
+        group.Settle();
+        Assert.Contains(group.Nodes, node => node.IsUp && node.Core.IsLeaderReady);
+    }
+
+    [Fact]
+    public void Waking_does_not_count_an_offline_follower_towards_the_quorum()
+    {
+        Group group = AsleepWithout(voters: 3, offline: 3);
+        group.Isolate(2);
+        Silence(group[1], 2);
+        group.TickUntil(() => !group[1].IsLeader, limit: 1);
+    }
+
+    [Fact]
+    public void A_leader_without_an_online_majority_does_not_sleep_even_within_its_grace()
+    {
+        Group group = Awake();
+        group.Isolate(1);
+        group[1].Core.IsOffline = _ => true;
+        group[1].Core.GraceTicks = _ => 10 * Election;
+        group.Tick(4 * Election);
+        Assert.Equal((true, false), (group[1].IsLeader, group[1].Core.IsAsleep));
+    }
+
+    [Fact]
     public void A_proposal_wakes_everybody_and_is_committed()
     {
         Group group = Asleep();
@@ -242,6 +287,17 @@ public sealed class SleepOfferTests
     {
         Group group = Awake(voters);
         group.TickUntil(() => AllSleep(group), limit: 3 * Idle);
+        return group;
+    }
+
+    private static Group AsleepWithout(int voters, int offline)
+    {
+        Group group = Awake(voters);
+        group.Isolate(offline);
+        group[1].Core.IsOffline = peer => peer.Value == offline;
+        group.Propose(1, 3);
+        group.TickUntil(
+            () => group.Nodes.All(node => node.Core.IsAsleep == (node.Id.Value != offline)), limit: 2 * Election);
         return group;
     }
 

@@ -19,8 +19,14 @@ public sealed class Sessions(World world, Links links, WorldSetup setup, Random 
             _lost.Add((from, to));
     }
 
-    public bool HearsAllVoters(Node node) => node.Core.Configuration.AllVoters.All(other =>
-        other == node.Id || _silence.GetValueOrDefault((other, node.Id)) < setup.Options.ElectionTicks);
+    public bool IsOffline(BrokerId peer, Node node) =>
+        _silence.GetValueOrDefault((peer, node.Id)) >= setup.Options.ElectionTicks;
+
+    /// <summary>A follower needs its leader's heartbeats. A leader waits until an offline follower is silent.</summary>
+    public bool MaySleep(Node node) => node.IsLeader
+        ? node.Core.Configuration.AllVoters.All(peer => !IsOffline(peer, node)
+            || node.Core.Now - node.Core.Progress(peer)?.HeardAt > setup.Options.ElectionTicks)
+        : !IsOffline(node.Core.Leader, node);
 
     public void Tick(Node node)
     {
@@ -31,7 +37,10 @@ public sealed class Sessions(World world, Links links, WorldSetup setup, Random 
         {
             bool isHeard = other.IsUp && !world.IsPaused(other) && !links.IsCut(other.Id, node.Id);
             int silence = isHeard ? 0 : _silence.GetValueOrDefault((other.Id, node.Id)) + 1;
+            bool hasReturned = isHeard && IsOffline(other.Id, node);
             _silence[(other.Id, node.Id)] = silence;
+            if (hasReturned && node.IsUp)
+                world.Do(node, $"hears {other.Id} again", () => node.Input(() => node.Core.PeerReturned(other.Id)));
             if (silence == setup.Options.ElectionTicks)
                 Tell(node, other.Id);
         }
@@ -56,8 +65,10 @@ public sealed class Sessions(World world, Links links, WorldSetup setup, Random 
         if (world.IsPaused(node))
             return;
 
+        // An offline peer has no session that could end, and its silence was reported already.
         _lost.RemoveAt(at);
-        Tell(node, from);
+        if (!IsOffline(from, node))
+            Tell(node, from);
     }
 
     private void Tell(Node node, BrokerId peer)

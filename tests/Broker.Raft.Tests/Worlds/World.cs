@@ -112,7 +112,7 @@ public sealed class World
 
     /// <summary>
     /// Left alone, every member falls asleep; and when the leader's links are cut then, the others have another one
-    /// soon.
+    /// soon, and fall asleep again.
     /// </summary>
     public void SleepAndWake()
     {
@@ -131,6 +131,7 @@ public sealed class World
         _faults.CutOff(leader, both: true);
         Node[] rest = [.. members.Where(node => node != leader)];
         TickUntil(limit, "leads again", () => rest.Any(node => node.Core.IsLeaderReady));
+        TickUntil(limit, "sleeps without the old leader", () => rest.All(node => node.Core.IsAsleep));
     }
 
     public void Note(string line) => _trace?.Add(line);
@@ -196,7 +197,8 @@ public sealed class World
 
     private void Tick(Node node)
     {
-        node.MaySleep = _setup.Sleeps && _sessions.HearsAllVoters(node);
+        node.MaySleep = _setup.Sleeps && _sessions.MaySleep(node);
+        node.Core.IsOffline = peer => _sessions.IsOffline(peer, node);
         Do(node, "tick", node.Tick);
         _sessions.Tick(node);
     }

@@ -59,6 +59,8 @@ internal sealed class ReplicaSeat : Machine
 
     public bool IsAsleep(GroupRecord group) => Find(group)?.Owner.IsAsleep == true;
 
+    public LogIndex? CleanPointOf(GroupRecord group) => Find(group)?.Owner.CleanPoint();
+
     /// <summary>
     /// Whether the value is on the disk. What was there before bits were lost counts: an answer may be on its way
     /// since then, and is no lie.
