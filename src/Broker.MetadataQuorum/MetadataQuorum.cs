@@ -26,6 +26,7 @@ public sealed class MetadataQuorum
     private readonly Task _suspending;
     private readonly VoterAnnouncements _announcements;
     private readonly Task _announcing;
+    private readonly Task _succeeding;
     private readonly CancellationTokenSource _stopping = new();
     private Follower? _follower;
     private int _disposed;
@@ -47,6 +48,7 @@ public sealed class MetadataQuorum
         _suspending = _suspension.RunAsync(_stopping.Token);
         _announcements = new VoterAnnouncements(options, environment, _feed, _seat, _survey);
         _announcing = _announcements.RunAsync(_stopping.Token);
+        _succeeding = _seat.Succession.RunAsync(_stopping.Token);
     }
 
     public MetadataLeadership Leadership => _feed.Leadership;
@@ -106,9 +108,11 @@ public sealed class MetadataQuorum
     }
 
     public ValueTask ResignAsync(CancellationToken cancellation) =>
-        _seat.Voter?.ResignAsync(cancellation) ?? ValueTask.CompletedTask;
+        _seat.Voter?.ResignAsync(_seat.Succession, cancellation) ?? ValueTask.CompletedTask;
 
     public void AvoidLeaders(IReadOnlySet<BrokerId> brokers) => _suspension.Avoid(brokers);
+
+    public void PeerGone(BrokerId broker) => _seat.Succession.PeerGone(broker);
 
     public void Subscribe(IMetadataSubscriber subscriber) => _feed.Subscribe(subscriber);
 
@@ -142,6 +146,7 @@ public sealed class MetadataQuorum
         await _auditing;
         await _suspending;
         await _announcing;
+        await _succeeding;
         if (_follower is { } follower)
         {
             await follower.DisposeAsync();
@@ -179,6 +184,9 @@ public sealed class MetadataQuorum
                     await _seat.PrepareAsync(SeatCodec.ReadOffer(request), cancellation)),
                 PeerQuestion.Change => SeatCodec.Outcome(
                     await _changes.ChangeAsync(SeatCodec.ReadChange(request), cancellation)),
+                (PeerQuestion.Resigned or PeerQuestion.Campaign) and var question =>
+                    await _seat.Succession.RespondAsync(
+                        peer, PeerCodec.ReadPoint(request).Leadership.Term, question == PeerQuestion.Campaign),
                 _ => ReadOnlyMemory<byte>.Empty,
             };
         }

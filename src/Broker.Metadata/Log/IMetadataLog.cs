@@ -44,6 +44,13 @@ public interface IMetadataLog
     }
 
     /// <summary>
+    /// Reports that a broker's process has ended. If it led, the election need not wait for a timeout. Never blocks.
+    /// </summary>
+    void PeerGone(BrokerId broker)
+    {
+    }
+
+    /// <summary>
     /// Starts to tell the subscriber: first the image as it is now and the leadership, then every change, in order.
     /// Subscribers live as long as the log.
     /// </summary>

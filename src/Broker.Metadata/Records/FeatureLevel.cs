@@ -79,6 +79,9 @@ public static class FeatureLevel
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 
+    /// <summary>A metadata leader that resigns asks a successor to campaign at once.</summary>
+    public const int MetadataLeadershipTransfer = 9;
+
     /// <summary>The peer lane over which the HTTP API reaches other brokers.</summary>
     public const int ClientTunnels = 8;
 

@@ -23,4 +23,10 @@ internal enum PeerQuestion
 
     /// <summary>Requests the hash of the image at an index. Older versions return an empty response.</summary>
     ImageHash = 7,
+
+    /// <summary>The caller resigned as leader of a term. Returns the voter's log end, or nothing.</summary>
+    Resigned = 8,
+
+    /// <summary>The same, and the voter is to campaign at once.</summary>
+    Campaign = 9,
 }

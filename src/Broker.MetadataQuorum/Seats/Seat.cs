@@ -32,7 +32,10 @@ internal sealed class Seat : IAsyncDisposable
         _feed = feed;
         _foundation = foundation;
         _roll = new VoterRoll(VoterRoll.Configured, options.Voters.ToImmutableSortedSet());
+        Succession = new Succession(options, environment, feed, this);
     }
+
+    public Succession Succession { get; }
 
     /// <summary>DotNext's node here; without a vote while it is prepared for one.</summary>
     public Voter? Voter => _voter;

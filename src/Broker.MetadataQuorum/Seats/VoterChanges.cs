@@ -113,7 +113,7 @@ internal sealed class VoterChanges(
 
         if (broker == options.Self)
         {
-            await voter.ResignAsync(cancellation);
+            await voter.ResignAsync(seat.Succession, cancellation);
             return VoterOutcome.NotLeader;
         }
 

@@ -8,7 +8,11 @@ namespace Broker.MetadataQuorum;
 /// it goes and once when it comes back, by the connections with it, and how far each has come is shown when somebody
 /// asks. The factory stays its maker's.
 /// </summary>
-internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
+/// <param name="stopping">
+/// Cancelled when the voter stops. DotNext does not wait for its request handlers, replication loops and pre-votes, so
+/// these then run into disposed locks and files.
+/// </param>
+internal sealed class EngineLoggers(ILoggerFactory loggers, CancellationToken stopping) : ILoggerFactory
 {
     /// <summary>"Cluster member … is unavailable", with a whole exception.</summary>
     public const int MemberUnavailable = 74010;
@@ -19,10 +23,10 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
     /// <summary>"Replication … is failed": Raft's normal search for the end of a follower's log.</summary>
     public const int LogMismatch = 74015;
 
-    /// <summary>"Failed to process request", which is also logged when a peer just closes its connection.</summary>
+    /// <summary>"Failed to process request", which is also logged when either side closes the connection.</summary>
     public const int RequestFailed = 74028;
 
-    public ILogger CreateLogger(string categoryName) => new EngineLogger(loggers.CreateLogger(categoryName));
+    public ILogger CreateLogger(string categoryName) => new EngineLogger(loggers.CreateLogger(categoryName), stopping);
 
     public void AddProvider(ILoggerProvider provider) => loggers.AddProvider(provider);
 
@@ -30,7 +34,7 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
     {
     }
 
-    private sealed class EngineLogger(ILogger logger) : ILogger
+    private sealed class EngineLogger(ILogger logger, CancellationToken stopping) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull =>
@@ -45,8 +49,14 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
             Exception? exception,
             Func<TState, Exception?, string> formatter)
         {
-            if (eventId.Id == RequestFailed && exception?.GetBaseException() is SocketException or EndOfStreamException)
+            Exception? cause = exception?.GetBaseException();
+            bool isClosed = cause is SocketException or EndOfStreamException or ObjectDisposedException;
+            if ((eventId.Id == RequestFailed && isClosed)
+                || (stopping.IsCancellationRequested && cause is ObjectDisposedException or OperationCanceledException))
+            {
                 return;
+            }
+
             if (eventId.Id is not (MemberUnavailable or MemberBehind or LogMismatch))
                 logger.Log(logLevel, eventId, state, exception, formatter);
         }

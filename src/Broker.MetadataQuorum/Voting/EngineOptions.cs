@@ -17,7 +17,12 @@ internal static class EngineOptions
     };
 
     public static RaftCluster.NodeConfiguration Cluster(
-        QuorumOptions options, QuorumEnvironment environment, VoterStore voters, VoterListener listener, VoterGate gate)
+        QuorumOptions options,
+        QuorumEnvironment environment,
+        VoterStore voters,
+        VoterListener listener,
+        VoterGate gate,
+        CancellationToken stopping)
     {
         (TimeSpan shortest, TimeSpan longest) = VoterPatience.Of(
             options.Self, voters.Roll.Voters, options.ShortestElectionTimeout, options.LongestElectionTimeout);
@@ -37,7 +42,7 @@ internal static class EngineOptions
 
             // For a voter that waits for its disk. VoterStream gives up on an unreachable one after a single timeout.
             RequestTimeout = 30 * options.RequestTimeout,
-            LoggerFactory = new EngineLoggers(environment.Loggers),
+            LoggerFactory = new EngineLoggers(environment.Loggers, stopping),
         };
     }
 }

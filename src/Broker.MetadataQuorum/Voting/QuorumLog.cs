@@ -54,6 +54,9 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     /// <summary>Called when no entry on the disk was found damaged; what is applied has to wait for it.</summary>
     public Action Checked { get; init; } = () => { };
 
+    /// <summary>Called when this voter is about to become a candidate.</summary>
+    public Action Campaigning { get; set; } = () => { };
+
     /// <summary>The term of the last entry with which this voter began to lead; −1 before.</summary>
     public long LeadsIn => Volatile.Read(ref _leadsIn);
 
@@ -91,8 +94,11 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
 
     bool IPersistentState.IsVotedFor(in ClusterMemberId id) => _promises.State.Vote is not { } vote || vote == id;
 
-    ValueTask<long> IPersistentState.IncrementTermAsync(ClusterMemberId member, CancellationToken token) =>
-        new(_promises.UpdateState(state => new TermAndVote(state.Term + 1, member)).Term);
+    ValueTask<long> IPersistentState.IncrementTermAsync(ClusterMemberId member, CancellationToken token)
+    {
+        Campaigning();
+        return new(_promises.UpdateState(state => new TermAndVote(state.Term + 1, member)).Term);
+    }
 
     ValueTask IPersistentState.UpdateTermAsync(long term, bool resetLastVote, CancellationToken token)
     {

@@ -24,6 +24,7 @@ internal sealed class Voter : IAsyncDisposable
     private readonly RaftCluster _cluster;
     private readonly CommitNews _news;
     private readonly SemaphoreSlim _proposing = new(1, 1);
+    private readonly Lock _publishing = new();
     private readonly CancellationTokenSource _stopping = new();
     private Task _leading = Task.CompletedTask;
     private Task _watching = Task.CompletedTask;
@@ -52,15 +53,22 @@ internal sealed class Voter : IAsyncDisposable
         };
         files.WriteAgain();
         _log = OpenLog(options, _machine, files, _voters);
-        _cluster = new RaftCluster(EngineOptions.Cluster(options, environment, _voters, _listener, Gate))
+        _cluster = new RaftCluster(
+            EngineOptions.Cluster(options, environment, _voters, _listener, Gate, _stopping.Token))
         {
             AuditTrail = _log,
         };
         _cluster.LeaderChanged += OnLeaderChanged;
         _news = new CommitNews(_cluster);
+        Timer = new ElectionTimer(_cluster);
+        _log.Campaigning = Timer.RestoreTimeout;
     }
 
     public VoterGate Gate { get; }
+
+    public ElectionTimer Timer { get; }
+
+    public long Term => _log.Term;
 
     /// <summary>The voters by which this one goes.</summary>
     public VoterRoll Roll => _voters.Roll;
@@ -162,7 +170,7 @@ internal sealed class Voter : IAsyncDisposable
         }
     }
 
-    public async ValueTask ResignAsync(CancellationToken cancellation)
+    public async ValueTask ResignAsync(Succession succession, CancellationToken cancellation)
     {
         if (_feed.Leadership.Leader != _options.Self || Roll.Voters.Count == 1)
         {
@@ -171,12 +179,13 @@ internal sealed class Voter : IAsyncDisposable
 
         // In standby it does not stand for election, so that somebody else does. But not for ever: if the others lack
         // an entry that this one has, nobody but this one can be elected.
+        long term = _feed.Leadership.Term;
+        await StandByAsync(cancellation);
         using var patience = new CancellationTokenSource(2 * _options.LongestElectionTimeout, _environment.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
-        await _cluster.EnableStandbyModeAsync(cancellation);
         try
         {
-            await UntilAnotherLeadsAsync(linked.Token);
+            await succession.TransferAsync(this, term, linked.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -279,18 +288,21 @@ internal sealed class Voter : IAsyncDisposable
         e is NotLeaderException or StaleTermException or StorageFullException or OperationCanceledException
             or ObjectDisposedException;
 
-    private async Task UntilAnotherLeadsAsync(CancellationToken cancellation)
+    // Holds back proposals and replicates the log first, for a limited time, so that a successor has all of it.
+    private async Task StandByAsync(CancellationToken cancellation)
     {
-        while (true)
+        using var timeout = new CancellationTokenSource(_options.ShortestElectionTimeout, _environment.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        bool isEntered = await EnterAsync(linked.Token);
+        try
         {
-            Task changed = _feed.Changed;
-            BrokerId leader = _feed.Leadership.Leader;
-            if (leader != BrokerId.None && leader != _options.Self)
-            {
-                return;
-            }
-
-            await changed.WaitAsync(cancellation);
+            await ReplicateAsync(linked.Token);
+            await _cluster.EnableStandbyModeAsync(cancellation);
+        }
+        finally
+        {
+            if (isEntered)
+                _proposing.Release();
         }
     }
 
@@ -322,7 +334,7 @@ internal sealed class Voter : IAsyncDisposable
                 }
 
                 await EndOf(leading, _stopping.Token);
-                Gate.Lead(new MetadataLeadership(LeaderElsewhere(), _log.Term));
+                PublishRemoteLeader();
                 _environment.Log.LeadsNoMore(term);
             }
         }
@@ -392,21 +404,28 @@ internal sealed class Voter : IAsyncDisposable
     {
         if (leader is { IsRemote: false })
         {
-            _hastening = HastenAsync();
+            // DotNext's new leader offers its followers what comes after its first entry, which they refuse. It would
+            // come back to it a heartbeat later, and nobody is told of the leader before that entry is committed.
+            _hastening = ReplicateAsync(_stopping.Token);
         }
         else if (HasVote)
         {
-            Gate.Lead(new MetadataLeadership(LeaderElsewhere(), _log.Term));
+            PublishRemoteLeader();
         }
     }
 
-    // DotNext's new leader offers its followers what comes after its first entry, which they refuse. It would come back
-    // to it a heartbeat later, and nobody is told of the leader before that entry is committed.
-    private async Task HastenAsync()
+    // Reads and publishes in one step: the end of a leadership must not overwrite the news of its successor.
+    private void PublishRemoteLeader()
+    {
+        lock (_publishing)
+            Gate.Lead(new MetadataLeadership(LeaderElsewhere(), _log.Term));
+    }
+
+    private async Task ReplicateAsync(CancellationToken cancellation)
     {
         try
         {
-            await _cluster.ForceReplicationAsync(_stopping.Token);
+            await _cluster.ForceReplicationAsync(cancellation);
         }
         catch (Exception e) when (e is NotLeaderException or OperationCanceledException or ObjectDisposedException)
         {
