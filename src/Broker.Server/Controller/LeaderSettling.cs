@@ -1,12 +1,12 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// Keeps clients from being sent to a dead leader. A leader that has stopped sending is pinged before it is named. For
-/// a second after a peer session ends all leaders are, and a partition without one gets the time of an election.
-/// In steady state nothing waits. Thread-safe.
+/// Keeps clients from being sent to a dead leader. Every other broker is pinged before it is named as a leader. For a
+/// second after a peer session ends, a partition without a leader gets the time of an election. Thread-safe.
 /// </summary>
 /// <param name="hasSession">Whether this broker has a session with that one now.</param>
 /// <param name="signOfLife">Done when the broker has answered, its session has ended, or the time is over.</param>
@@ -26,10 +26,8 @@ internal sealed class LeaderSettling(
     public static readonly TimeSpan Recent = TimeSpan.FromSeconds(1);
 
     private readonly Pulse _changes = new();
+    private readonly SharedPings _pings = new(broker => signOfLife(broker, Answer, CancellationToken.None));
     private long _lastLoss = long.MinValue;
-
-    /// <summary>Whether a broker has unexpectedly stopped sending.</summary>
-    public Func<BrokerId, bool> IsOverdue { get; init; } = _ => false;
 
     private bool HasLostRecently => Volatile.Read(ref _lastLoss) is var last
         && last != long.MinValue
@@ -66,11 +64,8 @@ internal sealed class LeaderSettling(
 
         leaders.Remove(self);
         leaders.Remove(BrokerId.None);
-        if (!HasLostRecently)
-            leaders.RemoveWhere(leader => !IsOverdue(leader));
-        Task[] signs = [.. leaders.Select(leader => signOfLife(leader, Answer, cancellation))];
-        foreach (Task sign in signs)
-            await sign;
+        Task[] pings = [.. leaders.Select(_pings.PingAsync)];
+        await Waiting.AllAsync(pings).WithinAsync(Answer, time, cancellation);
     }
 
     private async ValueTask UntilLedAsync(

@@ -63,10 +63,7 @@ internal sealed class NodeControl
         var producerIds = new ProducerIdBlock(
             Route, () => new AllocateProducerIds(identity.Broker, identity.Process), timings.Failover);
         Client = new ControllerClient(Route, Watch, producerIds, timings, time);
-        Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time)
-        {
-            IsOverdue = peers.Mesh.IsOverdue,
-        };
+        Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time);
         Watch.Changed += Settling.Changed;
         peers.Gone.Lost += Settling.Lost;
         View = new ClusterView(
@@ -87,6 +84,7 @@ internal sealed class NodeControl
         MeshControllerTransport.Serve(peers.Mesh, _service);
         sight.Serve();
         peers.Gone.Went += _service.PeerGone;
+        peers.Gone.Went += (broker, _) => parts.Log.PeerGone(broker);
     }
 
     public LiveOptions LiveOptions { get; }

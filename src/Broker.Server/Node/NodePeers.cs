@@ -13,6 +13,9 @@ internal sealed class NodePeers : IAsyncDisposable
 {
     private static readonly PeerMethod Presence = PeerMethods.Presence;
 
+    private static readonly TimeSpan SessionTeardown = TimeSpan.FromMilliseconds(5);
+
+    private readonly TimeProvider _time;
     private readonly PeerBook _book;
     private readonly PeerDiscovery _discovery;
     private readonly HostAndPort _advertised;
@@ -30,6 +33,7 @@ internal sealed class NodePeers : IAsyncDisposable
                 NewMeter = environment.NewMeter,
                 Authenticator = Admission,
             });
+        _time = environment.Time;
         Gone = new GoneProcesses();
         Silent = new SilentBrokers(environment.Time, options.Raft.BrokerSession);
         Mesh.Observe(Gone);
@@ -79,8 +83,14 @@ internal sealed class NodePeers : IAsyncDisposable
     public bool HasSession(BrokerId broker) => Mesh.SessionWith(broker) is not null;
 
     /// <summary>Done when the broker has answered, or its session has ended, or the time is over.</summary>
-    public async Task SignOfLifeAsync(BrokerId broker, TimeSpan patience, CancellationToken cancellation) =>
-        await Mesh.CallAsync(broker, Presence, ReadOnlyMemory<byte>.Empty, patience, cancellation);
+    public async Task SignOfLifeAsync(BrokerId broker, TimeSpan patience, CancellationToken cancellation)
+    {
+        PeerReply reply = await Mesh.CallAsync(broker, Presence, ReadOnlyMemory<byte>.Empty, patience, cancellation);
+
+        // A session refuses calls a moment before its end is reported.
+        if (reply.Status == PeerCallStatus.Unavailable && !Silent.FellSilentLately(broker) && !Silent.Contains(broker))
+            await Task.Delay(SessionTeardown, _time, cancellation);
+    }
 
     public ValueTask DisposeAsync()
     {

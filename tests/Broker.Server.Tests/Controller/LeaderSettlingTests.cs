@@ -13,7 +13,6 @@ public sealed class LeaderSettlingTests
     private readonly FakeTimeProvider _time = new();
     private readonly FakeCluster _cluster = new();
     private readonly HashSet<BrokerId> _sessions = [new(2), new(3)];
-    private readonly HashSet<BrokerId> _overdue = [];
     private readonly List<BrokerId> _asked = [];
     private readonly LeaderSettling _settling;
     private readonly TopicImage _topic;
@@ -21,26 +20,43 @@ public sealed class LeaderSettlingTests
 
     public LeaderSettlingTests()
     {
-        _settling = new LeaderSettling(new BrokerId(1), _sessions.Contains, SignOfLifeAsync, _time)
-        {
-            IsOverdue = _overdue.Contains,
-        };
+        _settling = new LeaderSettling(new BrokerId(1), _sessions.Contains, SignOfLifeAsync, _time);
         _topic = _cluster.AddTopic("orders", 2);
         _cluster.Overlay(_topic, 0, leader: 2, epoch: 6);
         _cluster.Overlay(_topic, 1, leader: 2, epoch: 6);
     }
 
     [Fact]
-    public void No_broker_is_pinged_in_steady_state()
+    public async Task Requests_share_the_next_ping_and_never_one_that_was_sent_before_them()
     {
-        Assert.True(SettleAsync().IsCompletedSuccessfully);
-        Assert.Empty(_asked);
+        TaskCompletionSource[] responses = [new(), new()];
+        _answer = _ => responses[_asked.Count - 1].Task;
+        Task first = SettleAsync();
+        Task[] later = [SettleAsync(), SettleAsync()];
+        Assert.Single(_asked);
+
+        responses[0].SetResult();
+        await first.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        Assert.DoesNotContain(later, settled => settled.IsCompleted);
+
+        responses[1].SetResult();
+        await Task.WhenAll(later).WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        Assert.Equal(2, _asked.Count);
     }
 
     [Fact]
-    public async Task After_a_lost_session_each_leader_is_pinged_once()
+    public async Task A_leader_that_does_not_respond_is_named_after_the_timeout()
     {
-        _settling.Lost();
+        _answer = _ => new TaskCompletionSource().Task;
+        Task settled = SettleAsync();
+        Assert.False(settled.IsCompleted);
+        _time.Advance(LeaderSettling.Answer);
+        await settled.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
+    public async Task Each_leader_is_pinged_once_although_no_session_was_lost()
+    {
         _cluster.Overlay(_topic, 1, leader: 3, epoch: 6);
         await SettleAsync();
         Assert.Equal([new BrokerId(2), new BrokerId(3)], _asked);
@@ -59,7 +75,6 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task A_leader_that_is_found_gone_by_the_question_is_replaced_before_the_answer()
     {
-        _overdue.Add(new BrokerId(2));
         _answer = Lose;
         Task settled = SettleAsync();
         Assert.False(settled.IsCompleted);
@@ -80,7 +95,6 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task Without_an_election_the_wait_ends_by_itself()
     {
-        _overdue.Add(new BrokerId(2));
         _answer = Lose;
         Task settled = SettleAsync();
         _time.Advance(LeaderSettling.Election - TimeSpan.FromMilliseconds(1));
@@ -102,7 +116,6 @@ public sealed class LeaderSettlingTests
     [Fact]
     public async Task A_client_that_went_away_waits_no_longer()
     {
-        _overdue.Add(new BrokerId(2));
         _answer = Lose;
         using var closed = new CancellationTokenSource();
         Task settled = _settling.SettleAsync(_cluster, [_topic], closed.Token).AsTask();
