@@ -1,0 +1,72 @@
+using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Server.Tests.Routing;
+
+/// <summary>What the simulated brokers lack: small heaps, and security settings that differ.</summary>
+[Trait("Tier", "Default")]
+public sealed class RouterTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Writes_and_reads_far_beyond_the_window_of_a_lane_complete()
+    {
+        const int Sessions = 16;
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            new TestClusterOptions
+            {
+                Brokers = 2,
+                ConfigureEnvironment = (_, environment) => environment with { Limits = new(128 << 20, 4096) },
+            },
+            Token);
+        await cluster.CreateTopicAsync("large", new TopicSettings { Partitions = 1, ReplicationFactor = 1 }, Token);
+        TestBroker entry = cluster[3 - (await cluster.WaitForLeaderAsync("large", 0, Token)).Id];
+
+        await Task.WhenAll(Enumerable.Range(0, Sessions).Select(async number =>
+        {
+            using ICallerSession session = Open(entry, Principal.Anonymous);
+            Destination topic = (await session.ResolveAsync("large", AclOperation.Write)).Value!;
+            byte[] value = new byte[500_000];
+            Array.Fill(value, (byte)number);
+            ProduceResult written = Assert.Single(await session.ProduceAsync(topic, [new(null, value)]));
+            Assert.Null(written.Error);
+
+            FetchResult read =
+                await session.ReadAsync(topic, [new(0, written.Offset)], new(1, TimeSpan.FromMinutes(1)), Token);
+            Assert.True(Assert.Single(read.Records).Value!.Value.Span.SequenceEqual(value));
+        }));
+    }
+
+    [Fact]
+    public async Task A_leader_authorizes_the_callers_of_a_broker_without_an_authorizer()
+    {
+        Dictionary<string, string> secured =
+            new() { ["authorizer.class.name"] = "StandardAuthorizer", ["super.users"] = "User:ANONYMOUS" };
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Brokers = 2, BrokerSettings = id => id == 2 ? secured : [] }, Token);
+        await cluster.CreateTopicAsync("t", new TopicSettings { Partitions = 2, ReplicationFactor = 1 }, Token);
+        int onSecured = (await cluster.WaitForLeaderAsync("t", 0, Token)).Id == 2 ? 0 : 1;
+        using ICallerSession open = Open(cluster[1], new Principal("guest"));
+        using ICallerSession guarded = Open(cluster[2], new Principal("guest"));
+        Destination topic = (await open.ResolveAsync("t", AclOperation.Write)).Value!;
+        OutgoingRecord[] records =
+            [new(null, null) { Partition = onSecured }, new(null, null) { Partition = 1 - onSecured }];
+
+        Assert.Equal(
+            [ErrorCode.TopicAuthorizationFailed, null],
+            (await open.ProduceAsync(topic, records)).Select(result => result.Error?.Code));
+        Assert.All(
+            await guarded.ProduceAsync(topic, records),
+            result => Assert.Equal(ErrorCode.TopicAuthorizationFailed, result.Error?.Code));
+    }
+
+    private static ICallerSession Open(TestBroker broker, Principal user) => broker.Node.Access!.Router.Open(
+        new CallContext(user, "127.0.0.1", "test", "", default) { Timeout = TimeSpan.FromMinutes(1) },
+        LockLifetime.Session);
+}
