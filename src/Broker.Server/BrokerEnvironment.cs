@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
+using Broker.Server.Routing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -47,6 +48,9 @@ public sealed partial record BrokerEnvironment
 
     /// <summary>The default thread counts. Those of the loops are in <see cref="Replicas"/>.</summary>
     internal ThreadCounts Threads { get; init; } = ThreadSettings.DefaultsFor(processors: 1, long.MaxValue);
+
+    /// <summary>Serves AMQP until its token is cancelled. Broker.Amqp sets it.</summary>
+    internal Func<AmqpHost, CancellationToken, Task>? ServeAmqp { get; init; }
 
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }

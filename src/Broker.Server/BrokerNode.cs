@@ -334,6 +334,7 @@ public sealed class BrokerNode
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         IRouter router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
+        parts.Listeners.ServeAmqp(router, control.View, parts, work);
         Access = new NodeAccess(
             services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas));
     }
@@ -343,6 +344,7 @@ public sealed class BrokerNode
     private async Task LeaveAsync(NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work)
     {
         NodeLog.Stopping(_logger, _options.Id);
+        await parts.Listeners.StopAmqpAsync();
         _shutdown.Begin();
         await replicas.DrainAwakeAsync(_shutdown.Options.TransferTimeout);
         _shutdown.CompleteTransfer();

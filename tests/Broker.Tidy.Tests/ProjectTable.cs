@@ -37,11 +37,16 @@ internal static class ProjectTable
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Protocol",
             "Broker.Replication", "Broker.Storage",
         ],
+        ["Broker.Amqp"] =
+        [
+            "Broker.Server", "Broker.Model", "Broker.Metadata", "Broker.Protocol", "Broker.Replication",
+            "Broker.Storage",
+        ],
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
-            "Broker.HttpApi", "Broker.Chaos",
+            "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos",
         ],
 
         // It knows a cluster only from outside.
@@ -73,6 +78,7 @@ internal static class ProjectTable
         ["Broker.Client.EntityFrameworkCore"] = ["Microsoft.EntityFrameworkCore.Relational"],
         ["Broker.Testing"] = [],
         ["Broker.HttpApi"] = ["Microsoft.AspNetCore.OpenApi"],
+        ["Broker.Amqp"] = ["Microsoft.Azure.Amqp"],
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
         [
@@ -80,7 +86,8 @@ internal static class ProjectTable
             "OpenTelemetry.Extensions.Hosting", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
         ],
         ["Broker.Chaos"] = ["System.CommandLine", "YamlDotNet"],
-        ["Broker.Chaos.Harness"] = ["Confluent.Kafka", "librdkafka.redist", "System.CommandLine"],
+        ["Broker.Chaos.Harness"] =
+            ["Confluent.Kafka", "librdkafka.redist", "Microsoft.Azure.Amqp", "System.CommandLine"],
     };
 
     /// <summary>Rooms whose code runs in the simulator, so that clocks, threads and files are handed in.</summary>

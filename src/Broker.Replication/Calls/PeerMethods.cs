@@ -31,6 +31,7 @@ public static class PeerMethods
     /// <summary>Called only below feature level 9.</summary>
     public static readonly PeerMethod AppendDeadLetters = new(161);
 
+    public static readonly PeerMethod SubscriptionClaim = new(169);
     public static readonly PeerMethod RegisterShareGroup = new(170);
     public static readonly PeerMethod DiskState = new(180);
     public static readonly PeerMethod ReplicaState = new(185);

@@ -34,6 +34,8 @@ public sealed record BrokerOptions
 
     public HttpApiOptions HttpApi { get; init; } = new();
 
+    internal AmqpOptions Amqp { get; init; } = new();
+
     public MetricsOptions Metrics { get; init; } = new();
 
     public LogFormat LogFormat { get; init; }

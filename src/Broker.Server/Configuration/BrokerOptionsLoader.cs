@@ -96,6 +96,7 @@ public static class BrokerOptionsLoader
             HttpBind = values.Address(Settings.HttpBind),
             ServesHttpApi = values.Get(HttpApiSettings.Enable),
             HttpApi = HttpApiSettings.Read(values),
+            Amqp = AmqpSettings.Read(values),
             Rehearses = values.Get(Settings.Rehearsal),
             MetadataVoters = values.Get(Settings.Voters) ?? [],
             FoundingLevel = values.Get(Settings.FoundingLevel),

@@ -21,6 +21,7 @@ internal static class BrokerOptionsRules
         CheckVoter(options, errors);
         ShareSettings.Check(options.Groups.Share, errors);
         HttpApiSettings.Check(options, errors);
+        AmqpSettings.Check(options, errors);
         CheckSharedAddresses(options, errors);
         Below(Settings.Heartbeat, options.Raft.Heartbeat, Settings.ElectionMin, options.Raft.ElectionMin, errors);
         Below(Settings.ElectionMin, options.Raft.ElectionMin, Settings.ElectionMax, options.Raft.ElectionMax, errors);

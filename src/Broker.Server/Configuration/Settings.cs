@@ -370,6 +370,6 @@ public static class Settings
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
         .. BudgetSettings.All,
         .. AuthorizationSettings.All, .. MonitoringSettings.All, .. HttpApiSettings.All,
-        .. SecuritySettings.All,
+        .. AmqpSettings.All, .. SecuritySettings.All,
     ];
 }

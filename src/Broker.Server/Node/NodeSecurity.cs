@@ -86,6 +86,8 @@ internal sealed partial class NodeSecurity
             }
         }
 
+        if (options.Amqp.Bind is { } amqp && !IsLoopback(amqp) && !options.Security.RequiresAuthentication)
+            yield return $"the AMQP listener ({amqp})";
         if (!IsLoopback(options.PeerBind) && options.Security is { RequiresPeerTls: false, RequiresPeerSecret: false })
             yield return $"the peer port ({options.PeerBind})";
     }

@@ -42,6 +42,7 @@ public static class StartupCheck
             .. options.Listeners.Select(each => (ListenerSettings.BindKey(each.Name), (HostAndPort?)each.Bind)),
             ("peer.bind", options.PeerBind),
             ("http.bind", options.HttpBind),
+            ("amqp.bind", options.Amqp.Bind),
             ("http.probe.bind", options.Security.ProbeBind),
         ];
         List<(string Key, IPEndPoint Address)> taken = [];

@@ -103,6 +103,7 @@ public sealed class SettingEffectTests
     /// <summary>A security setting applies only where TLS or SASL is on.</summary>
     private static string[] Prerequisites(string key) =>
         key == HttpApiSettings.Enable.Key ? ["--http.bind=a:3"]
+        : key == AmqpSettings.SecurityProtocol.Key ? ["--amqp.bind=a:3"]
         : key.StartsWith("http.oidc.", StringComparison.Ordinal)
             ? [.. Prerequisites(SecuritySettings.Issuer.Key), "--sasl.enabled.mechanisms=OAUTHBEARER,PLAIN",
                 "--http.oidc.client.id=console"]

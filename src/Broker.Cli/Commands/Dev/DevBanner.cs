@@ -8,7 +8,7 @@ namespace Broker.Cli.Commands.Dev;
 /// <summary>What is shown once the cluster is ready: who is there, and what to try.</summary>
 internal static class DevBanner
 {
-    public static void Show(TestCluster cluster, HostAndPort http)
+    public static void Show(TestCluster cluster, HostAndPort http, DevAmqp amqp)
     {
         IReadOnlyList<TestBroker> brokers = cluster.Brokers;
         var table = new Table().Border(TableBorder.Rounded).Title("Three brokers, ready");
@@ -27,6 +27,7 @@ internal static class DevBanner
         Console.WriteLine($"Console: http://{http}/");
         AnsiConsole.WriteLine($"Metrics: http://{http}/metrics");
         AnsiConsole.WriteLine($"Health:  http://{http}/health/ready");
+        Console.WriteLine($"AMQP:    {string.Join(' ', brokers.Select(each => $"amqp://{amqp.AddressOf(each.Id)}"))}");
         HostAndPort first = brokers[0].Options.Listeners[0].Advertised;
         AnsiConsole.WriteLine("Try, in another terminal:");
         AnsiConsole.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  kcat -L -b {first}"));

@@ -18,6 +18,12 @@ internal sealed class DevCommand : Command
         Description = "Port for the console, HTTP API and metrics [default: --port + 200, or else a free port]",
     };
 
+    private readonly Option<ushort> _amqpPort = new("--amqp-port")
+    {
+        Description = "The first broker's AMQP 1.0 port; the others use the following ports. 0: free ports",
+        DefaultValueFactory = _ => 5672,
+    };
+
     private readonly Option<DirectoryInfo?> _data = new("--data")
     {
         Description = "The data directory; by default a temporary one that is deleted on exit",
@@ -30,6 +36,7 @@ internal sealed class DevCommand : Command
     {
         Options.Add(_port);
         Options.Add(_httpPort);
+        Options.Add(_amqpPort);
         Options.Add(_data);
         Options.Add(_verbose);
         SetAction((parsed, stop) => RunAsync(parsed, stop));
@@ -40,10 +47,11 @@ internal sealed class DevCommand : Command
         LogLevel level = parsed.GetValue(_verbose) ? LogLevel.Information : LogLevel.Warning;
         using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, LogLevel.Trace));
         string? directory = parsed.GetValue(_data)?.FullName;
+        var amqp = new DevAmqp(parsed.GetValue(_amqpPort));
         try
         {
             await new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level)
-                .RunAsync(DevBanner.Show, stop);
+                .RunAsync(amqp, (cluster, http) => DevBanner.Show(cluster, http, amqp), stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

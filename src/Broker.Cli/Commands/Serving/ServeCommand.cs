@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Runtime.ExceptionServices;
+using Broker.Amqp;
 using Broker.Cli.Output;
 using Broker.Server;
 using Broker.Server.Configuration;
@@ -47,7 +48,7 @@ internal sealed partial class ServeCommand : Command
             BrokerEnvironment.Real(
                 TimeProvider.System,
                 new Random(),
-                new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information))));
+                new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information)).WithAmqp()));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         builder.Services.AddHostedService<SystemdNotifier>();

@@ -10,9 +10,11 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
     private const string Http = "http";
     private const StringSplitOptions Items = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
 
+    private bool ServesAmqp => values.Address(AmqpSettings.Bind) is not null;
+
     public SecurityOptions Read()
     {
-        string[] names = [.. values.Listeners, Peer, Http];
+        string[] names = [.. values.Listeners, Peer, Http, .. ServesAmqp ? new[] { AmqpSettings.Listener } : []];
         foreach (string key in values.Given.Keys)
         {
             if (MatchOverride(key) is var (name, _) && !names.Contains(name, StringComparer.OrdinalIgnoreCase))
@@ -52,6 +54,8 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
     private Dictionary<string, ListenerProtocol> ReadListeners()
     {
         Dictionary<string, ListenerProtocol> listeners = [];
+        if (ServesAmqp && values.Get(AmqpSettings.SecurityProtocol) is { } amqp and not "PLAINTEXT")
+            listeners[AmqpSettings.Listener] = ReadListener(AmqpSettings.Listener, amqp);
 
         // Without any security setting, a listener that happens to be named "ssl" stays plaintext.
         if (!values.Given.Keys.Any(key => MatchOverride(key) is not null || All.Any(each => each.Key == key)))
@@ -65,20 +69,23 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
                 ?? Array.Find(Protocols, each => each.Equals(name, StringComparison.OrdinalIgnoreCase));
             if (protocol is null && mayHaveTypo)
                 errors.Add($"{ProtocolMap.Key}: listener '{name}' is missing; add it, for example {name}:SASL_SSL.");
-            if (protocol is null or "PLAINTEXT")
-                continue;
-
-            ClientAuth clientAuth = protocol == "SSL" ? Get(ClientCertificates, name) : OwnClientAuth(name);
-            listeners[name] = new ListenerProtocol(
-                protocol == "SASL_PLAINTEXT" ? null : ReadTls(name, clientAuth),
-                protocol == "SSL" ? [] : Get(Mechanisms, name),
-                Get(MaxSession, name),
-                Get(HandshakeTimeout, name),
-                Get(FailureDelay, name),
-                Get(HandshakeBytes, name));
+            if (protocol is not (null or "PLAINTEXT"))
+                listeners[name] = ReadListener(name, protocol);
         }
 
         return listeners;
+    }
+
+    private ListenerProtocol ReadListener(string name, string protocol)
+    {
+        ClientAuth clientAuth = protocol == "SSL" ? Get(ClientCertificates, name) : OwnClientAuth(name);
+        return new ListenerProtocol(
+            protocol == "SASL_PLAINTEXT" ? null : ReadTls(name, clientAuth),
+            protocol == "SSL" ? [] : Get(Mechanisms, name),
+            Get(MaxSession, name),
+            Get(HandshakeTimeout, name),
+            Get(FailureDelay, name),
+            Get(HandshakeBytes, name));
     }
 
     private PeerTlsOptions? ReadPeers()

@@ -1,0 +1,130 @@
+using System.Collections.Concurrent;
+using Broker.Amqp.Connections;
+using Broker.Amqp.Subscriptions;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Health;
+using Broker.Server.Network;
+using Broker.Server.Network.Secure;
+using Broker.Server.Routing;
+using Broker.Storage;
+
+namespace Broker.Amqp;
+
+/// <summary>Accepts AMQP clients within the connection limits and quotas that they share with Kafka clients.</summary>
+internal sealed class AmqpListener(AmqpHost host)
+{
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ShutdownGrace = TimeSpan.FromSeconds(3);
+
+    private readonly ClientResources _clients = host.Clients;
+    private readonly ConcurrentDictionary<Connection, bool> _connections = [];
+    private SettingDefinition? _lastRefusal;
+
+    /// <summary>Serves until the token is cancelled. Sends and settlements in flight then get time to finish.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        AmqpServices services = CreateServices();
+        Observe(services);
+        AmqpLog.Listening(services.Logger, host.Listener.BoundAddress);
+        using (stop.Register(host.Listener.Dispose))
+        {
+            while (await AcceptAsync() is { } transport)
+            {
+                TimeSpan? delay = _clients.Dispatcher.ChargeConnection(transport.RemoteAddress);
+                if (delay is not null && IsWithinLimits(transport.RemoteAddress))
+                    _ = RunQueueContext.Start(() => ServeAsync(transport, delay.Value, services));
+                else
+                    transport.Dispose();
+            }
+        }
+
+        Connection[] open = [.. _connections.Keys];
+        Array.ForEach(open, connection => connection.Shutdown());
+        await Waiting.AllAsync(open.Select(connection => connection.Completion))
+            .WithinAsync(ShutdownGrace, services.Time, CancellationToken.None);
+        Array.ForEach(open, connection => connection.Abort());
+    }
+
+    private AmqpServices CreateServices()
+    {
+        var peers = new PeerClaims(host.Mesh, host.Cluster);
+        var claims = new SubscriptionClaims(peers.AskAsync, _clients.Time, host.Random);
+        peers.Serve(claims);
+        int budget = _clients.Options.Resources.Share(24, 256 << 20);
+        return new AmqpServices(host.Router, claims, _clients.Time, host.Loggers.CreateLogger("Broker.Amqp"))
+        {
+            Security = _clients.Security.GetValueOrDefault(AmqpSettings.Listener),
+            MaxMessageBytes = host.MaxMessageBytes,
+            IdleTimeout = host.IdleTimeout,
+            StallTimeout = _clients.Options.Connections.StallTime,
+            Transit = new MemoryBudget(budget),
+            State = new MemoryBudget(budget),
+        };
+    }
+
+    private void Observe(AmqpServices services)
+    {
+        AmqpCounts counts = services.Counts;
+        (string Name, MemoryBudget Budget)[] budgets = [("transit", services.Transit), ("state", services.State)];
+        host.Meter.Gauge("broker.amqp.connections", null, "Open AMQP connections.", () => counts.Connections);
+        host.Meter.Gauge("broker.amqp.links", null, "Attached AMQP links.", () => counts.Links);
+        host.Meter.Counters(
+            "broker.amqp.messages", null, "AMQP messages that were accepted, rejected or delivered.",
+            () => host.Meter.By(
+                "result",
+                [("accepted", counts.Accepted), ("rejected", counts.Rejected), ("delivered", counts.Delivered)]));
+        host.Meter.Counter("broker.amqp.errors", "AMQP links and connections that failed.", () => counts.Faults);
+        host.Meter.Gauges(
+            "broker.amqp.memory.used", "By", "Memory in use, by AMQP budget.",
+            () => host.Meter.By("budget", budgets.Select(each => (each.Name, each.Budget.Used))));
+        host.Meter.Gauges(
+            "broker.amqp.memory.limit", "By", "Size of each AMQP budget.",
+            () => host.Meter.By("budget", budgets.Select(each => (each.Name, each.Budget.Capacity))));
+        host.Health.Add("amqp_memory_full", Severity.Warning, () => services.State.Used < services.State.Capacity
+            ? null
+            : "new AMQP connections, links and transactions are refused; close unused ones or add memory");
+    }
+
+    private async Task<IClientTransport?> AcceptAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                return await host.Listener.AcceptAsync();
+            }
+            catch (ClientLostException failed)
+            {
+                NetworkLog.AcceptFailed(_clients.Logger, AmqpSettings.Listener, failed.Message);
+                await Task.Delay(PauseAfterFailure, _clients.Time);
+            }
+        }
+    }
+
+    private bool IsWithinLimits(string address)
+    {
+        SettingDefinition? refusal = _clients.Counts.Enter(address, _clients.Options.Connections);
+        if (refusal is not null && refusal != _lastRefusal)
+        {
+            string where = refusal == Settings.Connections ? "in total" : "from that address";
+            NetworkLog.Refused(_clients.Logger, address, _clients.Counts.Total, where, refusal.Key);
+        }
+
+        _lastRefusal = refusal;
+        return refusal is null;
+    }
+
+    private async Task ServeAsync(IClientTransport socket, TimeSpan delay, AmqpServices services)
+    {
+        using IClientTransport transport =
+            services.Security is { Tls: not null } security ? new TlsTransport(socket, security) : socket;
+        var connection = new Connection(transport, services);
+        _connections[connection] = true;
+        await Task.Delay(delay, services.Time);
+        connection.Start();
+        await connection.Completion;
+        _connections.TryRemove(connection, out _);
+        _clients.Counts.Leave(socket.RemoteAddress);
+    }
+}

@@ -1,0 +1,40 @@
+using Broker.Amqp.Subscriptions;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+using Broker.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Amqp;
+
+/// <summary>What the AMQP connections of a broker share. Thread-safe.</summary>
+internal sealed record AmqpServices(IRouter Router, SubscriptionClaims Claims, TimeProvider Time, ILogger Logger)
+{
+    /// <summary>Null without TLS and SASL.</summary>
+    public ListenerSecurity? Security { get; init; }
+
+    public required int MaxMessageBytes { get; init; }
+
+    /// <summary>Zero: clients need not send heartbeats.</summary>
+    public required TimeSpan IdleTimeout { get; init; }
+
+    public required TimeSpan StallTimeout { get; init; }
+
+    /// <summary>Messages on their way to the log or to a socket. While it is full, reads and fetches wait.</summary>
+    public required MemoryBudget Transit { get; init; }
+
+    /// <summary>What clients hold for as long as they like, such as links. While it is full, more is refused.</summary>
+    public required MemoryBudget State { get; init; }
+
+    public AmqpCounts Counts { get; } = new();
+}
+
+/// <summary>The sources of the metrics. Change them with <see cref="Interlocked"/>.</summary>
+internal sealed class AmqpCounts
+{
+    public long Connections;
+    public long Links;
+    public long Accepted;
+    public long Rejected;
+    public long Delivered;
+    public long Faults;
+}

@@ -1,0 +1,169 @@
+using System.Buffers;
+using Broker.Amqp.Wire;
+using Broker.Server.Network;
+using Microsoft.Azure.Amqp.Framing;
+
+namespace Broker.Amqp.Connections;
+
+/// <summary>The frames of one connection. Everything that is written between two sends goes out together.</summary>
+internal sealed class FrameStream(IClientTransport transport, AmqpServices services)
+{
+    private const int IdleBufferBytes = 4 << 10;
+    private const int BusyBufferBytes = 2 * Frames.MaxFrameBytes;
+
+    private readonly Signal _written = new();
+    private readonly Lease _inputMemory = new(services.State);
+    private readonly Lease _outputMemory = new(services.Transit);
+    private byte[] _input = [];
+    private int _start;
+    private int _end;
+    private WireBuffer _pending = new();
+    private WireBuffer _sending = new();
+    private bool _isEnding;
+    private bool _isBroken;
+
+    /// <summary>Set when the backlog has shrunk. The connection also sets it for its other conditions.</summary>
+    public Signal Progress { get; } = new();
+
+    public int Backlog => _pending.Length + _sending.Length;
+
+    /// <summary>When the receive in progress began.</summary>
+    public long? ReceivingSince { get; private set; }
+
+    /// <summary>When the send in progress began.</summary>
+    public long? SendingSince { get; private set; }
+
+    public long LastSend { get; private set; } = services.Time.GetTimestamp();
+
+    /// <summary>Call <see cref="Flush"/> after writing to it.</summary>
+    public WireBuffer Output => _pending;
+
+    /// <summary>The size of the frame that was read last.</summary>
+    public int FrameBytes { get; private set; }
+
+    private ArraySegment<byte> Unread => new(_input, _start, _end - _start);
+
+    public void Flush()
+    {
+        if (_isBroken)
+            _pending.Release();
+        _outputMemory.Set(Backlog);
+        _written.Set();
+    }
+
+    public void Write(ushort channel, AmqpDescribed? command, bool isSasl = false)
+    {
+        if (!_isEnding)
+            Frames.Write(Output, channel, command, isSasl);
+        Flush();
+    }
+
+    /// <summary>Sends until <see cref="End"/> was called and everything is sent, or the connection breaks.</summary>
+    public async Task SendAllAsync()
+    {
+        List<ArraySegment<byte>> segments = [default];
+        try
+        {
+            while (!_isEnding || _pending.Length > 0)
+            {
+                if (_pending.Length == 0)
+                {
+                    await _written.WaitAsync();
+                    continue;
+                }
+
+                (_sending, _pending) = (_pending, _sending);
+                (segments[0], SendingSince) = (_sending.Written, services.Time.GetTimestamp());
+                await transport.SendAsync(segments);
+                (SendingSince, LastSend) = (null, services.Time.GetTimestamp());
+                _sending.Release();
+                _outputMemory.Set(Backlog);
+                Progress.Set();
+            }
+        }
+        catch (ClientLostException)
+        {
+            transport.Abort();
+        }
+        finally
+        {
+            (_isBroken, SendingSince) = (true, null);
+            _sending.Release();
+            Flush();
+            Progress.Set();
+        }
+    }
+
+    public void End()
+    {
+        _isEnding = true;
+        _written.Set();
+    }
+
+    /// <exception cref="ClientLostException">The connection has ended.</exception>
+    public async ValueTask<byte[]> ReadProtocolHeaderAsync()
+    {
+        while (Unread.Count < Frames.HeaderBytes)
+            await ReceiveAsync();
+        _start += Frames.HeaderBytes;
+        return _input[(_start - Frames.HeaderBytes).._start];
+    }
+
+    /// <summary>Takes a frame that has been received. Its payload is valid until the next receive.</summary>
+    /// <exception cref="AmqpFault">The frame is malformed.</exception>
+    public bool TryRead(out InboundFrame frame)
+    {
+        frame = default;
+        if (Unread.Count < Frames.HeaderBytes || (FrameBytes = Frames.SizeOf(Unread)) > Unread.Count)
+            return false;
+        frame = Frames.Read(Unread.Slice(0, FrameBytes));
+        _start += FrameBytes;
+        return true;
+    }
+
+    /// <exception cref="ClientLostException">The connection has ended.</exception>
+    public async ValueTask ReceiveAsync()
+    {
+        bool isBusy = _end == _input.Length ? _end > 0 : _end > IdleBufferBytes / 2 && _input.Length > IdleBufferBytes;
+        Resize(isBusy ? BusyBufferBytes : IdleBufferBytes);
+        ReceivingSince = services.Time.GetTimestamp();
+        try
+        {
+            int count = await transport.ReceiveAsync(_input.AsMemory(_end));
+            _end += count > 0 ? count : throw new ClientLostException("the client disconnected");
+        }
+        finally
+        {
+            ReceivingSince = null;
+        }
+    }
+
+    /// <summary>Reads to the end: closing a socket with unread data can discard the error that was sent.</summary>
+    public async Task DiscardAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                _start = _end;
+                await ReceiveAsync();
+                await Task.Yield();
+            }
+        }
+        catch (ClientLostException)
+        {
+            _start = _end;
+            Resize(0);
+        }
+    }
+
+    private void Resize(int size)
+    {
+        byte[] next = size == _input.Length ? _input : size == 0 ? [] : ArrayPool<byte>.Shared.Rent(size);
+        Unread.AsSpan().CopyTo(next);
+        if (next != _input && _input.Length > 0)
+            ArrayPool<byte>.Shared.Return(_input);
+        (_input, _end, _start) = (next, _end - _start, 0);
+        _inputMemory.Set(size);
+    }
+}

@@ -1,0 +1,122 @@
+using Broker.Amqp.Wire;
+using Broker.Protocol;
+using Broker.Server.Network;
+using Broker.Server.Network.Secure;
+using Broker.Server.Security;
+using Broker.Server.Security.Sasl;
+using Microsoft.Azure.Amqp.Encoding;
+using Microsoft.Azure.Amqp.Framing;
+using Microsoft.Azure.Amqp.Sasl;
+
+namespace Broker.Amqp.Connections;
+
+/// <summary>Takes a connection through TLS, SASL and the protocol headers, with the broker's authenticators.</summary>
+internal sealed class Handshake(IClientTransport transport, FrameStream stream, ListenerSecurity? security)
+{
+    public Principal Principal { get; private set; } = Principal.Anonymous;
+
+    /// <summary>False until TLS is established.</summary>
+    public bool IsReadable { get; private set; }
+
+    /// <summary>Null unless the client sent a password or a token.</summary>
+    public Login? Login { get; private set; }
+
+    /// <summary>How long the login is valid; zero without a limit.</summary>
+    public TimeSpan Lifetime { get; private set; }
+
+    /// <exception cref="AmqpFault">The client broke the protocol or did not authenticate.</exception>
+    /// <exception cref="ClientLostException">The connection has ended.</exception>
+    public async Task RunAsync()
+    {
+        if (transport is TlsTransport tls)
+            Principal = await tls.HandshakeAsync();
+        IsReadable = true;
+
+        bool needsLogin = security?.Protocol.Mechanisms.Count > 0;
+        byte[] header = await stream.ReadProtocolHeaderAsync();
+        bool usesSasl = Frames.SaslHeader.SequenceEqual(header);
+        if (usesSasl || needsLogin)
+        {
+            Reply(Frames.SaslHeader);
+            if (!usesSasl)
+                throw Refuse("", "the client did not use SASL");
+            await (needsLogin ? LogInAsync(security!) : SkipLoginAsync());
+            header = await stream.ReadProtocolHeaderAsync();
+        }
+
+        Reply(Frames.AmqpHeader);
+        if (!Frames.AmqpHeader.SequenceEqual(header))
+            throw new AmqpFault(AmqpFault.FramingError, "The client does not speak AMQP 1.0, or expects TLS.");
+    }
+
+    private async Task SkipLoginAsync()
+    {
+        string[] offered = Principal == Principal.Anonymous ? ["ANONYMOUS"] : ["EXTERNAL", "ANONYMOUS"];
+        string mechanism = (await OfferAsync(offered)).Mechanism.Value;
+        bool isOffered = offered.Contains(mechanism);
+        Send(new SaslOutcome { OutcomeCode = isOffered ? SaslCode.Ok : SaslCode.Auth });
+        if (!isOffered)
+            throw Refuse(mechanism, "the listener takes no credentials; see amqp.security.protocol");
+    }
+
+    private async Task LogInAsync(ListenerSecurity listener)
+    {
+        var sasl = new SaslSession(listener, transport.RemoteAddress, login => Login = login);
+        SaslInit init = await OfferAsync(sasl.Mechanisms);
+        ErrorCode code = sasl.Begin(init.Mechanism.Value, usesRawMessages: false);
+        ArraySegment<byte> message = init.InitialResponse;
+        if (code == ErrorCode.None && message.Count == 0)
+            message = await ChallengeAsync([]);
+
+        byte[] reply = [];
+        while (code == ErrorCode.None && Login is null)
+        {
+            (code, _, reply) = await Serial.Outside(() => sasl.StepAsync(message));
+            if (code == ErrorCode.None && Login is null)
+                message = await ChallengeAsync(reply);
+        }
+
+        var outcome = new SaslOutcome { OutcomeCode = Login is null ? SaslCode.Auth : SaslCode.Ok };
+        if (reply.Length > 0)
+            outcome.AdditionalData = reply;
+        Send(outcome);
+        Principal = Login?.Principal ?? throw new AmqpFault(AmqpFault.UnauthorizedAccess, "Authentication failed.");
+        Lifetime = sasl.Lifetime;
+    }
+
+    private Task<SaslInit> OfferAsync(IEnumerable<string> mechanisms)
+    {
+        Send(new SaslMechanisms { SaslServerMechanisms = new([.. mechanisms.Select(name => new AmqpSymbol(name))]) });
+        return ReadAsync<SaslInit>();
+    }
+
+    private async Task<ArraySegment<byte>> ChallengeAsync(byte[] challenge)
+    {
+        Send(new SaslChallenge { Challenge = challenge });
+        return (await ReadAsync<SaslResponse>()).Response;
+    }
+
+    private async Task<T> ReadAsync<T>()
+    {
+        InboundFrame frame;
+        while (!stream.TryRead(out frame))
+            await stream.ReceiveAsync();
+        if (stream.FrameBytes > security?.Protocol.MaxHandshakeBytes)
+            throw Refuse("", "a SASL frame exceeds sasl.server.max.receive.size");
+        return frame is { IsSasl: true, Command: T expected } ? expected : throw Refuse("", "unexpected SASL frame");
+    }
+
+    private AmqpFault Refuse(string mechanism, string reason)
+    {
+        security?.Audit.AuthenticationFailed(null, transport.RemoteAddress, security.Name, mechanism, reason);
+        return new AmqpFault(AmqpFault.UnauthorizedAccess, $"Authentication failed: {reason}.");
+    }
+
+    private void Send(Performative command) => stream.Write(0, command, isSasl: true);
+
+    private void Reply(ReadOnlySpan<byte> header)
+    {
+        stream.Output.Raw(header);
+        stream.Flush();
+    }
+}

@@ -1,0 +1,153 @@
+using Broker.Amqp.Connections;
+using Broker.Amqp.Messages;
+using Broker.Model.Acls;
+using Broker.Model.Quotas;
+using Broker.Replication;
+using Broker.Server.Routing;
+using Microsoft.Azure.Amqp.Framing;
+using Microsoft.Azure.Amqp.Transaction;
+
+namespace Broker.Amqp.Links;
+
+/// <summary>Writes a client's messages to a queue or topic, in order, and accepts each once it is committed.</summary>
+internal sealed class IncomingLink(Session session, Attach request)
+    : ReceivingLink(session, request, Window, session.Connection.Services.MaxMessageBytes)
+{
+    public const int Window = 2000;
+
+    private static readonly Accepted Success = new();
+
+    private List<(Arrival Arrival, MessageRecord Message)> _waiting = [];
+
+    /// <summary>Null on an anonymous link, where each message names its destination.</summary>
+    private Destination? _destination;
+
+    /// <exception cref="AmqpFault">The message's address is unusable.</exception>
+    public ValueTask<Destination> DestinationOfAsync(MessageRecord message) => _destination is { } destination
+        ? new(destination)
+        : ResolveAsync(message.Address!, AclOperation.Write, message.IsForQueue);
+
+    protected override async Task<object> OpenTargetAsync()
+    {
+        if (Request.Target is not Target target)
+            throw new AmqpFault(AmqpFault.InvalidField, "A sender needs a target.");
+        if (target.Dynamic == true)
+            _destination = await CreateTemporaryQueueAsync();
+        else if (target.Address?.ToString() is { Length: > 0 } address)
+            _destination = await ResolveAsync(address, AclOperation.Write, WantsQueue(target.Capabilities));
+        return new Target
+        {
+            Address = _destination is null ? null : (Address)_destination.Name,
+            Dynamic = target.Dynamic,
+            Capabilities = target.Capabilities,
+        };
+    }
+
+    protected override void OnMessage(Arrival arrival, byte[] message)
+    {
+        Transaction? transaction = null;
+        try
+        {
+            if (arrival.State is TransactionalState state)
+                transaction = Connection.Transactions.Find(state.TxnId);
+            var record = new MessageRecord(message, Connection.Origin, isRelayed: _destination is null);
+            Caller.Charge(ClientQuota.ProducerByteRate, message.Length);
+            if (transaction is null)
+            {
+                _waiting.Add((arrival, record));
+                Connection.Inbound.Add(record.Size);
+                Changed.Set();
+                return;
+            }
+
+            transaction.Add(this, record);
+            Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = Success });
+        }
+        catch (AmqpFault fault) when (transaction is not null)
+        {
+            // JMS clients do not wait for these outcomes before they commit.
+            transaction.Failure ??= fault;
+            Interlocked.Increment(ref Services.Counts.Rejected);
+            Outcome rejected = new Rejected { Error = fault.ToError() };
+            Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = rejected });
+        }
+        catch (AmqpFault fault)
+        {
+            Reject(arrival, fault);
+        }
+
+        Complete(1);
+    }
+
+    // Messages that arrived before a detach are still written: a client need not wait for presettled ones.
+    protected override async Task ServeAsync()
+    {
+        Complete(0);
+        while (End is null || _waiting.Count > 0)
+        {
+            if (_waiting.Count == 0)
+            {
+                await Changed.WaitAsync();
+                continue;
+            }
+
+            List<(Arrival Arrival, MessageRecord Message)> batch = _waiting;
+            _waiting = [];
+            for (int first = 0, end = 1; first < batch.Count; first = end++)
+            {
+                while (end < batch.Count && batch[end].Message.Address == batch[first].Message.Address)
+                    end++;
+                Task<Destination> destination = DestinationOfAsync(batch[first].Message).AsTask();
+                if (!destination.IsCompleted)
+                    await Waiting.FirstAsync(destination);
+                _ = Connection.GuardAsync(WriteAsync(destination, batch[first..end]));
+            }
+
+            await ThrottleAsync(ClientQuota.ProducerByteRate, Stopping);
+        }
+    }
+
+    /// <param name="resolved">Completed, so that the write is submitted before this method returns.</param>
+    private async Task WriteAsync(Task<Destination> resolved, List<(Arrival Arrival, MessageRecord Message)> batch)
+    {
+        try
+        {
+            Destination destination = await resolved;
+            Report(batch, await Serial.Outside(
+                () => Caller.ProduceAsync(destination, batch.ConvertAll(each => each.Message.Record))));
+        }
+        catch (AmqpFault fault)
+        {
+            batch.ForEach(each => Reject(each.Arrival, fault));
+        }
+        finally
+        {
+            Connection.Inbound.Add(-batch.Sum(each => (long)each.Message.Size));
+            Connection.Stream.Progress.Set();
+            Complete(batch.Count);
+        }
+    }
+
+    private void Report(List<(Arrival Arrival, MessageRecord Message)> batch, ProduceResult[] results)
+    {
+        for (int first = 0, end = 1; first < batch.Count; first = end++)
+        {
+            Arrival arrival = batch[first].Arrival;
+            if (results[first].Error is { } error)
+            {
+                Reject(arrival, AmqpFault.Of(error));
+                continue;
+            }
+
+            while (end < batch.Count && results[end].Error is null && batch[end].Arrival.IsSettled == arrival.IsSettled
+                && batch[end].Arrival.Id == batch[end - 1].Arrival.Id + 1)
+            {
+                end++;
+            }
+
+            Interlocked.Add(ref Services.Counts.Accepted, end - first);
+            if (!arrival.IsSettled)
+                Session.Settle(asReceiver: true, arrival.Id, batch[end - 1].Arrival.Id, Success);
+        }
+    }
+}

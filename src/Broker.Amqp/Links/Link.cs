@@ -1,0 +1,243 @@
+using Broker.Amqp.Connections;
+using Broker.Model.Acls;
+using Broker.Replication;
+using Broker.Server.Routing;
+using Microsoft.Azure.Amqp.Encoding;
+using Microsoft.Azure.Amqp.Framing;
+
+namespace Broker.Amqp.Links;
+
+/// <summary>Why a link ends.</summary>
+internal enum LinkEnd
+{
+    /// <summary>The client detached it, which keeps a durable subscription.</summary>
+    Detached,
+
+    /// <summary>The client closed it, which deletes a durable subscription.</summary>
+    Closed,
+
+    /// <summary>The broker detaches it with an error.</summary>
+    Failed,
+
+    /// <summary>Its session or connection was closed without an error.</summary>
+    SessionEnded,
+
+    /// <summary>Its connection broke, so the client may have crashed on a message.</summary>
+    Lost,
+}
+
+/// <summary>The life of a link: open, attach, serve, finish the work in flight, detach.</summary>
+internal abstract class Link(Session session, Attach request)
+{
+    private readonly CancellationTokenSource _stopping = new();
+    private AmqpFault? _fault;
+    private int _holds = 1;
+    private Task _completion = Task.CompletedTask;
+
+    public Session Session => session;
+
+    public Connection Connection => session.Connection;
+
+    public uint Handle { get; private set; }
+
+    public uint RemoteHandle => request.Handle!.Value;
+
+    /// <summary>Null while the link is in use.</summary>
+    public LinkEnd? End { get; private set; }
+
+    /// <summary>Owns the link's locks, and the temporary queue that it created.</summary>
+    public ICallerSession Caller { get; } = session.Connection.OpenCaller();
+
+    protected Attach Request => request;
+
+    protected AmqpServices Services => Connection.Services;
+
+    /// <summary>Set when <see cref="End"/> or a subclass's state changes.</summary>
+    protected Signal Changed { get; } = new();
+
+    protected CancellationToken Stopping => _stopping.Token;
+
+    protected bool IsAttached { get; private set; }
+
+    protected bool IsDetached { get; private set; }
+
+    private Lease Memory { get; } = new(session.Connection.Services.State);
+
+    public static Task StopAllAsync(List<Link> links, LinkEnd end)
+    {
+        links.ForEach(link => link.Stop(end));
+        return Waiting.AllAsync(links.Select(link => link._completion));
+    }
+
+    /// <param name="bytes">The size of the attach frame, which the link keeps in decoded form.</param>
+    public void Start(uint handle, int bytes)
+    {
+        Handle = handle;
+        _completion = Connection.GuardAsync(RunAsync(4096 + (16L * bytes)));
+    }
+
+    public void Stop(LinkEnd end, AmqpFault? fault = null)
+    {
+        if (End is not null)
+            return;
+        (End, _fault) = (end, fault);
+        Serial.Outside(_stopping.Cancel);
+        Changed.Set();
+        Connection.Stream.Progress.Set();
+    }
+
+    public abstract void OnFlow(Flow flow);
+
+    public virtual void OnTransfer(Transfer transfer, ArraySegment<byte> payload) =>
+        throw new AmqpFault(AmqpFault.IllegalState, "A receiver sent a transfer.");
+
+    /// <summary>Keeps <see cref="Caller"/> until <see cref="Release"/>: a transaction can outlive a link.</summary>
+    public void Hold() => _holds++;
+
+    public void Release()
+    {
+        if (--_holds > 0)
+            return;
+        Serial.Outside(Caller.Dispose);
+        Memory.Set(0);
+        OnReleased();
+    }
+
+    /// <param name="wantsQueue">Whether the client declared the address a queue or a topic.</param>
+    /// <exception cref="AmqpFault">The address is unknown, denied or of the other kind.</exception>
+    public async ValueTask<Destination> ResolveAsync(string address, AclOperation operation, bool? wantsQueue)
+    {
+        // Only a declared topic is created: as a topic, a mistyped queue would take messages that nobody receives.
+        (Destination? found, RouteError? error) = await Serial.Outside(
+            () => Caller.ResolveAsync(address, operation, autoCreate: wantsQueue == false).AsTask());
+        if (found is null)
+        {
+            throw AmqpFault.Of(error!) is { Condition: not AmqpFault.NotFound } fault
+                ? fault
+                : new AmqpFault(AmqpFault.NotFound, $"No queue or topic is named '{address}'. Create it with "
+                    + "'broker queue create' or 'broker topic create'.");
+        }
+
+        // Dead letters are in an ordinary topic, which JMS applications browse as a queue.
+        bool isDeadLetters = operation == AclOperation.Read && address.EndsWith(".dlq", StringComparison.Ordinal);
+        return wantsQueue != !found.IsQueue || (wantsQueue == true && isDeadLetters)
+            ? found
+            : throw new AmqpFault(
+                AmqpFault.PreconditionFailed,
+                found.IsQueue ? $"'{address}' is a queue, not a topic." : $"'{address}' is a topic, not a queue.");
+    }
+
+    /// <summary>Waits until the caller is within a byte-rate quota again.</summary>
+    public Task ThrottleAsync(string quota, CancellationToken stop) =>
+        Caller.Charge(quota, 0) is var pause && pause > TimeSpan.Zero ? DelayAsync(pause, stop) : Task.CompletedTask;
+
+    protected static bool Has(Multiple<AmqpSymbol>? capabilities, string name) => capabilities?.Contains(name) == true;
+
+    protected static bool? WantsQueue(Multiple<AmqpSymbol>? capabilities) =>
+        Has(capabilities, "queue") ? true : Has(capabilities, "topic") ? false : null;
+
+    /// <summary>Returns early if the token is cancelled.</summary>
+    protected Task DelayAsync(TimeSpan time, CancellationToken stop) =>
+        Waiting.FirstAsync(Task.Delay(time, Services.Time, stop));
+
+    protected async Task<Destination> CreateTemporaryQueueAsync()
+    {
+        (Destination? queue, RouteError? error) = await Serial.Outside(Caller.CreateTemporaryQueueAsync);
+        return queue ?? throw AmqpFault.Of(error!);
+    }
+
+    /// <summary>Completes the response with the broker's terminus, which stays null if the link is refused.</summary>
+    /// <exception cref="AmqpFault">The link is refused.</exception>
+    protected abstract Task OpenAsync(Attach response);
+
+    /// <summary>Returns once <see cref="End"/> is set.</summary>
+    protected abstract Task ServeAsync();
+
+    /// <summary>Completes the work in flight, also of a link that was refused.</summary>
+    protected abstract Task FinishAsync();
+
+    protected virtual void OnReleased()
+    {
+    }
+
+    private async Task RunAsync(long cost)
+    {
+        Attach response = CreateResponse();
+
+        // A client may attach a name again without waiting for its detach.
+        Link? predecessor =
+            Connection.Links.FindLast(link => link.End is not null && link.Request.LinkName == request.LinkName);
+        Connection.Links.Add(this);
+        Interlocked.Increment(ref Services.Counts.Links);
+        try
+        {
+            await TryAsync(async () =>
+            {
+                Admit(cost);
+                await (predecessor?._completion ?? Task.CompletedTask);
+                await OpenAsync(response);
+                IsAttached = true;
+            });
+            session.Send(response);
+            if (IsAttached)
+                await TryAsync(ServeAsync);
+        }
+        finally
+        {
+            Stop(LinkEnd.Lost);
+            await Connection.GuardAsync(TryAsync(FinishAsync));
+            Detach();
+        }
+    }
+
+    private Attach CreateResponse() => new()
+    {
+        LinkName = request.LinkName,
+        Handle = Handle,
+        Role = !request.Role,
+        SndSettleMode = request.SndSettleMode,
+        RcvSettleMode = request.Role == true ? request.RcvSettleMode : null,
+        Source = request is { Role: false, Source: Source source } ? new Source { Address = source.Address } : null,
+        Target = request is { Role: true, Target: Target target } ? new Target { Address = target.Address } : null,
+        InitialDeliveryCount = request.Role == true ? 0 : null,
+    };
+
+    private void Admit(long cost)
+    {
+        const int Max = Connection.MaxLinks;
+        if (Connection.Links.Count > Max)
+            throw new AmqpFault(AmqpFault.ResourceLimitExceeded, $"A connection has at most {Max} links.");
+        Memory.Take(cost);
+    }
+
+    private async Task TryAsync(Func<Task> step)
+    {
+        try
+        {
+            await step();
+        }
+        catch (AmqpFault fault)
+        {
+            Stop(LinkEnd.Failed, fault);
+            _fault ??= fault;
+        }
+    }
+
+    private void Detach()
+    {
+        Error? error = _fault?.ToError();
+        if (error is not null)
+        {
+            Interlocked.Increment(ref Services.Counts.Faults);
+            AmqpLog.Detached(Services.Logger, Connection.Address, error.Description);
+        }
+
+        if (End is LinkEnd.Detached or LinkEnd.Closed or LinkEnd.Failed)
+            session.Send(new Detach { Handle = Handle, Closed = End != LinkEnd.Detached, Error = error });
+        IsDetached = true;
+        session.Forget(this);
+        Connection.Links.Remove(this);
+        Interlocked.Decrement(ref Services.Counts.Links);
+        Release();
+    }
+}

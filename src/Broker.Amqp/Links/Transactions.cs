@@ -1,0 +1,34 @@
+namespace Broker.Amqp.Links;
+
+/// <summary>The open transactions of a connection, which all of its sessions can use.</summary>
+internal sealed class Transactions
+{
+    public const int MaxOpen = 256;
+
+    private readonly Dictionary<long, Transaction> _open = [];
+    private long _lastId;
+
+    /// <exception cref="AmqpFault">Too many are open.</exception>
+    public Transaction Declare(CoordinatorLink coordinator) => _open.Count < MaxOpen
+        ? _open[++_lastId] = new Transaction(coordinator, BitConverter.GetBytes(_lastId))
+        : throw new AmqpFault(AmqpFault.ResourceLimitExceeded, $"A connection has at most {MaxOpen} transactions.");
+
+    /// <exception cref="AmqpFault">It is not open.</exception>
+    public Transaction Find(ReadOnlySpan<byte> id) =>
+        (id.Length == sizeof(long) ? _open.GetValueOrDefault(BitConverter.ToInt64(id)) : null)
+        ?? throw new AmqpFault(AmqpFault.UnknownTransaction, "The transaction is not open on this connection.");
+
+    /// <exception cref="AmqpFault">It is not open.</exception>
+    public Transaction Remove(ReadOnlySpan<byte> id)
+    {
+        Transaction transaction = Find(id);
+        _open.Remove(BitConverter.ToInt64(id));
+        return transaction;
+    }
+
+    public void RollBackAll(CoordinatorLink coordinator)
+    {
+        foreach (Transaction transaction in _open.Values.Where(each => each.Coordinator == coordinator).ToArray())
+            Remove(transaction.Id).RollBack();
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text;
+using Broker.Amqp.Messages;
+using Broker.Amqp.Wire;
+
+namespace Broker.Amqp.Selectors;
+
+/// <summary>Computes a bool, long, double or string from the values of the identifiers. Null is unknown.</summary>
+internal delegate object? Expression(object?[] values);
+
+/// <summary>A JMS message selector (Jakarta Messaging 3.1, section 3.8). Immutable.</summary>
+/// <param name="identifiers">The position of each identifier's value.</param>
+internal sealed class Selector(string text, Expression root, Dictionary<string, int> identifiers)
+{
+    /// <summary>The value of a property whose type selectors do not know. It is not null, and equals nothing.</summary>
+    private static readonly object Opaque = new();
+
+    public string Text => text;
+
+    /// <exception cref="AmqpFault">The selector is invalid or exceeds a limit.</exception>
+    public static Selector Parse(string text) => new SelectorParser(text).Parse();
+
+    public bool Matches(in Sections message)
+    {
+        object?[] values = new object?[identifiers.Count];
+        for (EncodedItems items = message.ApplicationProperties.Items; !items.IsEmpty;)
+        {
+            Encoded key = items.Next(), value = items.Next();
+            if (key.Scalar is string name && identifiers.TryGetValue(name, out int at))
+                values[at] = ValueOf(value);
+        }
+
+        foreach ((string name, int at) in identifiers)
+        {
+            if (name.StartsWith("JMS", StringComparison.Ordinal))
+                values[at] = HeaderField(message, name) ?? values[at];
+        }
+
+        return root(values) is true;
+    }
+
+    private static object? HeaderField(in Sections message, string name) => name switch
+    {
+        "JMSDeliveryMode" => message.Header[Field.Durable].Boolean == true ? "PERSISTENT" : "NON_PERSISTENT",
+        "JMSPriority" => message.Header[Field.Priority].Integer ?? 4,
+        "JMSMessageID" => IdOf(message.Properties[Field.MessageId]),
+        "JMSCorrelationID" => IdOf(message.Properties[Field.CorrelationId]),
+        "JMSTimestamp" => message.Properties[Field.CreationTime].Integer ?? 0,
+        "JMSExpiration" => message.Properties[Field.AbsoluteExpiryTime].Integer ?? 0,
+        "JMSType" => ValueOf(message.Properties[Field.Subject]),
+        "JMSXGroupID" => ValueOf(message.Properties[Field.GroupId]),
+        "JMSXGroupSeq" => ValueOf(message.Properties[Field.GroupSequence]),
+        "JMSXUserID" when message.Properties[Field.UserId] is { IsBinary: true } user =>
+            Encoding.UTF8.GetString(user.Content),
+        _ => null,
+    };
+
+    /// <summary>An id as a JMS client shows it.</summary>
+    private static object? IdOf(Encoded id) => id.IsBinary
+        ? $"ID:AMQP_BINARY:{Convert.ToHexString(id.Content)}"
+        : id.Scalar switch
+        {
+            Guid uuid => $"ID:AMQP_UUID:{uuid}",
+            (long or ulong) and var number => $"ID:AMQP_ULONG:{number}",
+            var other => other as string,
+        };
+
+    private static object? ValueOf(Encoded value) => value.Scalar switch
+    {
+        null => value.IsNull ? null : Opaque,
+        float single => (double)single,
+        ulong large => (double)large,
+        Guid uuid => uuid.ToString(),
+        var other => other,
+    };
+}

@@ -1,0 +1,24 @@
+using Broker.Amqp.Connections;
+using Broker.Amqp.Links;
+using Broker.Server.Routing;
+
+namespace Broker.Amqp.Subscriptions;
+
+/// <summary>A queue, or a durable or shared subscription. A share group has its state.</summary>
+internal sealed class GroupFeed(ICallerSession caller, Destination topic, string group) : Feed
+{
+    public string Group => group;
+
+    public override async Task<Page> FetchAsync(FetchOptions options, CancellationToken stop)
+    {
+        FetchResult result = await CallAsync(() => caller.ReceiveAsync(topic, group, options, stop));
+        return new(result.Records, result.Records.Count == 0);
+    }
+
+    public override Task<RouteError?[]> SettleAsync(List<Delivery> deliveries, Settlement settlement) =>
+        Serial.Outside(() => caller.AcknowledgeAsync(group, deliveries.ConvertAll(each => each.Receipt), settlement));
+
+    public override Receipt ReceiptOf(IncomingRecord record) => record.Receipt;
+
+    public override int FailuresOf(IncomingRecord record) => record.DeliveryCount - 1;
+}

@@ -1,0 +1,47 @@
+using Broker.Amqp.Messages;
+using Broker.Amqp.Selectors;
+using Microsoft.Azure.Amqp.Encoding;
+using Microsoft.Azure.Amqp.Framing;
+
+namespace Broker.Amqp.Subscriptions;
+
+/// <summary>The filters of a source: a JMS selector, and no-local.</summary>
+internal sealed class MessageFilter
+{
+    private readonly Selector? _selector;
+    private readonly long? _excludedOrigin;
+
+    /// <param name="origin">That of the receiver's connection.</param>
+    /// <exception cref="AmqpFault">A filter is unknown or invalid.</exception>
+    public MessageFilter(FilterSet? filters, long origin)
+    {
+        foreach ((MapKey name, object? value) in filters ?? new FilterSet())
+        {
+            var filter = value as DescribedType;
+            switch (filter?.Descriptor is AmqpSymbol symbol ? symbol.Value : filter?.Descriptor)
+            {
+                case 0x0000468C00000004UL or "apache.org:selector-filter:string"
+                    when filter!.Value is string text && _selector is null:
+                    _selector = string.IsNullOrWhiteSpace(text) ? null : Selector.Parse(text);
+                    break;
+                case 0x0000468C00000003UL or "apache.org:no-local-filter:list":
+                    _excludedOrigin = origin;
+                    break;
+                case null when value is null:
+                    break;
+                default:
+                    throw new AmqpFault(
+                        AmqpFault.NotImplemented,
+                        $"The filter '{name}' is not supported. A source takes one JMS selector, and no-local.");
+            }
+        }
+    }
+
+    public bool IsEmpty => _selector is null && _excludedOrigin is null;
+
+    /// <summary>Equal for equal filters.</summary>
+    public string Text => $"{_excludedOrigin} {_selector?.Text}";
+
+    public bool Passes(ReadOnlySpan<byte> message, long origin) =>
+        origin != _excludedOrigin && _selector?.Matches(Sections.Parse(message)) != false;
+}

@@ -1,0 +1,58 @@
+using Broker.Model;
+using Broker.Server.Configuration.Authentication;
+
+namespace Broker.Server.Configuration;
+
+/// <param name="Bind">Null if AMQP is not served.</param>
+/// <param name="IdleTimeout">Zero for none.</param>
+internal sealed record AmqpOptions(HostAndPort? Bind = null, int MaxMessageBytes = 0, TimeSpan IdleTimeout = default);
+
+/// <summary>The settings of the AMQP 1.0 listener.</summary>
+internal static class AmqpSettings
+{
+    /// <summary>Its name in <c>listener.name.NAME.KEY</c>, audit lines and metrics.</summary>
+    public const string Listener = "amqp";
+
+    public static readonly Setting<HostAndPort?> Bind = SettingKind.Address(
+        "amqp.bind", "", "The address for [AMQP 1.0](amqp.md) clients; empty: disabled.");
+
+    public static readonly Setting<string> SecurityProtocol = SettingKind.Choice(
+        "amqp.security.protocol", "PLAINTEXT", SecuritySettings.Protocols,
+        "TLS and SASL for AMQP. `listener.name.amqp.` prefixes its own security settings.");
+
+    private static readonly Setting<int> MaxMessageBytes = SettingKind.Integer(
+        "amqp.max.message.bytes", 1 << 20, 1024, 64 << 20,
+        "The largest AMQP message. The topic's `max.message.bytes` applies too.");
+
+    private static readonly Setting<TimeSpan> IdleTimeout = SettingKind.Milliseconds(
+        "amqp.idle.timeout.ms", 60_000, 0, int.MaxValue,
+        "An AMQP client that sends nothing for this long is disconnected and loses its locks; 0: never.");
+
+    public static IReadOnlyList<SettingDefinition> All { get; } =
+        [Bind, SecurityProtocol, MaxMessageBytes, IdleTimeout];
+
+    public static AmqpOptions Read(SettingValues values) =>
+        new(values.Address(Bind), values.Get(MaxMessageBytes), values.Get(IdleTimeout));
+
+    public static void Check(BrokerOptions options, List<string> errors)
+    {
+        if (options.Amqp.Bind is not { } bind)
+            return;
+
+        if (options.Listeners.Any(each => each.Name.Equals(Listener, StringComparison.OrdinalIgnoreCase)))
+            errors.Add($"{Bind.Key}: a Kafka listener is named '{Listener}'; rename that listener.");
+        if (bind.Port != 0
+            && (bind == options.PeerBind || bind == options.HttpBind || options.Listeners.Any(l => l.Bind == bind)))
+        {
+            errors.Add($"{Bind.Key}: another listener also binds {bind}; use a different port.");
+        }
+
+        // AMQP must not be a way around the listeners that authenticate.
+        if (options.Security.RequiresAuthentication && options.Security.Listeners.GetValueOrDefault(Listener)
+            is not ({ Mechanisms.Count: > 0 } or { Tls.ClientAuth: ClientAuth.Required }))
+        {
+            errors.Add($"{SecurityProtocol.Key}: a Kafka listener requires authentication, so AMQP must too; "
+                + "set SASL_SSL, or SSL with ssl.client.auth=required.");
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography.X509Certificates;
+using Amqp;
+using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Server.Configuration;
+using Broker.Server.Network;
+using Broker.Testing;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Amqp.Tests;
+
+/// <summary>The listener in a real broker, with AMQPNetLite as the client.</summary>
+public sealed class AmqpListenerTests : ILoggerProvider, ILogger
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+
+    private readonly ConcurrentQueue<string> _log = [];
+    private int _port;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task TLS_logins_ACLs_and_audit_apply_to_AMQP()
+    {
+        using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(this));
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(Options("SASL_SSL", loggers), Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await admin.Queues.CreateAsync("jobs", token: Token);
+        await admin.Users.SetPasswordAsync("alice", "correct-horse", token: Token);
+        await admin.Acls.CreateAsync([new("User:alice", AclOperation.Write, AclResourceType.Topic, "jobs")], Token);
+        using X509Certificate2 authority =
+            X509CertificateLoader.LoadCertificateFromFile(cluster.Security!.Authority.CertificateFile);
+        var factory = new ConnectionFactory();
+        factory.SSL.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+            certificate?.Issuer == authority.Subject;
+
+        await Assert.ThrowsAnyAsync<Exception>(() => factory.CreateAsync(new($"amqps://alice:no@127.0.0.1:{_port}")));
+        Connection connection = await factory.CreateAsync(new($"amqps://alice:correct-horse@127.0.0.1:{_port}"));
+        Task<string> closed = ConditionOf(connection);
+        var session = new Session(connection);
+        await new SenderLink(session, "out", "jobs").SendAsync(new Message("a"), Limit);
+        Assert.Equal(AmqpFault.UnauthorizedAccess, await ConditionOf(new ReceiverLink(session, "in", "jobs")));
+        await admin.Users.DeleteAsync("alice", Token);
+
+        Assert.Equal(AmqpFault.UnauthorizedAccess, await closed);
+        Assert.Contains(_log, line => line.Contains("authentication failed user=\"alice\""));
+        Assert.Contains(_log, line => line.Contains("listener=\"amqp\" mechanism=\"PLAIN\"") && line.Contains("User:"));
+        Assert.Contains(_log, line => line.StartsWith("denied principal=\"User:alice\"", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_controlled_shutdown_closes_connections_and_keeps_their_messages_uncounted()
+    {
+        using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(this));
+        await using TestCluster cluster = await TestCluster.StartAsync(Options("PLAINTEXT", loggers), Token);
+        await using (BrokerClient admin = await cluster.ConnectAsync(Token))
+            await admin.Queues.CreateAsync("jobs", token: Token);
+        Connection before = await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{_port}"));
+        Task<string> closed = ConditionOf(before);
+        await new SenderLink(new Session(before), "out", "jobs").SendAsync(new Message("a"), Limit);
+        Assert.NotNull(await new ReceiverLink(new Session(before), "in", "jobs").ReceiveAsync(Limit));
+
+        await cluster[1].RestartAsync(Token);
+        Connection after = await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{_port}"));
+        Message again = await new ReceiverLink(new Session(after), "in", "jobs").ReceiveAsync(Limit);
+
+        Assert.Equal(AmqpFault.ConnectionForced, await closed);
+        Assert.Equal(("a", 0u), (again.Body, again.Header?.DeliveryCount ?? 0));
+        await after.CloseAsync(Limit, null);
+    }
+
+    [Fact]
+    public async Task AMQP_cannot_be_open_beside_a_listener_that_authenticates() => Assert.Contains(
+        "so AMQP must too",
+        (await Assert.ThrowsAsync<ConfigurationException>(
+            () => TestCluster.StartSecureAsync(Options("PLAINTEXT", new LoggerFactory()), Token))).Message);
+
+    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => true;
+
+    void ILogger.Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+        Func<TState, Exception?, string> formatter) => _log.Enqueue(formatter(state, exception));
+
+    void IDisposable.Dispose() => _log.Clear();
+
+    private static Task<string> ConditionOf(AmqpObject endpoint)
+    {
+        var closed = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        endpoint.AddClosedCallback((_, error) => closed.TrySetResult($"{error?.Condition}"));
+        return closed.Task.WaitAsync(Limit * 3, Token);
+    }
+
+    private TestClusterOptions Options(string protocol, ILoggerFactory loggers) => new()
+    {
+        Brokers = 1,
+        Loggers = loggers,
+        Settings = { ["amqp.bind"] = "127.0.0.1:0", ["amqp.security.protocol"] = protocol },
+        ConfigureEnvironment = (_, environment) => environment.WithAmqp() with
+        {
+            Listen = options =>
+            {
+                IClientListener listener = environment.Listen(options);
+                _port = options.Name == "amqp" ? listener.BoundAddress.Port : _port;
+                return listener;
+            },
+        },
+    };
+}
