@@ -65,7 +65,7 @@ need_chaos_tools() {
 # Everything that stock clients, the load driver and the chaos runs need.
 install_test_tools() {
     need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
-        librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
+        python3-qpid-proton librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
     command -v chromium >/dev/null || need_packages chromium
     need_chaos_tools
     need_prometheus

@@ -75,7 +75,7 @@ internal static class StockClients
     public static IEnumerable<IStockClient> All(string bootstrap) => Names.Select(name => Named(name, bootstrap));
 
     // Debian's modules belong to Debian's interpreter, whatever else is on the path.
-    private const string Python = "/usr/bin/python3";
+    public const string Python = "/usr/bin/python3";
 
     private static (string Interpreter, string Script) ScriptOf(string name) => name switch
     {
