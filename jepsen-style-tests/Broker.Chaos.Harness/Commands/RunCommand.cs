@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Broker.Chaos.Clients;
+using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Harness.Clients;
@@ -41,7 +42,7 @@ internal sealed class RunCommand : RootCommand
         : base("Inject faults into a cluster of broker processes under load, and check the history.")
     {
         _flags = new RunFlags(this, ScenarioUse.Run, Defaults, "The workload duration [default: 1m]");
-        _client.AcceptOnlyFromAmong("native", "native-classic", "librdkafka");
+        _client.AcceptOnlyFromAmong("native", "native-classic", "librdkafka", "amqp");
         Options.Add(_client);
         Options.Add(_broker);
         Subcommands.Add(new FailoverCommand());
@@ -59,10 +60,16 @@ internal sealed class RunCommand : RootCommand
             Report = options.Report ?? NewFolder(options.Workload),
             Command = _flags.Load.CommandLine(parsed, "scripts/chaos", options.Seed),
         };
+        bool usesAmqp = options.Client == "amqp";
+        if (usesAmqp && (options.Workload != "share" || options.IsSecure))
+            throw new ClusterException("--client amqp runs only the workload 'share', without --secure");
         await Requirements.CheckAsync(options.AllFaults, options.Network);
         Progress progress = new(Console.Out, !Console.IsOutputRedirected);
-        (Report report, string folder) =
-            await new Run(options, connection => CreateLibrary(options, connection), progress).PlayAsync(token);
+        Run run = new(options, connection => CreateLibrary(options, connection), progress)
+        {
+            OverAmqp = usesAmqp ? (sdk, brokers) => new AmqpLibrary(sdk, brokers) : null,
+        };
+        (Report report, string folder) = await run.PlayAsync(token);
         Summary.Write(Console.Out, report);
         Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");
         return report.ExitCode;

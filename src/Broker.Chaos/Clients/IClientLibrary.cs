@@ -21,6 +21,9 @@ internal interface IClientLibrary
     /// <summary>The address and credentials, for clients that a workload makes by itself.</summary>
     ClientOptions Connection { get; }
 
+    /// <summary>Null if workers use the SDK.</summary>
+    IQueueLinks? Links => null;
+
     /// <summary>An idempotent producer that waits for all replicas.</summary>
     /// <exception cref="InDoubtException">The cluster can't be reached.</exception>
     Task<IRecordWriter> CreateWriterAsync();

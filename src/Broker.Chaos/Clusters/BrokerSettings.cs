@@ -17,6 +17,7 @@ internal static class BrokerSettings
         "broker.id", "node.id", "broker.rack", "data.dir", "log.dir", "log.dirs", "listener", "listeners", "advertised",
         "peer", "http", "metadata.voters", "controller", "process.roles", "inter.broker", "ssl", "sasl", "security",
         "authorizer", "super.users", "allow.everyone", "metrics.otlp", "connections.max.reauth.ms",
+        "amqp.bind", "amqp.security",
     ];
 
     /// <summary>

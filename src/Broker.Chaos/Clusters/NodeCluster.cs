@@ -1,6 +1,8 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Broker.Chaos.Network;
 using Broker.Client;
+using Broker.Model;
 using Stopwatch = System.Diagnostics.Stopwatch;
 
 namespace Broker.Chaos.Clusters;
@@ -56,6 +58,19 @@ internal sealed class NodeCluster : IAsyncDisposable
     public ClientOptions Connection => _access?.Connection ?? ClientOptions.For(Bootstrap);
 
     public Node this[int id] => Nodes[id - 1];
+
+    /// <summary>Adds an AMQP listener to each broker's configuration, and returns their addresses.</summary>
+    public IReadOnlyList<HostAndPort> EnableAmqp()
+    {
+        foreach (Node node in Nodes)
+        {
+            JsonNode settings = JsonNode.Parse(File.ReadAllText(node.ConfigurationFile))!;
+            settings["amqp.bind"] = $"{node.Addresses.Amqp}";
+            File.WriteAllText(node.ConfigurationFile, settings.ToString());
+        }
+
+        return [.. Nodes.Select(node => node.Addresses.Amqp)];
+    }
 
     /// <summary>The first start, which also sets up security.</summary>
     public Task BootstrapAsync(CancellationToken token) => _access?.StartAsync(token) ?? StartAsync(token);

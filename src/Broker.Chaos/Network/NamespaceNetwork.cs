@@ -18,6 +18,7 @@ internal sealed class NamespaceNetwork : INetwork
     private const int ClientPort = 9092;
     private const int PeerPort = 9192;
     private const int HttpPort = 8080;
+    private const int AmqpPort = 5672;
     private const StringSplitOptions Tidy = StringSplitOptions.RemoveEmptyEntries;
 
     private static readonly TimeSpan ResetTime = TimeSpan.FromMilliseconds(300);
@@ -82,7 +83,8 @@ internal sealed class NamespaceNetwork : INetwork
     {
         HostAndPort client = new(Address(node), ClientPort);
         HostAndPort peer = new(Address(node), PeerPort);
-        return new NodeAddresses(client, client, peer, peer, new HostAndPort(Address(node), HttpPort));
+        return new NodeAddresses(
+            client, client, peer, peer, client with { Port = HttpPort }, client with { Port = AmqpPort });
     }
 
     public IReadOnlyList<string> Enter(int node) => ["nsenter", $"--net=/run/netns/{Name(node)}"];

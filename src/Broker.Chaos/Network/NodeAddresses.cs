@@ -8,4 +8,5 @@ internal sealed record NodeAddresses(
     HostAndPort ClientAdvertised,
     HostAndPort PeerBind,
     HostAndPort PeerAdvertised,
-    HostAndPort Http);
+    HostAndPort Http,
+    HostAndPort Amqp);

@@ -38,6 +38,7 @@ internal sealed class ProxyNetwork : INetwork
                proxiesClients ? Listen(new Route(node, client.Port, IsPeer: false)) : client,
                peer,
                Listen(new Route(node, peer.Port, IsPeer: true)),
+               Local(_ports.Next()),
                Local(_ports.Next())),
     ];
 

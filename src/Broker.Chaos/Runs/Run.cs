@@ -11,6 +11,7 @@ using Broker.Chaos.Scenarios;
 using Broker.Chaos.Workloads;
 using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
+using Broker.Model;
 
 namespace Broker.Chaos.Runs;
 
@@ -23,6 +24,9 @@ internal sealed class Run(
     private readonly FaultPlan _plan = new(options);
     private readonly List<RunCheck> _checks = [];
     private readonly KeyTable _keys = new();
+
+    /// <summary>If set, the brokers serve AMQP, and this wraps the client library with their addresses.</summary>
+    public Func<IClientLibrary, IReadOnlyList<HostAndPort>, IClientLibrary>? OverAmqp { get; init; }
 
     /// <returns>The report, and the folder that it was written to.</returns>
     /// <exception cref="ClusterException">The run could not be completed.</exception>
@@ -66,7 +70,8 @@ internal sealed class Run(
             HealTimeout = options.HealTimeout,
         };
         await using ProgramTest? running = program;
-        MortalLibrary clients = new(library(cluster.Connection));
+        IClientLibrary chosen = library(cluster.Connection);
+        MortalLibrary clients = new(OverAmqp?.Invoke(chosen, cluster.EnableAmqp()) ?? chosen);
         Rig rig = new(cluster, network, clients) { Program = program?.Program };
         await _plan.PrepareAsync(rig);
 

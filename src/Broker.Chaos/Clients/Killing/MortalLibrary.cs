@@ -21,6 +21,8 @@ internal sealed class MortalLibrary(IClientLibrary library) : IClientLibrary
 
     public ClientOptions Connection => library.Connection;
 
+    public IQueueLinks? Links => library.Links;
+
     public async Task<IRecordWriter> CreateWriterAsync()
     {
         IRecordWriter writer = await library.CreateWriterAsync();

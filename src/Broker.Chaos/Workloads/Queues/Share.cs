@@ -4,6 +4,7 @@ using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Client.Queues;
 using Broker.Model;
 using Broker.Protocol.Records;
@@ -12,7 +13,7 @@ namespace Broker.Chaos.Workloads.Queues;
 
 /// <summary>
 /// Producers send jobs, some delayed or expiring, and the workers of one share group accept, release, reject, renew
-/// and abandon them. In the end the queue is drained and its dead letters are read. Workers always use the SDK.
+/// and abandon them. In the end the queue is drained and its dead letters are read. Workers use the SDK or AMQP.
 /// </summary>
 internal sealed class Share : IWorkload
 {
@@ -28,6 +29,9 @@ internal sealed class Share : IWorkload
     private readonly KnownOffsets _known = new();
 
     public string Name => "share";
+
+    /// <summary>A queue's group has the name of its topic.</summary>
+    internal static string GroupOf(Stage stage) => stage.Names.ShareGroup(stage.Library.Links is null ? Group : Topic);
 
     public async Task PrepareAsync(Stage stage, CancellationToken token)
     {
@@ -45,7 +49,16 @@ internal sealed class Share : IWorkload
             ["share.session.timeout.ms"] = "10000",
             ["errors.deadletterqueue.topic.name"] = stage.Names.Topic(DeadLetters),
         };
-        await client.Queues.ConfigureAsync(stage.Names.ShareGroup(Group), configs, token);
+        await client.Queues.ConfigureAsync(GroupOf(stage), configs, token);
+        if (stage.Library.Links is null)
+            return;
+
+        // A group that never reads keeps the finished jobs for the final reads.
+        (string topic, string keeper) = (stage.Names.Topic(Topic), stage.Names.Group("keeper"));
+        var start = await client.Groups.PlanResetAsync(keeper, topic, StartPosition.Earliest, token);
+        await client.Groups.ResetAsync(keeper, start, token);
+        Dictionary<string, string?> mark = new() { ["broker.queue"] = "true" };
+        await client.Configs.AlterAsync(ConfigResourceType.Topic, topic, mark, token);
     }
 
     public async Task PlayAsync(Stage stage, int client, CancellationToken until)
@@ -67,7 +80,7 @@ internal sealed class Share : IWorkload
         using var drained = CancellationTokenSource.CreateLinkedTokenSource(token);
         Task working = Task.WhenAll(
             Enumerable.Range(0, Workers).Select(_ => new ShareWorker(stage, dice: null).RunAsync(drained.Token)));
-        await WaitUntilDrainedAsync(client, stage.Names.ShareGroup(Group), token);
+        await WaitUntilDrainedAsync(client, GroupOf(stage), token);
         await drained.CancelAsync();
         await working;
         await ReadDeadLettersAsync(stage, client, token);
@@ -107,7 +120,7 @@ internal sealed class Share : IWorkload
     {
         ClientProcess process = stage.NewProcess();
         TopicPartition[] partitions = [new(stage.Names.Topic(DeadLetters), 0)];
-        string group = stage.Names.ShareGroup(Group);
+        string group = GroupOf(stage);
         await using var consumer = client.CreateConsumer<byte[], byte[]>();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
         limit.CancelAfter(StallLimit);

@@ -1,8 +1,6 @@
 using Broker.Chaos.Clients;
-using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Client;
-using Broker.Protocol;
 
 namespace Broker.Chaos.Workloads.Queues;
 
@@ -23,27 +21,33 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
     {
         await using BrokerClient client = BrokerClient.Create(
             stage.Library.Connection with { RequestTimeout = Jobs.RequestTimeout });
-        string group = stage.Names.ShareGroup(Share.Group);
+        string topic = stage.Names.Topic(Share.Topic);
         while (!until.IsCancellationRequested)
         {
-            await using var consumer = client.CreateQueueConsumer(new() { GroupId = group });
-            consumer.Subscribe(stage.Names.Topic(Share.Topic));
+            await using IQueueReceiver receiver = stage.Library.Links?.CreateReceiver(topic) ?? Subscribe();
             for (bool stays = true; stays && !until.IsCancellationRequested;)
-                stays = await WorkAsync(consumer);
+                stays = await WorkAsync(receiver) && !receiver.IsSpent;
+        }
+
+        SdkReceiver Subscribe()
+        {
+            var consumer = client.CreateQueueConsumer(new() { GroupId = Share.GroupOf(stage) });
+            consumer.Subscribe(topic);
+            return new SdkReceiver(consumer);
         }
     }
 
     private bool Happens(double chance) => dice?.NextDouble() < chance;
 
     /// <summary>False if the worker leaves its group while it holds the job.</summary>
-    private async Task<bool> WorkAsync(IQueueConsumer<byte[], byte[]> consumer)
+    private async Task<bool> WorkAsync(IQueueReceiver receiver)
     {
-        if (await ReceiveAsync(consumer) is not ({ } job, { } held) || Happens(ChanceToAbandon))
+        if (await ReceiveAsync(receiver) is not ({ } job, { } held) || Happens(ChanceToAbandon))
             return true;
         if (Happens(ChanceToLeave))
             return false;
         await Task.Delay(dice?.Next(MaxWorkMilliseconds) ?? 0);
-        if (Happens(ChanceToRenew))
+        if (Happens(ChanceToRenew) && receiver.CanRenew)
             await AcknowledgeAsync(job, held, Jobs.Renew, AckType.Renew);
         (string function, AckType type) = Happens(ChanceToRelease) ? (Jobs.Release, AckType.Release)
             : Happens(ChanceToReject) ? (Jobs.Reject, AckType.Reject)
@@ -52,27 +56,20 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
         return true;
     }
 
-    private async Task<(Register? Job, IRecordLock? Lock)> ReceiveAsync(IQueueConsumer<byte[], byte[]> consumer)
+    private async Task<(Register? Job, HeldJob? Lock)> ReceiveAsync(IQueueReceiver receiver)
     {
-        (Register? Job, IRecordLock? Lock) received = default;
+        (Register? Job, HeldJob? Lock) received = default;
         await _process.DoAsync(Jobs.Receive, Nothing.Value, async () =>
         {
-            try
-            {
-                if (await consumer.ReceiveAsync(1, ReceiveTimeout) is not [var record])
-                    return Nothing.Value;
-                received = (new(stage.Keys.KeyOf(record.Partition), RecordValue.Read(record.Value)), record.Lock);
-                return received.Job;
-            }
-            catch (Exception e) when (e is RequestException or UnreachableException or ProtocolException)
-            {
-                throw new InDoubtException(e.Message, e is ProtocolException ? new InvalidDataException() : e);
-            }
+            if (await receiver.ReceiveAsync(ReceiveTimeout) is not { } held)
+                return Nothing.Value;
+            received = (new(stage.Keys.KeyOf(held.Partition), held.Value), held);
+            return received.Job;
         });
         return received;
     }
 
-    private Task<OperationType> AcknowledgeAsync(Register job, IRecordLock held, string function, AckType type) =>
+    private Task<OperationType> AcknowledgeAsync(Register job, HeldJob held, string function, AckType type) =>
         _process.DoAsync(function, job, async () => await held.AcknowledgeAsync(type) switch
         {
             AckResult.Confirmed => job,

@@ -1,0 +1,24 @@
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Chaos.Clients;
+
+/// <summary>A protocol other than Kafka's, which addresses a queue by its name and knows no share groups.</summary>
+internal interface IQueueLinks
+{
+    IQueueReceiver CreateReceiver(string queue);
+}
+
+/// <summary>Receives jobs one at a time. Disposal releases those that it holds.</summary>
+internal interface IQueueReceiver : IAsyncDisposable
+{
+    /// <summary>Whether it must be replaced.</summary>
+    bool IsSpent { get; }
+
+    bool CanRenew { get; }
+
+    /// <exception cref="InDoubtException">The receive failed.</exception>
+    Task<HeldJob?> ReceiveAsync(TimeSpan timeout);
+}
+
+internal sealed record HeldJob(TopicPartition Partition, long Value, Func<AckType, Task<AckResult>> AcknowledgeAsync);
