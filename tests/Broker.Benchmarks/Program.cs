@@ -1,4 +1,5 @@
 using BenchmarkDotNet.Running;
+using Broker.Benchmarks.AmqpLinks;
 using Broker.Benchmarks.Clients;
 using Broker.Benchmarks.Disks;
 using Broker.Benchmarks.Groups;
@@ -47,6 +48,10 @@ if (args is ["sdk", "failover", string brokers, .. string[] processIds])
 // Load for RabbitMQ: started by scripts/bench.
 if (args is ["rabbitmq", .. string[] rabbit])
     return await RabbitLoad.RunAsync(rabbit);
+
+// Load over AMQP 1.0, for this broker and RabbitMQ: started by scripts/bench.
+if (args is ["amqp", string url, string address, string messages])
+    return await AmqpLoad.RunAsync(url, address, int.Parse(messages));
 
 // What a disk does, likewise.
 if (args is ["flush-layout", .. string[] rest])
