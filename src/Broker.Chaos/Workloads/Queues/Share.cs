@@ -5,6 +5,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Client.Groups;
 using Broker.Client.Queues;
 using Broker.Model;
 using Broker.Protocol.Records;
@@ -55,7 +56,8 @@ internal sealed class Share : IWorkload
 
         // A group that never reads keeps the finished jobs for the final reads.
         (string topic, string keeper) = (stage.Names.Topic(Topic), stage.Names.Group("keeper"));
-        var start = await client.Groups.PlanResetAsync(keeper, topic, StartPosition.Earliest, token);
+        OffsetReset[] start =
+            [.. Enumerable.Range(0, Partitions).Select(index => new OffsetReset(new(topic, index), null, Offset.Zero))];
         await client.Groups.ResetAsync(keeper, start, token);
         Dictionary<string, string?> mark = new() { ["broker.queue"] = "true" };
         await client.Configs.AlterAsync(ConfigResourceType.Topic, topic, mark, token);
