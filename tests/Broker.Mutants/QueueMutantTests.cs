@@ -14,7 +14,12 @@ public sealed class QueueMutantTests
     // The simulation's own tests run these seeds without a mutation.
     [Theory]
     [MemberData(nameof(Mutations))]
-    public void A_mutation_is_caught(string mutation) =>
-        new SeedSearch(seed => new ClusterWorld(seed, WorldOptions.Queueing), 20, new Dictionary<string, int>())
+    public void A_mutation_is_caught(string mutation)
+    {
+        WorldOptions options = mutation is "Queues/abort-finishes-job" or "Queues/hold-not-replicated"
+            ? WorldOptions.QueueTransacting
+            : WorldOptions.Queueing;
+        new SeedSearch(seed => new ClusterWorld(seed, options), 20, new Dictionary<string, int>())
             .AssertCaught(mutation);
+    }
 }

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Server.Configuration;
@@ -33,6 +34,10 @@ public sealed class DeliveryModelProperties
         public string? Owner { get; init; }
 
         public long LockedUntil { get; init; }
+
+        public (int Producer, Entry OnCommit, Entry OnAbort)? Hold { get; init; }
+
+        public bool IsDeadLetter => Status is > RecordStatus.Finished and not RecordStatus.Held;
     }
 
     private sealed class Model
@@ -67,7 +72,7 @@ public sealed class DeliveryModelProperties
         public void Step(int kind, int a, int b)
         {
             string member = $"m{a % 3}";
-            Action step = (kind % 20) switch
+            Action step = (kind % 25) switch
             {
                 < 3 => () => Append(1 + (a % 5), b),
                 < 8 => () => Fetch(member, 1 + (b % 7)),
@@ -77,6 +82,8 @@ public sealed class DeliveryModelProperties
                 16 => FailOver,
                 17 => () => Leave(member),
                 18 => FinishDeadLetters,
+                < 22 => () => Hold(member, a, b),
+                < 24 => () => EndTransaction(a % 2, b % 2 == 0),
                 _ => () => MoveLogStart(Math.Min(_log.Count, _logStart + (a % 4))),
             };
             step();
@@ -88,7 +95,7 @@ public sealed class DeliveryModelProperties
             Assert.Equal(_records.TakeWhile(record => record == Finished).Count(), ledger.Start);
             Assert.Equal(_records.Count(record => record == Finished), ledger.Start + ledger.Finished);
             Assert.Equal(_records.Count(record => record.Owner is not null), Machine.InFlight);
-            Assert.Equal(_records.Count(record => record.Status > RecordStatus.Finished), Machine.DeadLetters.Length);
+            Assert.Equal(_records.Count(record => record.IsDeadLetter), Machine.DeadLetters.Length);
             for (int i = (int)ledger.Start; i < _records.Count; i++)
             {
                 RecordState state = ledger.At(i).Value;
@@ -99,12 +106,14 @@ public sealed class DeliveryModelProperties
 
         public void Drain()
         {
+            EndTransaction(0, isCommit: true);
+            EndTransaction(1, isCommit: false);
             _bench.Advance(1_000);
             _bench.Advance(1_000);
             for (int i = 0; i <= _log.Count; i++)
                 Assert.Equal(ErrorCode.None, _bench.Acknowledge(_bench.Fetch("last", 5), AcknowledgeType.Accept));
             Machine.FinishDeadLetters(0, _log.Count);
-            Assert.Equal((_log.Count, 0, 0), (Machine.Ledger.Start, Machine.Ledger.Runs.Count, Machine.Delayed));
+            Assert.Equal((_log.Count, 0, 0), (Machine.Ledger.Start, Machine.Ledger.Entries, Machine.Delayed));
         }
 
         private void Append(int count, int shape)
@@ -184,6 +193,41 @@ public sealed class DeliveryModelProperties
             }
         }
 
+        private void Hold(string member, int a, int b)
+        {
+            int[] held = [.. Enumerable.Range(0, _log.Count).Where(i => _records[i].Owner == member), a];
+            (int first, int count, int producer) = (held[b % held.Length], 1 + (a / 3 % 3), a / 9 % 2);
+            var type = (AcknowledgeType)(b % 5);
+            int[] offsets = [.. Enumerable.Range(first, count)];
+            bool isValid = type is not (AcknowledgeType.Gap or AcknowledgeType.Renew)
+                && offsets.All(i => i < _log.Count && _records[i].Owner == member);
+
+            ErrorCode error = _bench.Hold(member, new ProducerId(producer), new(first, first + count - 1, type));
+            Assert.Equal(isValid, error == ErrorCode.None);
+            if (!isValid)
+                return;
+            foreach (int i in offsets)
+            {
+                Entry released = Release(_records[i], _backoff);
+                Entry committed = type == AcknowledgeType.Accept ? Finished
+                    : type == AcknowledgeType.Release ? released
+                    : Abandon(RecordStatus.Rejected, _records[i].Deliveries + 1);
+                _records[i] = new Entry(RecordStatus.Held) { Hold = (producer, committed, released) };
+            }
+
+            Commit();
+        }
+
+        private void EndTransaction(int producer, bool isCommit)
+        {
+            _bench.EndTransaction(new ProducerId(producer), isCommit);
+            (_records, _committed) = (_records.ConvertAll(End), _committed.ConvertAll(End));
+
+            Entry End(Entry record) => record.Hold is not { } hold || hold.Producer != producer ? record
+                : isCommit ? hold.OnCommit
+                : hold.OnAbort;
+        }
+
         private void Advance(int milliseconds)
         {
             _bench.Advance(milliseconds);
@@ -213,7 +257,7 @@ public sealed class DeliveryModelProperties
         private void FinishDeadLetters()
         {
             Machine.FinishDeadLetters(0, _log.Count);
-            _records = _records.ConvertAll(record => record.Status > RecordStatus.Finished ? Finished : record);
+            _records = _records.ConvertAll(record => record.IsDeadLetter ? Finished : record);
         }
 
         private void MoveLogStart(int start)

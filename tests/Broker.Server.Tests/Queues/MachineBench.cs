@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Server.Configuration;
@@ -62,6 +63,26 @@ internal sealed class MachineBench
     public ErrorCode Acknowledge(Acquisition acquisition, AcknowledgeType type) => Machine.Acknowledge(
         acquisition.Member,
         acquisition.Ranges.ConvertAll(range => new Acknowledgement(range.First, range.Last, type))).Code;
+
+    /// <summary>Acknowledges in a transaction, which also commits all earlier changes.</summary>
+    public ErrorCode Hold(string member, ProducerId producer, Acknowledgement acknowledgement)
+    {
+        var holds = new RangeMap<Hold>();
+        ErrorCode error = Machine.Hold(member, producer, [acknowledgement], holds).Code;
+        if (error != ErrorCode.None)
+            return error;
+        LedgerCodec.Apply(LedgerCodec.Update(Group, Machine.Ledger, Machine.Changes, producer, holds), _follower);
+        Machine.Changes.Clear();
+        return error;
+    }
+
+    /// <summary>Appends and commits a marker, which leaves other changes uncommitted.</summary>
+    public void EndTransaction(ProducerId producer, bool isCommit)
+    {
+        Machine.EndTransaction(producer, isCommit);
+        _follower[Group].EndTransaction(producer, isCommit);
+        Advance(0);
+    }
 
     public void Commit()
     {

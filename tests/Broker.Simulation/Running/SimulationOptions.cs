@@ -14,10 +14,10 @@ public sealed record SimulationOptions
                        relaxed groups; cluster: whole brokers, and clients; losses: disks lose data;
                        groups: offsets are committed and fetched; configs: topics' configs are changed; transactions:
                        clients write in them; compaction: logs are compacted all the time;
-                       queues: a share group with retries and dead letters; moves: four brokers, and
-                       replicas that move; gone: one of the four is lost; draining: brokers are decommissioned; raft,
-                       raft-members, raft-sleep, raft-relaxed: the consensus core alone, with members that change,
-                       with groups that sleep, with relaxed ones
+                       queues: a share group with retries and dead letters; jobs: the same, acknowledged in
+                       transactions; moves: four brokers, and replicas that move; gone: one of the four is lost;
+                       draining: brokers are decommissioned; raft, raft-members, raft-sleep, raft-relaxed: the
+                       consensus core alone, with members that change, with groups that sleep, with relaxed ones
           --trace      print every event
           --seeds N    run N seeds, starting at SEED
           --hours H    a soak test: run consecutive seeds of all (or the named) scenarios for H hours, each for an

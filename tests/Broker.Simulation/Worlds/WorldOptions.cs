@@ -41,6 +41,9 @@ public sealed record WorldOptions
     /// <summary>A share group works through a queue with delays, retries and dead letters.</summary>
     public static readonly WorldOptions Queueing = new() { HasQueues = true, Torment = TimeSpan.FromSeconds(12) };
 
+    /// <summary>Most workers of the queue acknowledge in transactions that also write their results.</summary>
+    public static readonly WorldOptions QueueTransacting = Queueing with { HasQueueTransactions = true };
+
     /// <summary>Disks hang among the other faults, and then one stalls in an otherwise healthy cluster.</summary>
     public static readonly WorldOptions Stalling =
         new() { HasStalls = true, MonitorsDisks = true, HasGroups = true, HasTransactions = true, HasLosses = false };
@@ -121,6 +124,9 @@ public sealed record WorldOptions
 
     /// <summary>Clients consume a topic as a share group.</summary>
     public bool HasQueues { get; init; }
+
+    /// <summary>With <see cref="HasQueues"/>: workers acknowledge in transactions.</summary>
+    public bool HasQueueTransactions { get; init; }
 
     /// <summary>0 draws it.</summary>
     public int Groups { get; init; }

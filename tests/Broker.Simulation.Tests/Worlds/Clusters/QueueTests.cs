@@ -36,6 +36,37 @@ public sealed class QueueTests
     }
 
     [Fact]
+    public void Jobs_and_their_results_are_atomic_under_faults()
+    {
+        (int published, int aborted) = (0, 0);
+        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 20 : 2))
+        {
+            var world = new ClusterWorld(seed, WorldOptions.QueueTransacting);
+            string? violation = world.Run();
+            Assert.True(violation is null, $"seed {seed}: {violation}");
+            published += world.Workload.Queues!.Ledger.Results;
+            aborted += world.Workload.Queues.Ledger.AbortedResults;
+        }
+
+        Assert.True(published > 5 && aborted > 0, $"{published} results published, {aborted} aborted");
+    }
+
+    [Theory]
+    [InlineData(new long[] { 0 }, null)]
+    [InlineData(new long[] { }, "missing")]
+    [InlineData(new long[] { 0, 1 }, "another delivery")]
+    [InlineData(new long[] { 2 }, "aborted")]
+    public void The_checker_finds_a_result_that_is_missing_repeated_or_aborted(long[] visible, string? violation)
+    {
+        _ledger.Committing([_ledger.AddResult(0)], isConfirmed: true);
+        _ledger.Committing([_ledger.AddResult(0)], isConfirmed: false);
+        _ledger.AddResult(0);
+        _ledger.Published(visible);
+        Assert.Equal(violation is null ? 0 : 1, _violations.Count);
+        Assert.All(_violations, found => Assert.Contains(violation!, found));
+    }
+
+    [Fact]
     public void The_checker_finds_a_lost_record()
     {
         _ledger.Drained(new HashSet<int> { 0 });

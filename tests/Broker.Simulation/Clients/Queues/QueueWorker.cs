@@ -9,8 +9,13 @@ namespace Broker.Simulation.Clients.Queues;
 
 /// <summary>Fetches from an assigned partition, then accepts, releases, rejects or abandons each record.</summary>
 /// <param name="epochAt">A partition's leader epoch on a broker, which share responses do not carry.</param>
+/// <param name="transactor">Null for a worker that acknowledges outside transactions.</param>
 internal sealed class QueueWorker(
-    KafkaClient client, QueueMember member, QueueLedger ledger, Func<BrokerId, PartitionId, int?> epochAt)
+    KafkaClient client,
+    QueueMember member,
+    QueueLedger ledger,
+    Func<BrokerId, PartitionId, int?> epochAt,
+    QueueTransactor? transactor)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
@@ -115,6 +120,17 @@ internal sealed class QueueWorker(
                 new() { FirstOffset = record.Offset, LastOffset = record.Offset, AcknowledgeTypes = { (sbyte)type } });
         }
 
+        return transactor is null
+            ? await AcknowledgeAsync(session, request, records, outcomes)
+            : await transactor.RunAsync(session.Link, request, outcomes);
+    }
+
+    private async Task<bool> AcknowledgeAsync(
+        Session session,
+        ShareAcknowledgeRequest request,
+        List<QueueDelivery> records,
+        List<(QueueDelivery Record, QueueOutcome Outcome)> outcomes)
+    {
         long sent = Now;
         ErrorCode error = ErrorCode.RequestTimedOut;
         try

@@ -16,28 +16,36 @@ internal sealed class QueueWorkload
 {
     public const string Topic = "jobs";
     public const string Group = "workers";
+    public const string Results = "results";
     public const int DeliveryLimit = 3;
 
     private const string DeadLetters = "dead-jobs";
     private const int Partitions = 2;
     private const int Workers = 5;
+    private const int TransactionalWorkers = 4;
 
     private readonly KafkaClient _client;
     private readonly List<(KafkaClient Client, Func<Task> Step)> _loops = [];
+    private readonly bool _hasTransactions;
     private TopicId? _topic;
+    private TopicId? _results;
     private TopicId? _deadLetters;
     private bool _isConfigured;
 
-    public QueueWorkload(Func<string, KafkaClient> newClient, Func<BrokerId, PartitionId, int?> epochAt)
+    public QueueWorkload(
+        Func<string, KafkaClient> newClient, bool hasTransactions, Func<BrokerId, PartitionId, int?> epochAt)
     {
-        _client = newClient("queue");
+        (_client, _hasTransactions) = (newClient("queue"), hasTransactions);
         Ledger = new QueueLedger(_client.Complain);
         for (int i = 1; i <= Workers; i++)
         {
             (KafkaClient heartbeats, KafkaClient fetches) = (newClient($"queue-member-{i}"), newClient($"worker-{i}"));
             var member = new QueueMember(heartbeats);
             _loops.Add((heartbeats, member.HeartbeatAsync));
-            _loops.Add((fetches, new QueueWorker(fetches, member, Ledger, epochAt).WorkAsync));
+            QueueTransactor? transactor = hasTransactions && i <= TransactionalWorkers
+                ? new QueueTransactor(fetches, Ledger, () => new PartitionId(_results!.Value, 0))
+                : null;
+            _loops.Add((fetches, new QueueWorker(fetches, member, Ledger, epochAt, transactor).WorkAsync));
         }
     }
 
@@ -60,6 +68,8 @@ internal sealed class QueueWorkload
                 await RetryAsync(() => ProduceAsync(partition));
             await RetryAsync(IsDrainedAsync);
         });
+        if (_hasTransactions)
+            await RetryAsync(ReadResultsAsync);
         await RetryAsync(async () =>
         {
             if (await new KeyedReader(_client, DeadLetters).ReadAsync(new(_deadLetters!.Value, 0)) is not { } read)
@@ -96,6 +106,8 @@ internal sealed class QueueWorkload
         await _client.PauseAsync(20);
         _topic ??= await CreateAsync(Topic, Partitions);
         _deadLetters ??= await CreateAsync(DeadLetters, 1);
+        if (_hasTransactions && (_results ??= await CreateAsync(Results, 1)) is null)
+            return;
         var request = new IncrementalAlterConfigsRequest();
         request.Resources.Add(new()
         {
@@ -162,6 +174,14 @@ internal sealed class QueueWorkload
         BinaryPrimitives.WriteInt32BigEndian(key, id);
         batch.Append(now, key, new byte[sizeof(long)], headers);
         return id;
+    }
+
+    private async Task<bool> ReadResultsAsync()
+    {
+        if (await new CommittedReader(_client, Results).ReadAsync(new(_results!.Value, 0)) is not (var results, false))
+            return false;
+        Ledger.Published(results);
+        return true;
     }
 
     private async Task<bool> IsDrainedAsync()

@@ -2,7 +2,8 @@ namespace Broker.Simulation.Invariants.Clients;
 
 /// <summary>
 /// Checks what the clients of a share group observe: every record is accepted or dead-lettered, none returns once it
-/// is finished, none is locked twice under one leader, and none arrives early. Times are Unix milliseconds.
+/// is finished, none is locked twice under one leader, and none arrives early. A record that is accepted in a
+/// transaction has exactly one result, and any other has none. Times are Unix milliseconds.
 /// </summary>
 internal sealed class QueueLedger(Action<string> report)
 {
@@ -11,9 +12,16 @@ internal sealed class QueueLedger(Action<string> report)
 
     private readonly List<History> _records = [];
 
+    // IsCommitted is null after a commit with an unknown outcome.
+    private readonly List<(int Record, bool? IsCommitted)> _results = [];
+
     public int Accepted => _records.Count(record => record.FinishedBy == QueueOutcome.Accept);
 
     public int DeadLettered { get; private set; }
+
+    public int Results { get; private set; }
+
+    public int AbortedResults => _results.Count - Results;
 
     /// <summary>Returns the id of a record that is about to be sent, exactly once.</summary>
     public int Add(long due)
@@ -68,6 +76,38 @@ internal sealed class QueueLedger(Action<string> report)
             (record.FinishedBy, record.FinishedAt) = (outcome, at);
     }
 
+    /// <summary>Returns the id of a result that a transaction is about to write for a record.</summary>
+    public long AddResult(int id)
+    {
+        _results.Add((id, false));
+        return _results.Count - 1;
+    }
+
+    public void Committing(IEnumerable<long> results, bool isConfirmed)
+    {
+        foreach (long result in results)
+            _results[(int)result] = (_results[(int)result].Record, isConfirmed ? true : null);
+    }
+
+    /// <summary>All results that a read_committed consumer sees. Call it before <see cref="Drained"/>.</summary>
+    public void Published(IReadOnlyList<long> visible)
+    {
+        Results = visible.Count;
+        _records.ForEach(record => record.HasResult = false);
+        foreach ((int id, bool? isCommitted) in visible.Select(result => _results[(int)result]))
+        {
+            History record = _records[id];
+            if (isCommitted == false)
+                report($"record {id} has a result from an aborted transaction");
+            if (record.HasResult || (isCommitted is null && record.FinishedBy is not null))
+                report($"record {id} has a result, and was also finished by another delivery");
+            record.HasResult = record.MayBeAccepted = true;
+        }
+
+        foreach ((int id, _) in _results.Where(each => each.IsCommitted == true && !_records[each.Record].HasResult))
+            report($"record {id} was accepted in a committed transaction, and its result is missing");
+    }
+
     /// <summary>The broker reports no backlog. Expired records are dead letters too.</summary>
     public void Drained(IReadOnlySet<int> deadLetters)
     {
@@ -77,7 +117,7 @@ internal sealed class QueueLedger(Action<string> report)
             bool mustBeDead = record.FinishedBy == QueueOutcome.Reject || (record.IsStored && !record.MayBeAccepted);
             if (mustBeDead && !deadLetters.Contains(id))
                 report($"record {id} is lost: it was neither accepted nor dead-lettered");
-            if (record.FinishedBy == QueueOutcome.Accept && deadLetters.Contains(id))
+            if ((record.FinishedBy == QueueOutcome.Accept || record.HasResult) && deadLetters.Contains(id))
                 report($"record {id} was dead-lettered despite a confirmed Accept");
         }
     }
@@ -89,6 +129,8 @@ internal sealed class QueueLedger(Action<string> report)
         public bool IsStored { get; set; }
 
         public bool MayBeAccepted { get; set; }
+
+        public bool HasResult { get; set; }
 
         public QueueOutcome? FinishedBy { get; set; }
 

@@ -176,7 +176,7 @@ internal sealed class Workload
 
     private void BeginQueues()
     {
-        Queues = new QueueWorkload(Add, (broker, partition) =>
+        Queues = new QueueWorkload(Add, _world.Options.HasQueueTransactions, (broker, partition) =>
             _world.Seat(broker).Cluster is { } view && view.Image.FindTopic(partition.Topic) is { } topic
                 && view.LeaderOf(topic, partition.Index) is var leader && leader.Leader == broker
                 ? leader.Epoch.Value
