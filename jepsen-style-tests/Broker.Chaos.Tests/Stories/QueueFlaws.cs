@@ -34,6 +34,19 @@ internal static class QueueFlaws
             Bad: story => story.Queues(1).Receives(1).Receives(2).Job(1, Jobs.Accept, Fail),
             Good: story => story.Queues(1).Receives(1).Wait(4).Receives(2).Job(1, Jobs.Accept, Fail)),
 
+        new("unfinished-job",
+            Bad: story => story.Queues(1).Receives(1).Job(1, Jobs.Process, Info),
+            Good: story => story.Processed(Info)),
+        new("returned-job", Bad: story => story.Processed().Wait(10).Receives(2), Good: story => story.Processed()),
+        new("torn-job",
+            Bad: story => story.Queues(1).Receives(1).Job(1, Jobs.Process),
+            Good: story => story.Queues(1).Receives(1).Job(1, Jobs.Process, Info)),
+        new("torn-job", Bad: story => story.Processed().Job(9, Jobs.Result), Good: story => story.Processed()),
+        new("torn-job", Bad: story => story.Processed(Fail), Good: story => story.Processed(Info)),
+        new("torn-job",
+            Bad: story => story.Processed(Info).Job(9, Jobs.DeadLetter),
+            Good: story => story.Queues(1).Receives(1).Job(1, Jobs.Process, Info).Job(9, Jobs.DeadLetter)),
+
         new("early-job",
             Bad: story => story.Queues(5).Wait(1.9).Receives(1, value: 5),
             Good: story => story.Queues(5).Wait(2).Receives(1, value: 5)),
@@ -43,6 +56,9 @@ internal static class QueueFlaws
         story.Tells(Jobs.Queue, new Keys([0])).Sends(0, 0, value, 0);
 
     private static Story Accepted(this Story story) => story.Queues(1).Receives(1).Job(1, Jobs.Accept);
+
+    private static Story Processed(this Story story, OperationType type = Ok) =>
+        story.Queues(1).Receives(1).Job(1, Jobs.Process, type).Job(9, Jobs.Result);
 
     private static Story Kills(this Story story) => story.Tells($"{Functions.Start}kill", new Told("broker 1"));
 

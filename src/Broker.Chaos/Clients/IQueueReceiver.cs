@@ -21,4 +21,8 @@ internal interface IQueueReceiver : IAsyncDisposable
     Task<HeldJob?> ReceiveAsync(TimeSpan timeout);
 }
 
-internal sealed record HeldJob(TopicPartition Partition, long Value, Func<AckType, Task<AckResult>> AcknowledgeAsync);
+internal sealed record HeldJob(TopicPartition Partition, long Value, Func<AckType, Task<AckResult>> AcknowledgeAsync)
+{
+    /// <summary>Only the SDK's receiver has one, which a transaction can acknowledge.</summary>
+    public IRecordLock? Lock { get; init; }
+}

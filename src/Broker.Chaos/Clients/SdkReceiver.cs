@@ -14,7 +14,10 @@ internal sealed class SdkReceiver(IQueueConsumer<byte[], byte[]> consumer) : IQu
         try
         {
             return await consumer.ReceiveAsync(1, timeout) is [var record]
-                ? new(record.Partition, RecordValue.Read(record.Value), record.Lock.AcknowledgeAsync)
+                ? new HeldJob(record.Partition, RecordValue.Read(record.Value), record.Lock.AcknowledgeAsync)
+                {
+                    Lock = record.Lock,
+                }
                 : null;
         }
         catch (Exception e) when (e is RequestException or UnreachableException or ProtocolException)

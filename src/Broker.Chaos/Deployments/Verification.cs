@@ -27,6 +27,7 @@ internal sealed class Verification
         ["txn"] = Functions.Txn,
         ["bank"] = Functions.Txn,
         ["share"] = Jobs.Accept,
+        ["share-txn"] = Jobs.Process,
     };
 
     private readonly VerifyOptions _options;

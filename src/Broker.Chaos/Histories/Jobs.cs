@@ -15,6 +15,12 @@ internal static class Jobs
     public const string Reject = "reject";
     public const string Renew = "renew";
 
+    /// <summary>A transaction that accepts the job and writes its result.</summary>
+    public const string Process = "process";
+
+    /// <summary>A read_committed consumer found a result of the job at the end.</summary>
+    public const string Result = "result";
+
     /// <summary>The job is in the dead-letter topic, because it was rejected or reached the delivery limit.</summary>
     public const string DeadLetter = "dead-letter";
 
@@ -26,7 +32,7 @@ internal static class Jobs
     public static TimeSpan RequestTimeout { get; } = TimeSpan.FromSeconds(5);
 
     public static bool IsOperation(string function) =>
-        function is Receive or Accept or Release or Reject or Renew or DeadLetter or Expired;
+        function is Receive or Accept or Release or Reject or Renew or Process or Result or DeadLetter or Expired;
 
     public static TimeSpan? DelayOf(long value) => value % 5 == 0 ? TimeSpan.FromSeconds(1 + (value % 4)) : null;
 

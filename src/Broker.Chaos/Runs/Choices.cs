@@ -22,6 +22,7 @@ internal static class Choices
         ("register", () => new Registers()),
         ("topics", () => new Topics()),
         ("share", () => new Share()),
+        ("share-txn", () => new Share(inTransactions: true)),
     ];
 
     private static readonly (string Name, Func<int, bool, Task<INetwork>> Make)[] NetworkTable =

@@ -12,7 +12,7 @@ internal sealed record Delivery(Operation Requested, Operation Received)
     /// <summary>The worker provably held the lock from <see cref="Received"/> to <see cref="AckSent"/>.</summary>
     public bool IsConfirmed => AckResult?.Type == OperationType.Ok;
 
-    public bool IsAccepted => IsConfirmed && AckResult!.Function == Jobs.Accept;
+    public bool IsAccepted => IsConfirmed && AckResult!.Function is Jobs.Accept or Jobs.Process;
 
     /// <summary>A job's deliveries, in the order in which they were received.</summary>
     /// <param name="operations">The completed operations on the job.</param>
@@ -25,7 +25,7 @@ internal sealed record Delivery(Operation Requested, Operation Received)
             {
                 all.Add(new Delivery(history.Pairs.PartnerOf(done)!, done));
             }
-            else if (done.Function is Jobs.Accept or Jobs.Release or Jobs.Reject
+            else if (done.Function is Jobs.Accept or Jobs.Release or Jobs.Reject or Jobs.Process
                 && all.FindLast(each => each.Received.Process == done.Process) is { AckResult: null } delivery)
             {
                 (delivery.AckSent, delivery.AckResult) = (history.Pairs.PartnerOf(done), done);

@@ -2,7 +2,10 @@ using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Checkers.Queues;
 
-/// <summary>Every written job ends accepted, expired or dead-lettered. An accept in doubt may have counted.</summary>
+/// <summary>
+/// Every written job ends accepted, expired or dead-lettered. An accept in doubt may have counted, but a transaction
+/// in doubt has counted only if it left a result.
+/// </summary>
 internal sealed class UnfinishedJob : IChecker
 {
     public string Name => "unfinished-job";
@@ -26,6 +29,8 @@ internal sealed class UnfinishedJob : IChecker
     private static bool Finishes(Operation operation, long value) => operation.Function switch
     {
         Jobs.Accept => operation.Type != OperationType.Fail,
+        Jobs.Process => operation.Type == OperationType.Ok,
+        Jobs.Result => true,
         Jobs.Expired => Jobs.TimeToLiveOf(value) is not null,
         _ => operation.Function == Jobs.DeadLetter,
     };

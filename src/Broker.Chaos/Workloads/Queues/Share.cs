@@ -16,7 +16,8 @@ namespace Broker.Chaos.Workloads.Queues;
 /// Producers send jobs, some delayed or expiring, and the workers of one share group accept, release, reject, renew
 /// and abandon them. In the end the queue is drained and its dead letters are read. Workers use the SDK or AMQP.
 /// </summary>
-internal sealed class Share : IWorkload
+/// <param name="inTransactions">Each accept is part of a transaction that writes the job's result.</param>
+internal sealed class Share(bool inTransactions = false) : IWorkload
 {
     internal const string Topic = "jobs";
     internal const string Group = "workers";
@@ -29,7 +30,7 @@ internal sealed class Share : IWorkload
     private readonly ValueCounter _values = new();
     private readonly KnownOffsets _known = new();
 
-    public string Name => "share";
+    public string Name => inTransactions ? "share-txn" : "share";
 
     /// <summary>A queue's group has the name of its topic.</summary>
     internal static string GroupOf(Stage stage) => stage.Names.ShareGroup(stage.Library.Links is null ? Group : Topic);
@@ -40,6 +41,8 @@ internal sealed class Share : IWorkload
         stage.Recorder.Record(Operation.Nemesis, OperationType.Info, Jobs.Queue, keys);
         await using BrokerClient client = BrokerClient.Create(stage.Library.Connection);
         await client.Admin.CreateTopicAsync(stage.Names.Topic(DeadLetters), stage.TopicWith(1), token);
+        if (inTransactions)
+            await client.Admin.CreateTopicAsync(stage.Names.Topic(JobResults.Topic), stage.TopicWith(1), token);
         Dictionary<string, string?> configs = new()
         {
             ["share.auto.offset.reset"] = "earliest",
@@ -68,7 +71,7 @@ internal sealed class Share : IWorkload
         Random dice = stage.DiceOf(client);
         if (client < Workers)
         {
-            await new ShareWorker(stage, dice).RunAsync(until);
+            await NewWorker(stage, client, dice).RunAsync(until);
             return;
         }
 
@@ -81,13 +84,18 @@ internal sealed class Share : IWorkload
         await using BrokerClient client = BrokerClient.Create(stage.Library.Connection);
         using var drained = CancellationTokenSource.CreateLinkedTokenSource(token);
         Task working = Task.WhenAll(
-            Enumerable.Range(0, Workers).Select(_ => new ShareWorker(stage, dice: null).RunAsync(drained.Token)));
+            Enumerable.Range(0, Workers).Select(each => NewWorker(stage, each, dice: null).RunAsync(drained.Token)));
         await WaitUntilDrainedAsync(client, GroupOf(stage), token);
         await drained.CancelAsync();
         await working;
         await ReadDeadLettersAsync(stage, client, token);
+        if (inTransactions)
+            await JobResults.ReadAsync(stage, client, StallLimit, token);
         await FinalReads.RunAsync(stage, _known.ToDictionary(), token);
     }
+
+    private ShareWorker NewWorker(Stage stage, int number, Random? dice) =>
+        new(stage, dice) { TransactionalId = inTransactions ? $"{stage.Names.Prefix}worker-{number}" : null };
 
     private static IEnumerable<KeyValuePair<string, byte[]?>> HeadersOf(long value)
     {

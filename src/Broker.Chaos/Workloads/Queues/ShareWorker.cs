@@ -12,21 +12,30 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
     private const double ChanceToRenew = 0.1;
     private const double ChanceToRelease = 0.2;
     private const double ChanceToReject = 0.05;
+    private const double ChanceToAbort = 0.15;
     private const int MaxWorkMilliseconds = 30;
     private static readonly TimeSpan ReceiveTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan TransactionTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ClientProcess _process = stage.NewProcess();
+
+    /// <summary>If set, jobs are accepted in transactions that write their results.</summary>
+    public string? TransactionalId { get; init; }
 
     public async Task RunAsync(CancellationToken until)
     {
         await using BrokerClient client = BrokerClient.Create(
             stage.Library.Connection with { RequestTimeout = Jobs.RequestTimeout });
+        await using IBrokerProducer<byte[], byte[]>? producer = TransactionalId is null
+            ? null
+            : client.CreateProducer<byte[], byte[]>(
+                new() { TransactionalId = TransactionalId, TransactionTimeout = TransactionTimeout });
         string topic = stage.Names.Topic(Share.Topic);
         while (!until.IsCancellationRequested)
         {
             await using IQueueReceiver receiver = stage.Library.Links?.CreateReceiver(topic) ?? Subscribe();
             for (bool stays = true; stays && !until.IsCancellationRequested;)
-                stays = await WorkAsync(receiver) && !receiver.IsSpent;
+                stays = await WorkAsync(receiver, producer) && !receiver.IsSpent;
         }
 
         SdkReceiver Subscribe()
@@ -40,7 +49,7 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
     private bool Happens(double chance) => dice?.NextDouble() < chance;
 
     /// <summary>False if the worker leaves its group while it holds the job.</summary>
-    private async Task<bool> WorkAsync(IQueueReceiver receiver)
+    private async Task<bool> WorkAsync(IQueueReceiver receiver, IBrokerProducer<byte[], byte[]>? producer)
     {
         if (await ReceiveAsync(receiver) is not ({ } job, { } held) || Happens(ChanceToAbandon))
             return true;
@@ -52,7 +61,17 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
         (string function, AckType type) = Happens(ChanceToRelease) ? (Jobs.Release, AckType.Release)
             : Happens(ChanceToReject) ? (Jobs.Reject, AckType.Reject)
             : (Jobs.Accept, AckType.Accept);
-        await AcknowledgeAsync(job, held, function, type);
+        if (producer is null || type != AckType.Accept)
+        {
+            await AcknowledgeAsync(job, held, function, type);
+            return true;
+        }
+
+        await _process.DoAsync(Jobs.Process, job, async () =>
+        {
+            await JobResults.ProcessAsync(stage, producer, job, held.Lock!, commit: !Happens(ChanceToAbort));
+            return job;
+        });
         return true;
     }
 
