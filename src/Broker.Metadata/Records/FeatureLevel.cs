@@ -73,6 +73,11 @@ public static class FeatureLevel
     /// <summary>Queue topics, backlog limits, and the partition counts with which share groups started.</summary>
     public const int Queues = 9;
 
+    /// <summary>
+    /// Markers carry their transaction's number, and a transaction can begin while the previous one is being ended.
+    /// </summary>
+    public const int OverlappingTransactions = 9;
+
     /// <summary>Share state can hold acknowledgements until their transaction ends.</summary>
     public const int TransactionalAcknowledgements = 9;
 

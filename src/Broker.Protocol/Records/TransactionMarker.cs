@@ -16,15 +16,20 @@ public readonly record struct TransactionMarker(bool IsCommit, int CoordinatorEp
     private const int KeySize = 2 * sizeof(short);
     private const int ValueSize = sizeof(short) + sizeof(int);
 
+    /// <summary>The transaction's number, which follows Kafka's fields in the value. Clients ignore it.</summary>
+    internal long? Number { get; init; }
+
     /// <param name="now">Unix milliseconds.</param>
     public byte[] ToBatch(ProducerId producer, short producerEpoch, long now)
     {
         byte[] key = new byte[KeySize];
         BinaryPrimitives.WriteInt16BigEndian(key, Version);
         BinaryPrimitives.WriteInt16BigEndian(key.AsSpan(sizeof(short)), IsCommit ? Commit : Abort);
-        byte[] value = new byte[ValueSize];
+        byte[] value = new byte[Number is null ? ValueSize : ValueSize + sizeof(long)];
         BinaryPrimitives.WriteInt16BigEndian(value, Version);
         BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(sizeof(short)), CoordinatorEpoch);
+        if (Number is { } number)
+            BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(ValueSize), number);
         using var batch = new RecordBatchBuilder();
         batch.Append(now, key, value);
         return batch.BuildControl(producer, producerEpoch).ToArray();
@@ -45,6 +50,9 @@ public readonly record struct TransactionMarker(bool IsCommit, int CoordinatorEp
         if (record.Value.Length < ValueSize)
             throw new ProtocolException("A transaction marker has no coordinator epoch.");
         return new TransactionMarker(
-            kind == Commit, BinaryPrimitives.ReadInt32BigEndian(record.Value[sizeof(short)..]));
+            kind == Commit, BinaryPrimitives.ReadInt32BigEndian(record.Value[sizeof(short)..]))
+        {
+            Number = BinaryPrimitives.TryReadInt64BigEndian(record.Value[ValueSize..], out long number) ? number : null,
+        };
     }
 }

@@ -242,6 +242,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Deadlines = parts.Listeners.Deadlines,
             NextProducerId = control.Client.NextProducerIdAsync,
             Markers = new MarkerWriter(control.View, markers, environment.Time),
+            AllowsOverlap = () => control.View.Image.Level >= FeatureLevel.OverlappingTransactions,
             Logger = environment.Loggers.CreateLogger("Broker.Transactions"),
         });
     }

@@ -45,7 +45,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _leadershipChanged = leadershipChanged;
         _reads = new PartitionReads(this, resources.DiskReads, new BatchTimestamps(resources.Limits));
         _intake = new BatchIntake(this, resources);
-        Gate = new TransactionGate(id);
+        Gate = new TransactionGate(id, end => _ = EndTransactionAsync(end));
         Budget = new PartitionBudget(Producers, Transactions, resources.Budgets);
     }
 
@@ -201,7 +201,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             return PartitionFault.InvalidProducerEpoch;
         if (Budget.Admit(records) is not null)
             return PartitionFault.OverBudget;
-        return Gate.Check(producer, epoch, token, term, Producers.CoordinatorEpochOf(producer));
+        return Gate.Check(producer, epoch, token, term, Producers);
     }
 
     /// <summary>Writes a transaction's marker, if it is still to be written and this replica may.</summary>
@@ -377,7 +377,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         if (TransactionMarker.Read(entry.Payload) is not { } marker)
             return;
 
-        Producers.Ended(header.ProducerId, header.ProducerEpoch, marker.CoordinatorEpoch, entry.Index, Now);
+        Producers.Ended(
+            header.ProducerId, header.ProducerEpoch, marker.CoordinatorEpoch, marker.Number, entry.Index, Now);
         Transactions.Ended(entry.Index, header.ProducerId, entry.Offset, isAbort: !marker.IsCommit);
     }
 }

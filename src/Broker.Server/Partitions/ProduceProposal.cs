@@ -186,8 +186,8 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _answer.OnCompleted(continuation, state, token, flags);
 
-    private PartitionFault CheckOpen(in ProducerBatch batch, Term term) => Target.Gate.Check(
-        batch.Producer, batch.Epoch, _token, term, Target.Producers.CoordinatorEpochOf(batch.Producer));
+    private PartitionFault CheckOpen(in ProducerBatch batch, Term term) =>
+        Target.Gate.Check(batch.Producer, batch.Epoch, _token, term, Target.Producers);
 
     private LogEntry Seal(in AppendPoint point) => Seal(_buffer!, _frameStart, _length, _header, point);
 

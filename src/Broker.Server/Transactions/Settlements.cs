@@ -1,6 +1,6 @@
 namespace Broker.Server.Transactions;
 
-/// <summary>Who waits until nothing is under way for a transactional id any more. No locks.</summary>
+/// <summary>The requests that wait for the state of a transactional id to change. No locks.</summary>
 internal sealed class Settlements
 {
     private readonly SortedDictionary<string, TaskCompletionSource> _awaited = new(StringComparer.Ordinal);

@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Partitions.Transactions;
 using Broker.Server.Transactions.Log;
 using Broker.Server.Transactions.Rules;
 using Broker.Server.Transactions.Verifying;
@@ -11,6 +12,9 @@ internal sealed partial class TransactionCoordinator
 {
     private readonly Admissions _admissions = new();
 
+    // The ids whose open transaction began right after the previous one, and whose commit will reserve the next.
+    private readonly HashSet<string> _backToBack = new(StringComparer.Ordinal);
+
     /// <summary>Whether a transaction is open and holds the partition: from memory, nothing is written.</summary>
     public VerificationReply Verify(string id, ProducerId producer, short epoch, TopicPartition partition)
     {
@@ -20,15 +24,17 @@ internal sealed partial class TransactionCoordinator
             if (error != ErrorCode.None)
                 return VerificationReply.Refuse(error);
 
-            TransactionState? state = _table.Find(id);
+            TransactionState? state = Current(id);
             error = TransactionRules.Verify(state, producer, epoch, partition);
-            return error == ErrorCode.None ? Admitted(state!) : VerificationReply.Refuse(error);
+            return error == ErrorCode.None
+                ? Admitted(state!, _table.Find(id)!, partition, _term)
+                : VerificationReply.Refuse(error);
         }
     }
 
     /// <summary>
-    /// Adds the partition to the producer's transaction, and begins that if need be. Waits while something else is
-    /// decided of the id, or its last transaction is being ended.
+    /// Adds the partition to the producer's transaction, and begins that if need be. Waits while another record of
+    /// the id is in flight.
     /// </summary>
     public Task<VerificationReply> AdmitAsync(string id, ProducerId producer, short epoch, TopicPartition partition)
     {
@@ -46,17 +52,18 @@ internal sealed partial class TransactionCoordinator
         }
     }
 
-    // All who may be let in, by one record.
+    // Admits all that may be admitted: by one record, or without one if their partitions are reserved.
     private void Admit(string id)
     {
-        TransactionState? state = _table.Find(id);
-        if (_underway.Contains(id) || state is { IsEnding: true })
+        TransactionState? state = Current(id);
+        bool overlaps = _resources.AllowsOverlap();
+        if (_underway.Contains(id) || !TransactionRules.MayAdd(state, overlaps))
             return;
 
         var admitted = new List<Admission>();
         foreach (Admission asked in _admissions.Take(id))
         {
-            ErrorCode error = TransactionRules.Add(state, asked.Producer, asked.Epoch, [asked.Partition], Now).Error;
+            ErrorCode error = Add([asked]).Error;
             if (error == ErrorCode.None)
                 admitted.Add(asked);
             else
@@ -65,23 +72,50 @@ internal sealed partial class TransactionCoordinator
 
         if (admitted.Count == 0)
             return;
+        if (Add(admitted).Next is not { } next)
+        {
+            Answer(ErrorCode.None, state!, _table.Find(id)!, _term);
+            return;
+        }
 
-        // All are of the producer that may write now.
-        TransactionDecision decision = TransactionRules.Add(
-            state, admitted[0].Producer, admitted[0].Epoch, [.. admitted.Select(asked => asked.Partition)], Now);
-        VerificationReply reply = Admitted(decision.Next ?? state!);
-        if (decision.Next is { } next)
-            Write(new TransactionRecord(id, next), Answer);
+        if (state!.Status != TransactionStatus.Ongoing && (state.IsEnding || _deferred.ContainsKey(id)))
+            _backToBack.Add(id);
+        Term term = _term;
+        if (next.Reserved is { } reserved && next.Partitions.IsSubsetOf(reserved.Partitions))
+        {
+            Answer(ErrorCode.None, Defer(next), _table.Find(id)!, term);
+            Follow(id);
+        }
         else
-            Answer(ErrorCode.None);
+        {
+            Write(new TransactionRecord(id, next), written => Answer(written, next, next, term));
+        }
 
-        void Answer(ErrorCode written)
+        // All are of the same producer and epoch.
+        TransactionDecision Add(List<Admission> asked) => TransactionRules.Add(
+            state, asked[0].Producer, asked[0].Epoch, [.. asked.Select(each => each.Partition)], Now, overlaps);
+
+        void Answer(ErrorCode error, TransactionState open, TransactionState stored, Term coordinator)
         {
             foreach (Admission asked in admitted)
-                asked.Answer(written == ErrorCode.None ? reply : VerificationReply.Refuse(written));
+            {
+                asked.Answer(error == ErrorCode.None
+                    ? Admitted(open, stored, asked.Partition, coordinator)
+                    : VerificationReply.Refuse(error));
+            }
         }
     }
 
-    private VerificationReply Admitted(TransactionState state) =>
-        new((short)ErrorCode.None, state.Number, _term.Value);
+    /// <param name="stored">
+    /// The id's last record. A successor would send its markers again, even if this coordinator has written them, so
+    /// the partition must have one that it can recognize before it appends to the open transaction.
+    /// </param>
+    private static VerificationReply Admitted(
+        TransactionState open, TransactionState stored, TopicPartition partition, Term coordinator) =>
+        new((short)ErrorCode.None, open.Number, coordinator.Value)
+        {
+            Prior = stored.FindEnding() is { } prior && prior.Partitions.Contains(partition)
+                ? new PriorTransaction(prior.Number, prior.IsCommit)
+                : null,
+        };
 }

@@ -2,7 +2,6 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Transactions.Rules;
-using Broker.Server.Transactions.Verifying;
 using Given = (Broker.Protocol.ErrorCode Error, Broker.Model.ProducerId Producer, short Epoch);
 
 namespace Broker.Server.Transactions;
@@ -18,7 +17,6 @@ internal sealed partial class TransactionCoordinator
     public static readonly TimeSpan ClientAddTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Settlements _settlements = new();
-    private readonly Dictionary<string, WaitingAdd> _waitingAdds = new(StringComparer.Ordinal);
 
     /// <summary>
     /// Gives a producer the id, and ends what another one had begun. Waits a little for what is being ended.
@@ -36,8 +34,10 @@ internal sealed partial class TransactionCoordinator
                 (state, fresh, now) => TransactionRules.Init(state, id, timeout, expected, fresh, now),
                 cancellation);
         }
-        while (given.Error == ErrorCode.ConcurrentTransactions && await SettlesAsync(id, begun));
+        while (given.Error == ErrorCode.ConcurrentTransactions && await WaitAsync(id, begun, IsSettled));
         return given;
+
+        bool IsSettled() => !_underway.Contains(id) && Current(id)?.FindEnding() is null;
     }
 
     /// <summary>Adds partitions to a transaction, and begins it if need be. Waits a little for the last one.</summary>
@@ -63,70 +63,67 @@ internal sealed partial class TransactionCoordinator
         string id, ProducerId producer, short epoch, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout)
     {
         long begun = _resources.Time.GetTimestamp();
-        while (true)
+        bool overlaps = _resources.AllowsOverlap();
+        ErrorCode error;
+        do
         {
-            ErrorCode error = await DecideAsync(
-                id, (state, now) => TransactionRules.Add(state, producer, epoch, partitions, now));
-            if (error != ErrorCode.ConcurrentTransactions)
-                return error;
-
-            var add = new WaitingAdd(producer, epoch, partitions);
-            bool isFirst;
-            lock (_gate)
-                isFirst = _waitingAdds.TryAdd(id, add);
-            bool isSettled = await SettlesAsync(id, begun, timeout);
-            lock (_gate)
-            {
-                if (isFirst)
-                    _waitingAdds.Remove(id);
-            }
-
-            if (add.Written is { } written)
-                return await written;
-            if (!isSettled)
-                return error;
+            error = await DecideAsync(
+                id, (state, now) => TransactionRules.Add(state, producer, epoch, partitions, now, overlaps));
         }
-    }
+        while (error == ErrorCode.ConcurrentTransactions && await WaitAsync(id, begun, MayAdd, timeout));
+        if (error != ErrorCode.None)
+            return error;
 
-    // Under the lock, once all markers are written. A record holds the whole state of its id, so one record can
-    // complete a transaction and begin the next, which saves the waiting requests a round of flushes.
-    private Task<ErrorCode> CompleteAndBeginNextAsync(string id)
-    {
-        WaitingAdd? included = null;
-        Task<ErrorCode> written = DecideAsync(id, (state, now) =>
-        {
-            TransactionState next = TransactionRules.Complete(state!, now);
-            foreach (Admission asked in _admissions.Peek(id))
-                next = TransactionRules.Add(next, asked.Producer, asked.Epoch, [asked.Partition], now).Next ?? next;
-            if (_waitingAdds.TryGetValue(id, out WaitingAdd? add) && add.Written is null
-                && TransactionRules.Add(next, add.Producer, add.Epoch, add.Partitions, now).Next is { } begun)
-            {
-                (next, included) = (begun, add);
-            }
-
-            return TransactionDecision.Write(next);
-        });
-        included?.Written = written;
-        return written;
-    }
-
-    // False: it takes too long.
-    private async Task<bool> SettlesAsync(string id, long begun, TimeSpan? timeout = null)
-    {
-        TimeSpan left = (timeout ?? TransactionCoordinators.Patience) - _resources.Time.GetElapsedTime(begun);
-        if (left <= TimeSpan.Zero)
-            return false;
-
-        Task settled;
+        // This client keeps its epoch, so a leader without the marker would count its next batch to the prior.
+        await WaitAsync(id, begun, HasNoPrior, timeout);
         lock (_gate)
         {
-            if (Check() != ErrorCode.None || IsSettled(id))
-                return true;
-            settled = _settlements.Of(id);
+            error = Check();
+            return error == ErrorCode.None && !HasNoPrior() ? ErrorCode.ConcurrentTransactions : error;
         }
 
-        return await settled.WithinAsync(left, _resources.Time, CancellationToken.None);
+        bool MayAdd() => !_underway.Contains(id) && TransactionRules.MayAdd(Current(id), overlaps);
+
+        bool HasNoPrior() => Current(id)?.Prior is null;
     }
 
-    private bool IsSettled(string id) => !_underway.Contains(id) && _table.Find(id) is not { IsEnding: true };
+    /// <summary>Waits a little for the prior's markers, or for the record of a deferred state.</summary>
+    private async Task<T> WhenItMayEndAsync<T>(string id, Func<Task<T>> end)
+    {
+        long begun = _resources.Time.GetTimestamp();
+        Task<T>? ending = null;
+        while (ending is null && await WaitAsync(id, begun, MayEnd))
+        {
+            // Under the lock, so that no deferred write starts first: some clients do not retry EndTxn.
+            lock (_gate)
+                ending = Check() != ErrorCode.None || MayEnd() ? end() : null;
+        }
+
+        return await (ending ?? end());
+
+        bool MayEnd() => Current(id)?.Prior is null && !_writingDeferred.Contains(id);
+    }
+
+    /// <summary>Waits until a condition holds or the leadership ends. Returns false at the timeout.</summary>
+    /// <param name="condition">Evaluated under the lock.</param>
+    private async Task<bool> WaitAsync(string id, long begun, Func<bool> condition, TimeSpan? timeout = null)
+    {
+        while (true)
+        {
+            TimeSpan left = (timeout ?? TransactionCoordinators.Patience) - _resources.Time.GetElapsedTime(begun);
+            if (left <= TimeSpan.Zero)
+                return false;
+
+            Task changed;
+            lock (_gate)
+            {
+                if (Check() != ErrorCode.None || condition())
+                    return true;
+                changed = _settlements.Of(id);
+            }
+
+            if (!await changed.WithinAsync(left, _resources.Time, CancellationToken.None))
+                return false;
+        }
+    }
 }

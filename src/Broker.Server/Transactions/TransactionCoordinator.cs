@@ -34,7 +34,6 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     private readonly TransactionTable _table = new();
     private readonly HashSet<string> _underway = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, OpenTransaction> _open = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, long> _ending = new(StringComparer.Ordinal);
     private readonly TransactionBudget _budget;
     private CancellationTokenSource _led = new();
     private Term _term = NoTerm;
@@ -57,16 +56,22 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
 
     private long Now => _resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public Task<ErrorCode> EndAsync(string id, ProducerId producer, short epoch, bool commit) =>
-        DecideAsync(id, (state, now) => TransactionRules.End(state, producer, epoch, commit, now));
+    public Task<ErrorCode> EndAsync(string id, ProducerId producer, short epoch, bool commit) => WhenItMayEndAsync(
+        id, () => DecideAsync(id, (state, now) => TransactionRules.End(state, producer, epoch, commit, now)));
 
     /// <summary>The same, and says as whom the producer goes on.</summary>
     public Task<Given> EndAndRenewAsync(
-        string id, ProducerId producer, short epoch, bool commit, CancellationToken cancellation) =>
-        GiveAsync(
-            id,
-            (state, fresh, now) => TransactionRules.EndAndRenew(state, producer, epoch, commit, fresh, now),
-            cancellation);
+        string id, ProducerId producer, short epoch, bool commit, CancellationToken cancellation)
+    {
+        return WhenItMayEndAsync(id, () => GiveAsync(id, Decide, cancellation));
+
+        TransactionDecision Decide(TransactionState? state, ProducerId? fresh, long now)
+        {
+            TransactionDecision decision = TransactionRules.EndAndRenew(state, producer, epoch, commit, fresh, now);
+            bool reserves = _backToBack.Contains(id) && _resources.AllowsOverlap();
+            return reserves ? TransactionRules.Reserve(decision, now) : decision;
+        }
+    }
 
     /// <summary>What is known of an id; null with an error, or if nothing is.</summary>
     public async Task<(ErrorCode Error, TransactionState? State)> DescribeAsync(string id)
@@ -81,7 +86,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     internal (ErrorCode Error, TransactionState? State) Find(string id)
     {
         lock (_gate)
-            return Check() is var error && error != ErrorCode.None ? (error, null) : (error, _table.Find(id));
+            return Check() is var error && error != ErrorCode.None ? (error, null) : (error, Current(id));
     }
 
     /// <summary>All ids that this replica coordinates, in their order.</summary>
@@ -92,7 +97,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             // One that does not lead has none to tell of; another broker does.
             if (Check() is var error && error != ErrorCode.None)
                 return (error == ErrorCode.NotCoordinator ? ErrorCode.None : error, []);
-            return (error, [.. _table.All]);
+            return (error, [.. _table.All.Select(state => Current(state.Id)!)]);
         }
     }
 
@@ -149,6 +154,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             foreach (TransactionRecord record in records)
             {
                 _table.Apply(record);
+                DropDeferred(record.Id);
                 if (_term != NoTerm)
                     Follow(record.Id);
             }
@@ -164,7 +170,11 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             Resign();
             (_term, _led) = (term, new CancellationTokenSource());
             foreach (TransactionState state in _table.All)
+            {
+                if (state.Reserved is not null)
+                    Defer(TransactionRules.Presume(state, Now));
                 Follow(state.Id);
+            }
         }
     }
 
@@ -190,7 +200,12 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         foreach (OpenTransaction open in _open.Values)
             _resources.Deadlines.Remove(open);
         _open.Clear();
-        _ending.Clear();
+        foreach (DeferredState deferred in _deferred.Values)
+            _resources.Deadlines.Remove(deferred);
+        _deferred.Clear();
+        _writingDeferred.Clear();
+        _markers.Clear();
+        _backToBack.Clear();
         _underway.Clear();
         _admissions.Refuse(ErrorCode.NotCoordinator);
         _settlements.End();
@@ -239,7 +254,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             if (error != ErrorCode.None)
                 return Task.FromResult(error);
 
-            TransactionDecision decision = rule(_table.Find(id), Now);
+            TransactionDecision decision = rule(Current(id), Now);
             if (decision.Next is not { } next)
                 return decision.Error == ErrorCode.None ? ConfirmAsync() : Task.FromResult(decision.Error);
 
@@ -260,6 +275,12 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
 
     private void Write(TransactionRecord record, Action<ErrorCode> done)
     {
+        // A successor may find this record in place of the reservation, whatever its outcome is here.
+        if (_deferred.TryGetValue(record.Id, out DeferredState? deferred))
+            deferred.State = deferred.State with { Reserved = null };
+        if (record.State is { Status: not TransactionStatus.PrepareCommit, Reserved: not null } reserving)
+            record = record with { State = reserving with { Reserved = null } };
+
         _underway.Add(record.Id);
         byte[] batch = CoordinatorBatch.Of([TransactionRecordCodec.Encode(record)], Now);
         Term term = _term;
@@ -279,6 +300,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             if (_term != term)
                 return;
             _underway.Remove(id);
+            _writingDeferred.Remove(id);
             Follow(id);
         }
     }
@@ -286,7 +308,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     // What a transaction's state asks for, done once.
     private void Follow(string id)
     {
-        TransactionState? state = _table.Find(id);
+        TransactionState? state = FollowMarkers(id);
         if (_open.TryGetValue(id, out OpenTransaction? open)
             && (state is not { Status: TransactionStatus.Ongoing } || state.Number != open.Number))
         {
@@ -296,19 +318,13 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
 
         if (state is { Status: TransactionStatus.Ongoing } && !_open.ContainsKey(id))
             Arm(new OpenTransaction(id, state.Number, TimeOut), TimeSpan.FromMilliseconds(state.Timeout));
-        if (state is not { IsEnding: true })
-        {
-            _ending.Remove(id);
-            if (!_underway.Contains(id))
-                _settlements.Settled(id);
-            Admit(id);
+        if (_underway.Contains(id))
             return;
-        }
 
-        if (_underway.Contains(id) || _ending.GetValueOrDefault(id, -1) == state.Number)
-            return;
-        _ending[id] = state.Number;
-        _ = EndAsync(state, _term, _led.Token);
+        if (state is not { Status: TransactionStatus.Ongoing })
+            _backToBack.Remove(id);
+        _settlements.Settled(id);
+        Admit(id);
     }
 
     private void Arm(OpenTransaction open, TimeSpan after)
@@ -323,44 +339,19 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         {
             if (_open.GetValueOrDefault(open.Id) != open)
                 return;
-            if (_underway.Contains(open.Id) || !_partition.IsAttached)
+            if (_underway.Contains(open.Id) || !_partition.IsAttached || Current(open.Id)?.Prior is not null)
             {
                 Arm(open, LookAgain);
                 return;
             }
 
             _open.Remove(open.Id);
-            if (_table.Find(open.Id) is { } state && TransactionRules.TimeOut(state, Now) is { } next)
+            if (Current(open.Id) is { } state && TransactionRules.TimeOut(state, Now) is { } next)
             {
                 string escapedId = AuditLog.Escape(open.Id);
                 CoordinationLog.TransactionTimedOut(_resources.Logger, escapedId, state.Timeout);
                 Write(new TransactionRecord(open.Id, next), _ => { });
             }
-        }
-    }
-
-    // Until every partition has its marker and that is written down, or another coordinates.
-    private async Task EndAsync(TransactionState state, Term term, CancellationToken led)
-    {
-        try
-        {
-            await _resources.Markers.EndAsync(state, term, led);
-            while (await CompleteAsync(state, term) != ErrorCode.None)
-                await Task.Delay(LookAgain, _resources.Time, led);
-        }
-        catch (OperationCanceledException) when (led.IsCancellationRequested)
-        {
-            // Whoever coordinates now begins again.
-        }
-    }
-
-    private Task<ErrorCode> CompleteAsync(TransactionState ended, Term term)
-    {
-        lock (_gate)
-        {
-            bool isDone = _term != term
-                || _table.Find(ended.Id) is not { IsEnding: true } state || state.Number != ended.Number;
-            return isDone ? Task.FromResult(ErrorCode.None) : CompleteAndBeginNextAsync(ended.Id);
         }
     }
 }

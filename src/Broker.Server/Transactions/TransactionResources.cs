@@ -23,6 +23,9 @@ internal sealed record TransactionResources
 
     public required MarkerWriter Markers { get; init; }
 
+    /// <summary>Whether the feature level lets a transaction begin while the previous one is being ended.</summary>
+    public Func<bool> AllowsOverlap { get; init; } = () => false;
+
     public required ILogger Logger { get; init; }
 
     public TimeProvider Time => Deadlines.Time;

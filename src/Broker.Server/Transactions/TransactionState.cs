@@ -47,6 +47,24 @@ internal sealed record TransactionState(string Id)
     /// </summary>
     public long Number { get; init; } = -1;
 
+    /// <summary>
+    /// The previous transaction as it was prepared, if this one began before all its markers were written. It has the
+    /// same producer and epoch. This one cannot end until then.
+    /// </summary>
+    public TransactionState? Prior { get; init; }
+
+    /// <summary>
+    /// Lets the next transaction write to these partitions without a record of its own. Only a PrepareCommit record
+    /// stores it, and any other record gives it up.
+    /// </summary>
+    public Reservation? Reserved { get; init; }
+
+    /// <summary>
+    /// The epoch whose commit made a reservation that a successor then took for an open transaction, or -1. The
+    /// producer may still repeat that commit, even after the presumed transaction has timed out.
+    /// </summary>
+    public short PresumedAfter { get; init; } = -1;
+
     /// <summary>When this producer's last transaction began, in Unix milliseconds; -1 if it has begun none.</summary>
     public long StartTime => Status == TransactionStatus.Empty ? -1 : Number;
 
@@ -56,4 +74,10 @@ internal sealed record TransactionState(string Id)
     public bool IsEnding => Status is TransactionStatus.PrepareCommit or TransactionStatus.PrepareAbort;
 
     public bool IsCommit => Status is TransactionStatus.PrepareCommit or TransactionStatus.CompleteCommit;
+
+    /// <summary>The decided transaction that still needs its markers, if any.</summary>
+    public TransactionState? FindEnding() => IsEnding ? this : Prior;
 }
+
+/// <param name="Number">The number that the next transaction will have.</param>
+internal sealed record Reservation(long Number, ImmutableSortedSet<TopicPartition> Partitions);

@@ -40,5 +40,6 @@ internal sealed class TransactionTable
             return;
         IdBytes += sign * TransactionBudget.SizeOf(state.Id);
         PartitionBytes += sign * state.Partitions.Sum(TransactionBudget.SizeOf);
+        PartitionBytes += sign * (state.Prior?.Partitions.Sum(TransactionBudget.SizeOf) ?? 0);
     }
 }

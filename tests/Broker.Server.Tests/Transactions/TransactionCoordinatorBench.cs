@@ -44,6 +44,8 @@ internal sealed class TransactionCoordinatorBench : IDisposable
 
     public TransactionCoordinator Coordinator { get; private set; }
 
+    public bool AllowsOverlap { get; set; }
+
     public TransactionState? State => Coordinator.Find(Id).State;
 
     /// <summary>Another process has the replica now; it begins with what the checkpoint says.</summary>
@@ -105,6 +107,7 @@ internal sealed class TransactionCoordinatorBench : IDisposable
             Deadlines = Deadlines,
             NextProducerId = _ => ValueTask.FromResult<ProducerId?>(new ProducerId(_producers++)),
             Markers = new MarkerWriter(Cluster, Markers, Time),
+            AllowsOverlap = () => AllowsOverlap,
             Logger = NullLogger.Instance,
         });
         IReplicaStateMachine machine = new CoordinatorReplica<TransactionRecord>(partition, coordinator);

@@ -81,14 +81,16 @@ public sealed class TransactionCoordinatorTests : IDisposable
         Task next = isImplicit
             ? _bench.Coordinator.AdmitAsync(Id, producer, used, Accounts(1)[0])
             : _bench.Coordinator.AddAsync(Id, producer, used, Accounts(1));
+        LogIndex prepared = _bench.Group.LastIndex;
 
         _bench.Markers.Answer(EndOutcome.Ended, EndOutcome.Ended);
         await Eventually.HoldsAsync(() =>
         {
             _bench.Commit();
-            return !_bench.State.IsEnding;
+            return next.IsCompleted && !_bench.State.IsEnding;
         });
 
+        Assert.Equal(prepared + (isFenced ? 0 : 1), _bench.Group.LastIndex);
         Assert.Equal(isFenced ? TransactionStatus.CompleteCommit : TransactionStatus.Ongoing, _bench.State.Status);
         Assert.Equal(Accounts(isFenced ? 0 : 1), _bench.State.Partitions);
         Assert.Equal(!isFenced, _bench.State.Number > number);

@@ -10,12 +10,14 @@ namespace Broker.Server.Partitions.Producers;
 /// i64 id, i16 epoch, i64 touched, u8 batches, and for each batch: i32 first and last sequence, i64 base offset, i64
 /// timestamp. Version 3, written only where there was a transaction, goes on: for each producer i64 beginning of its
 /// open transaction, i32 coordinator epoch | i32 aborted transactions | for each: i64 producer, i64 first, i64 last,
-/// i64 last stable offset. The file around it has the checksum.
+/// i64 last stable offset. Version 4, written only after a numbered marker, adds the i64 number of the last ended
+/// transaction after each coordinator epoch. The file around it has the checksum.
 /// </summary>
 public static class ProducerCheckpoint
 {
     private const byte Plain = 2;
     private const byte WithTransactions = 3;
+    private const byte WithNumbers = 4;
     private const int HeaderSize = 1 + 8 + 4;
     private const int ProducerSize = 8 + 2 + 8 + 1;
     private const int BatchSize = 4 + 4 + 8 + 8;
@@ -29,15 +31,16 @@ public static class ProducerCheckpoint
     {
         bool hasTransactions = aborted.Count > 0
             || state.Values.Any(window => window.IsOpen || window.CoordinatorEpoch >= 0);
+        bool hasNumbers = state.Values.Any(window => window.EndedNumber >= 0);
         var bytes = new ArrayBufferWriter<byte>(HeaderSize);
         Span<byte> header = Take(bytes, HeaderSize);
-        header[0] = hasTransactions ? WithTransactions : Plain;
+        header[0] = hasNumbers ? WithNumbers : hasTransactions ? WithTransactions : Plain;
         BinaryPrimitives.WriteInt64BigEndian(header[1..], forgotten.Value);
         BinaryPrimitives.WriteInt32BigEndian(header[9..], state.Count);
         foreach ((ProducerId id, ProducerWindow window) in state)
             Write(id, window, bytes);
-        if (hasTransactions)
-            Write(state, aborted, bytes);
+        if (hasTransactions || hasNumbers)
+            Write(state, aborted, hasNumbers, bytes);
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -49,7 +52,7 @@ public static class ProducerCheckpoint
         out List<AbortedTransaction> aborted)
     {
         (state, forgotten, aborted) = ([], ProducerId.None, []);
-        if (bytes.Length < HeaderSize || bytes[0] is not (Plain or WithTransactions))
+        if (bytes.Length < HeaderSize || bytes[0] is not (Plain or WithTransactions or WithNumbers))
             return false;
 
         byte version = bytes[0];
@@ -63,7 +66,7 @@ public static class ProducerCheckpoint
             state.Add(producer);
         }
 
-        return version == Plain ? bytes.IsEmpty : TryReadTransactions(bytes, state, aborted);
+        return version == Plain ? bytes.IsEmpty : TryReadTransactions(bytes, version == WithNumbers, state, aborted);
     }
 
     private static void Write(ProducerId id, in ProducerWindow window, ArrayBufferWriter<byte> into)
@@ -87,6 +90,7 @@ public static class ProducerCheckpoint
     private static void Write(
         SortedDictionary<ProducerId, ProducerWindow> state,
         IReadOnlyList<AbortedTransaction> aborted,
+        bool hasNumbers,
         ArrayBufferWriter<byte> into)
     {
         Span<byte> bytes;
@@ -95,6 +99,8 @@ public static class ProducerCheckpoint
             bytes = Take(into, OpenSize);
             BinaryPrimitives.WriteInt64BigEndian(bytes, window.OpenSince.Value);
             BinaryPrimitives.WriteInt32BigEndian(bytes[8..], window.CoordinatorEpoch);
+            if (hasNumbers)
+                BinaryPrimitives.WriteInt64BigEndian(Take(into, sizeof(long)), window.EndedNumber);
         }
 
         BinaryPrimitives.WriteInt32BigEndian(Take(into, sizeof(int)), aborted.Count);
@@ -135,10 +141,12 @@ public static class ProducerCheckpoint
 
     private static bool TryReadTransactions(
         ReadOnlySpan<byte> bytes,
+        bool hasNumbers,
         List<KeyValuePair<ProducerId, ProducerWindow>> state,
         List<AbortedTransaction> aborted)
     {
-        if (bytes.Length < state.Count * OpenSize + sizeof(int))
+        int size = hasNumbers ? OpenSize + sizeof(long) : OpenSize;
+        if (bytes.Length < state.Count * size + sizeof(int))
             return false;
 
         for (int i = 0; i < state.Count; i++)
@@ -147,8 +155,10 @@ public static class ProducerCheckpoint
             window.Restore(
                 new Offset(BinaryPrimitives.ReadInt64BigEndian(bytes)),
                 BinaryPrimitives.ReadInt32BigEndian(bytes[8..]));
+            if (hasNumbers)
+                window.EndedNumber = BinaryPrimitives.ReadInt64BigEndian(bytes[OpenSize..]);
             state[i] = new KeyValuePair<ProducerId, ProducerWindow>(state[i].Key, window);
-            bytes = bytes[OpenSize..];
+            bytes = bytes[size..];
         }
 
         int count = BinaryPrimitives.ReadInt32BigEndian(bytes);

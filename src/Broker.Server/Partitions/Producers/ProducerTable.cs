@@ -92,7 +92,19 @@ public sealed class ProducerTable
 
     /// <summary>A marker entered the log.</summary>
     public void Ended(ProducerId producer, short epoch, int coordinatorEpoch, LogIndex index, long now) =>
-        Change(producer, epoch, index, now).End(coordinatorEpoch, now);
+        Ended(producer, epoch, coordinatorEpoch, null, index, now);
+
+    /// <param name="number">The transaction's, if the marker has it.</param>
+    internal void Ended(ProducerId producer, short epoch, int coordinatorEpoch, long? number, LogIndex index, long now)
+    {
+        ref ProducerWindow window = ref Change(producer, epoch, index, now);
+        window.End(coordinatorEpoch, now);
+        window.EndedNumber = Math.Max(window.EndedNumber, number ?? -1);
+    }
+
+    /// <inheritdoc cref="ProducerWindow.EndedNumber"/>
+    internal long EndedNumberOf(ProducerId producer) =>
+        _producers.TryGetValue(producer, out Producer? known) ? known.Window.EndedNumber : -1;
 
     public void Committed(LogIndex commit)
     {

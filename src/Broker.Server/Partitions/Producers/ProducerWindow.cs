@@ -22,6 +22,7 @@ public struct ProducerWindow
         TouchedAt = touchedAt;
         OpenSince = NotOpen;
         CoordinatorEpoch = -1;
+        EndedNumber = -1;
     }
 
     public short Epoch { get; }
@@ -37,6 +38,9 @@ public struct ProducerWindow
 
     /// <summary>Of the newest coordinator that has ended a transaction of the producer; -1: none has.</summary>
     public int CoordinatorEpoch { get; private set; }
+
+    /// <summary>The greatest transaction number in the producer's markers; -1 if none has one.</summary>
+    internal long EndedNumber { get; set; }
 
     public readonly bool IsOpen => OpenSince != NotOpen;
 
@@ -63,6 +67,7 @@ public struct ProducerWindow
     {
         OpenSince = OpenSince,
         CoordinatorEpoch = CoordinatorEpoch,
+        EndedNumber = EndedNumber,
     };
 
     /// <summary>A transactional batch stands at an offset; nothing new where one is open.</summary>

@@ -8,7 +8,7 @@ namespace Broker.Server.Partitions.Transactions;
 
 /// <summary>
 /// A transaction's marker on its way into the log. Whether it is too late, or fenced, is judged in the step that
-/// appends; one that repeats another is appended, and ends nothing.
+/// appends; one that repeats another ends nothing, and is appended again only if the first had no number.
 /// </summary>
 internal sealed class MarkerProposal : Proposal
 {
@@ -24,7 +24,9 @@ internal sealed class MarkerProposal : Proposal
     public MarkerProposal(Partition partition, in TransactionEnd end, long now)
     {
         (_partition, _end) = (partition, end);
-        byte[] batch = new TransactionMarker(end.IsCommit, end.CoordinatorEpoch).ToBatch(end.Producer, end.Epoch, now);
+        var marker = new TransactionMarker(end.IsCommit, end.CoordinatorEpoch);
+        byte[] batch = (marker with { Number = end.IsNumbered ? end.Number : null })
+            .ToBatch(end.Producer, end.Epoch, now);
         _length = batch.Length;
         _header = RecordBatchHeader.Read(batch);
         _buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + batch.Length);
@@ -49,6 +51,8 @@ internal sealed class MarkerProposal : Proposal
     {
         if (point.Term != _end.Term)
             return Refuse(EndOutcome.NotLeader);
+        if (_end.Number <= _partition.Producers.EndedNumberOf(_end.Producer))
+            return Repeat(point);
         if (_partition.Gate.IsPassed(_end.Producer, _end.Number, point.Term))
             return Refuse(EndOutcome.Ended);
         if (_partition.Producers.CheckEnd(_end.Producer, _end.Epoch, _end.CoordinatorEpoch) != SequenceVerdict.Accept)
@@ -65,6 +69,15 @@ internal sealed class MarkerProposal : Proposal
         ProposalFailure.NotLeader or ProposalFailure.Truncated or ProposalFailure.Stopping => EndOutcome.NotLeader,
         _ => EndOutcome.Unknown,
     });
+
+    // The next transaction's records may follow the first marker already, and that marker may not be committed yet.
+    private ProposalStep Repeat(in AppendPoint point)
+    {
+        _partition.Gate.End(_end.Producer, _partition.Producers.EndedNumberOf(_end.Producer), point.Term);
+        return _partition.HighWatermark >= point.NextOffset
+            ? Refuse(EndOutcome.Ended)
+            : ProposalStep.WaitFor(point.Index - 1);
+    }
 
     private ProposalStep Refuse(EndOutcome outcome)
     {

@@ -7,4 +7,8 @@ namespace Broker.Server.Partitions.Transactions;
 /// <param name="Number">The transaction's.</param>
 /// <param name="Term">In which the coordinator believes the partition to be led: in another one it is too late.</param>
 internal readonly record struct TransactionEnd(
-    ProducerId Producer, short Epoch, bool IsCommit, long Number, int CoordinatorEpoch, Term Term);
+    ProducerId Producer, short Epoch, bool IsCommit, long Number, int CoordinatorEpoch, Term Term)
+{
+    /// <summary>The marker stores the number, which needs its feature level.</summary>
+    public bool IsNumbered { get; init; }
+}

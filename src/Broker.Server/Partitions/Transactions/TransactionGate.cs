@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Partitions.Producers;
 
 namespace Broker.Server.Partitions.Transactions;
 
@@ -11,7 +12,8 @@ namespace Broker.Server.Partitions.Transactions;
 // ended by a coordinator that is older, or not: that the log itself says.
 
 /// <summary>Which transactions may be written to one partition, as its leader was told in this term.</summary>
-internal sealed class TransactionGate(PartitionId partition)
+/// <param name="proposeMarker">Queues a marker ahead of the batches that are admitted next. Must not block.</param>
+internal sealed class TransactionGate(PartitionId partition, Action<TransactionEnd> proposeMarker)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<ProducerId, Producer> _producers = [];
@@ -65,9 +67,8 @@ internal sealed class TransactionGate(PartitionId partition)
     /// <summary>
     /// OWNER. None if a batch may be appended now; NotLeader or Busy if the coordinator has to be asked again.
     /// </summary>
-    /// <param name="coordinatorEpoch">Of the newest marker of this producer in the log.</param>
     public PartitionFault Check(
-        ProducerId producer, short epoch, in TransactionToken token, Term term, int coordinatorEpoch)
+        ProducerId producer, short epoch, in TransactionToken token, Term term, ProducerTable log)
     {
         if (token.Term != term)
             return PartitionFault.NotLeader;
@@ -75,11 +76,13 @@ internal sealed class TransactionGate(PartitionId partition)
         lock (_gate)
         {
             Producer known = Find(producer, term);
-            if (token.CoordinatorEpoch < coordinatorEpoch)
+            long ended = log.EndedNumberOf(producer);
+            bool isEarly = ended < token.After;
+            if (token.CoordinatorEpoch < log.CoordinatorEpochOf(producer) || isEarly || token.Number <= ended)
             {
                 if (known.Token == token)
                     known.Close();
-                return PartitionFault.Busy;
+                return token.Number <= ended ? PartitionFault.NotOfTransaction : PartitionFault.Busy;
             }
 
             return known.IsOpen && known.Epoch == epoch && known.Token == token
@@ -88,13 +91,13 @@ internal sealed class TransactionGate(PartitionId partition)
         }
     }
 
-    /// <summary>OWNER. Whether a transaction that began later is open: then this one has ended long ago.</summary>
+    /// <summary>OWNER. Whether a later transaction is open, and does not wait for this one's marker.</summary>
     public bool IsPassed(ProducerId producer, long number, Term term)
     {
         lock (_gate)
         {
             return _producers.TryGetValue(producer, out Producer? known) && known.Term == term
-                && known.IsOpen && known.Token.Number > number;
+                && known.IsOpen && known.Token.Number > number && known.Token.After != number;
         }
     }
 
@@ -134,7 +137,16 @@ internal sealed class TransactionGate(PartitionId partition)
             PartitionFault fault = answer.Fault == PartitionFault.None && answer.Number <= producer.Ended
                 ? PartitionFault.NotOfTransaction
                 : answer.Fault;
-            var token = new TransactionToken(producer.Term, answer.Number, answer.CoordinatorEpoch);
+            var token = new TransactionToken(
+                producer.Term, answer.Number, answer.CoordinatorEpoch, answer.Prior?.Number ?? -1);
+            if (fault == PartitionFault.None && answer.Prior is { } prior && prior.Number > producer.Ended)
+            {
+                (_, ProducerId id, short epoch, _) = question.Claim;
+                var end = new TransactionEnd(
+                    id, epoch, prior.IsCommit, prior.Number, answer.CoordinatorEpoch, producer.Term);
+                proposeMarker(end with { IsNumbered = true });
+            }
+
             if (fault == PartitionFault.None && question.Claim.Epoch >= producer.Epoch)
                 (producer.IsOpen, producer.Epoch, producer.Token) = (true, question.Claim.Epoch, token);
             foreach (Action<PartitionFault, TransactionToken> entered in question.Waiting)

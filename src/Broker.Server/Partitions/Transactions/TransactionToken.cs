@@ -6,4 +6,5 @@ namespace Broker.Server.Partitions.Transactions;
 /// open.</summary>
 /// <param name="Number">The transaction's; see <see cref="Verification"/>.</param>
 /// <param name="CoordinatorEpoch">Of the coordinator that gave it: void where a newer one has ended something.</param>
-internal readonly record struct TransactionToken(Term Term, long Number, int CoordinatorEpoch);
+/// <param name="After">The number of a transaction whose marker must be in the log first, or -1.</param>
+internal readonly record struct TransactionToken(Term Term, long Number, int CoordinatorEpoch, long After = -1);

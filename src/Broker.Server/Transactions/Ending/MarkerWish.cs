@@ -15,6 +15,11 @@ internal sealed record MarkerWish(
     long Number,
     int CoordinatorEpoch)
 {
-    public TransactionEnd ToEnd() => new(
-        new ProducerId(Producer), Epoch, IsCommit, Number, CoordinatorEpoch, new Term(Term));
+    public bool IsNumbered { get; init; }
+
+    public TransactionEnd ToEnd() =>
+        new(new ProducerId(Producer), Epoch, IsCommit, Number, CoordinatorEpoch, new Term(Term))
+        {
+            IsNumbered = IsNumbered,
+        };
 }

@@ -39,6 +39,7 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
     {
         var calls = new SortedDictionary<BrokerId, List<(TopicPartition Partition, MarkerWish Wish)>>();
         var gone = new List<TopicPartition>();
+        bool numbers = cluster.Image.Level >= FeatureLevel.OverlappingTransactions;
         foreach (TopicPartition partition in partitions)
         {
             if (FindTopic(partition) is not { } topic)
@@ -52,7 +53,7 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
                 continue;
             if (!calls.TryGetValue(leader.Leader, out var wishes))
                 calls.Add(leader.Leader, wishes = []);
-            wishes.Add((partition, WishOf(state, topic, partition, leader, coordinator)));
+            wishes.Add((partition, WishOf(state, topic, partition, leader, coordinator) with { IsNumbered = numbers }));
         }
 
         ImmutableSortedSet<TopicPartition>.Builder left = partitions.ToBuilder();

@@ -47,7 +47,11 @@ internal static class TransactionRecordCodec
             TransactionLastUpdateTimestampMs = state.UpdatedAt,
             TransactionStartTimestampMs = state.Number,
             TransactionPartitions = null,
+            ReservedNumber = state.Reserved?.Number ?? -1,
+            PresumedAfter = state.PresumedAfter,
         };
+        if (state.Prior is { } prior)
+            value.Prior = Bytes(ValueVersion, ValueOf(prior));
         if (state.Partitions.Count == 0)
             return value;
 
@@ -87,6 +91,9 @@ internal static class TransactionRecordCodec
             Partitions = partitions,
             UpdatedAt = value.TransactionLastUpdateTimestampMs,
             Number = value.TransactionStartTimestampMs,
+            Prior = value.Prior is { } prior ? Read(id, prior) : null,
+            Reserved = value.ReservedNumber < 0 ? null : new Reservation(value.ReservedNumber, partitions),
+            PresumedAfter = value.PresumedAfter,
         };
     }
 

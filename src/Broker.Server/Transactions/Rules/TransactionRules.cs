@@ -8,6 +8,7 @@ namespace Broker.Server.Transactions.Rules;
 //   (nothing)            → Empty                          a producer's first InitProducerId
 //   Empty, Complete*     → Empty                          InitProducerId: the next epoch, or a new id
 //   Empty, Complete*     → Ongoing                        the first partition is added
+//   Prepare*             → Ongoing, with a prior          the same, before all markers are written
 //   Ongoing              → Ongoing                        one more partition
 //   Ongoing              → PrepareCommit, PrepareAbort    EndTxn
 //   Ongoing              → PrepareAbort, next epoch       InitProducerId, or its time is over: the old epoch is fenced
@@ -15,7 +16,8 @@ namespace Broker.Server.Transactions.Rules;
 //   PrepareAbort         → CompleteAbort
 //   Empty, Complete*     → PrepareAbort, next epoch       a producer that renews its epoch has begun nothing
 //   Empty, Complete*     → (nothing)                      unused for too long
-// Nothing else. What is prepared is done: neither a request nor a timeout changes it.
+// Nothing else. What is prepared is done: neither a request nor a timeout changes it. A transaction with a prior does
+// not end, or its marker could overtake the prior's.
 
 /// <summary>
 /// Decides about transactions: pure functions of what the last record says, of the request and of the time. Error codes
@@ -40,10 +42,11 @@ internal static class TransactionRules
     {
         if (state is null)
             return fresh is { } first ? TransactionDecision.Write(Begin(id, first, timeout, now)) : NeedsProducerId;
-        bool isBehind = expected is { } had && state.Status != TransactionStatus.Ongoing && IsBehind(state, had);
+        bool isBehind = expected is { } had
+            && (MissedCommit(state, had) || (state.Status != TransactionStatus.Ongoing && IsBehind(state, had)));
         if (expected is { } known && !isBehind && known != (state.Producer, state.Epoch) && known != state.Heir)
             return TransactionDecision.Refuse(ErrorCode.ProducerFenced);
-        if (state.IsEnding)
+        if (state.FindEnding() is not null)
             return TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions);
         if (isBehind && state.Epoch <= LastEpochGiven)
             return new TransactionDecision(ErrorCode.None, null);
@@ -65,24 +68,29 @@ internal static class TransactionRules
             Producer = producer,
             Epoch = epoch,
             LastEpoch = last,
+            PresumedAfter = -1,
             Timeout = timeout,
             Status = TransactionStatus.Empty,
             UpdatedAt = now,
         };
     }
 
+    /// <param name="overlaps">The transaction may begin before the previous one has its markers.</param>
     public static TransactionDecision Add(
         TransactionState? state,
         ProducerId producer,
         short epoch,
         IReadOnlyCollection<TopicPartition> partitions,
-        long now)
+        long now,
+        bool overlaps = false)
     {
         ErrorCode error = Check(state, producer, epoch);
         if (error != ErrorCode.None)
             return TransactionDecision.Refuse(error);
-        if (state!.IsEnding)
+        if (!MayAdd(state, overlaps))
             return TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions);
+        if (state!.IsEnding)
+            state = Complete(state, now) with { Prior = state with { Reserved = null } };
 
         bool isOpen = state.Status == TransactionStatus.Ongoing;
         ImmutableSortedSet<TopicPartition> all = state.Partitions.Union(partitions);
@@ -93,9 +101,27 @@ internal static class TransactionRules
             Status = TransactionStatus.Ongoing,
             Partitions = all,
             UpdatedAt = now,
-            Number = isOpen ? state.Number : NextNumber(state, now),
+            Number = isOpen ? state.Number : state.Reserved?.Number ?? NextNumber(state, now),
         });
     }
+
+    /// <summary>Markers are ordered for each producer id, so a new id waits for the old one's.</summary>
+    public static bool MayAdd(TransactionState? state, bool overlaps) =>
+        state is not { IsEnding: true } || (overlaps && state.Next == ProducerId.None);
+
+    /// <summary>Reserves the partitions of a commit for the next transaction, in the same record.</summary>
+    public static TransactionDecision Reserve(TransactionDecision decision, long now) =>
+        decision.Next is { Status: TransactionStatus.PrepareCommit, Epoch: < LastEpochGiven } state
+            ? decision with { Next = state with { Reserved = new(NextNumber(state, now), state.Partitions) } }
+            : decision;
+
+    /// <summary>A new coordinator cannot know whether a reservation was used, and assumes that it was.</summary>
+    public static TransactionState Presume(TransactionState state, long now) =>
+        Add(state, state.Producer, state.Epoch, state.Partitions, now, overlaps: true).Next! with
+        {
+            Reserved = null,
+            PresumedAfter = state.LastEpoch,
+        };
 
     /// <summary>Whether a producer may write to a partition in the transaction that is open; changes nothing.</summary>
     public static ErrorCode Verify(
@@ -121,6 +147,8 @@ internal static class TransactionRules
         bool isSame = state!.IsCommit == commit;
         return state.Status switch
         {
+            TransactionStatus.Ongoing when state.Prior is not null =>
+                TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions),
             TransactionStatus.Ongoing => TransactionDecision.Write(Prepare(state, epoch, commit, now)),
             TransactionStatus.CompleteCommit or TransactionStatus.CompleteAbort when isSame =>
                 new TransactionDecision(ErrorCode.None, null),
@@ -144,10 +172,13 @@ internal static class TransactionRules
             return Repeat(state, commit, fresh);
         }
 
+        if (state is not null && MissedCommit(state, (producer, epoch)))
+            return new TransactionDecision(commit ? ErrorCode.None : ErrorCode.InvalidTxnState, null);
+
         ErrorCode error = Check(state, producer, epoch);
         if (error != ErrorCode.None)
             return TransactionDecision.Refuse(error);
-        if (state!.IsEnding)
+        if (state!.FindEnding() is not null)
             return TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions);
 
         bool isOpen = state.Status == TransactionStatus.Ongoing;
@@ -180,6 +211,10 @@ internal static class TransactionRules
         UpdatedAt = now,
     };
 
+    /// <summary>Every partition of <see cref="TransactionState.FindEnding"/> has its marker.</summary>
+    public static TransactionState Ended(TransactionState state, long now) =>
+        state.IsEnding ? Complete(state, now) : state with { Prior = null };
+
     /// <summary>Whether an id is unused since a time.</summary>
     public static bool IsUnused(TransactionState state, long before) =>
         state.Status != TransactionStatus.Ongoing && !state.IsEnding && state.UpdatedAt < before;
@@ -202,13 +237,15 @@ internal static class TransactionRules
 
     // No other producer has claimed the id, so this one may obtain the next epoch by aborting or by InitProducerId.
     private static TransactionState Interrupt(TransactionState state, long now) =>
-        Fence(state, now) with { LastEpoch = state.Epoch };
+        Fence(state, now) with { LastEpoch = state.Epoch, PresumedAfter = state.PresumedAfter };
 
     private static TransactionState Prepare(TransactionState state, short epoch, bool commit, long now) => state with
     {
         Status = commit ? TransactionStatus.PrepareCommit : TransactionStatus.PrepareAbort,
         Epoch = epoch,
         UpdatedAt = now,
+        Reserved = null,
+        PresumedAfter = -1,
     };
 
     private static long NextNumber(TransactionState state, long now) => Math.Max(now, state.Number + 1);
@@ -217,6 +254,9 @@ internal static class TransactionRules
     private static bool IsBehind(TransactionState state, (ProducerId Producer, short Epoch) had) =>
         had.Epoch >= 0 && had.Epoch == state.LastEpoch
         && had.Producer == (state.Epoch == 0 ? state.Previous : state.Producer);
+
+    private static bool MissedCommit(TransactionState state, (ProducerId Producer, short Epoch) had) =>
+        had.Epoch >= 0 && had == (state.Producer, state.PresumedAfter);
 
     private static TransactionDecision Repeat(TransactionState state, bool commit, ProducerId? fresh)
     {

@@ -22,8 +22,6 @@ internal sealed class Admissions
         return admission.Answered;
     }
 
-    public IReadOnlyList<Admission> Peek(string id) => _waiting.GetValueOrDefault(id) ?? [];
-
     /// <summary>All that wait for an id; whoever takes them answers them.</summary>
     public IReadOnlyList<Admission> Take(string id) =>
         _waiting.Remove(id, out List<Admission>? waiting) ? waiting : [];

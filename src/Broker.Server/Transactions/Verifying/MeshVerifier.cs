@@ -41,7 +41,10 @@ internal sealed class MeshVerifier(
             : await AskAsync(leader, ask);
         return reply is null
             ? Verification.Refuse(PartitionFault.Busy)
-            : new Verification(FaultOf((ErrorCode)reply.Error), reply.Number, reply.CoordinatorEpoch);
+            : new Verification(FaultOf((ErrorCode)reply.Error), reply.Number, reply.CoordinatorEpoch)
+            {
+                Prior = reply.Prior,
+            };
     }
 
     private async Task<VerificationReply?> AskAsync(BrokerId leader, VerificationAsk ask)

@@ -31,6 +31,10 @@ internal sealed class TransactionBench : ITransactionVerifier, IDisposable
     public void Answer(long number, int coordinatorEpoch = 1) =>
         _questions.Dequeue().SetResult(new Verification(PartitionFault.None, number, coordinatorEpoch));
 
+    /// <summary>Admits a transaction that began while the previous one, a commit, was being ended.</summary>
+    public void AnswerAfter(long prior, long number) => _questions.Dequeue().SetResult(
+        new Verification(PartitionFault.None, number, 1) { Prior = new PriorTransaction(prior, IsCommit: true) });
+
     public void Refuse(PartitionFault fault) => _questions.Dequeue().SetResult(Verification.Refuse(fault));
 
     /// <summary>The next batch of the producer.</summary>
@@ -52,9 +56,11 @@ internal sealed class TransactionBench : ITransactionVerifier, IDisposable
     }
 
     public Task<EndOutcome> End(
-        long number, bool commit = true, short epoch = 0, int coordinatorEpoch = 1, int term = 1) =>
-        Partition.EndTransactionAsync(
-            new TransactionEnd(Producer, epoch, commit, number, coordinatorEpoch, new Term(term)));
+        long number, bool commit = true, short epoch = 0, int coordinatorEpoch = 1, int term = 1, bool numbered = false)
+    {
+        var end = new TransactionEnd(Producer, epoch, commit, number, coordinatorEpoch, new Term(term));
+        return Partition.EndTransactionAsync(end with { IsNumbered = numbered });
+    }
 
     public async Task<T> DoneAsync<T>(Task<T> waiting)
     {

@@ -157,6 +157,50 @@ public sealed class TransactionGateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_batch_that_overtakes_the_previous_marker_brings_it_along()
+    {
+        await _bench.StoreAsync(number: 10);
+        Task<ProduceOutcome> next = _bench.Write(epoch: 1, sequence: 0);
+        _bench.AnswerAfter(prior: 10, number: 11);
+        Task<EndOutcome> late = _bench.End(number: 10, epoch: 1, numbered: true);
+        _bench.Group.TakeProposals();
+        Assert.False(late.IsCompleted);
+
+        Assert.Equal(new Offset(2), (await _bench.DoneAsync(next)).BaseOffset);
+        Assert.Equal(EndOutcome.Ended, await late);
+        Assert.Equal((new Offset(2), new Offset(3)), (_bench.Partition.LastStable, _bench.Group.NextOffset));
+    }
+
+    [Fact]
+    public async Task A_batch_is_not_appended_if_the_previous_marker_was_not()
+    {
+        await _bench.StoreAsync(number: 10);
+        Task<ProduceOutcome> refused = _bench.Write(epoch: 1, sequence: 0);
+        _bench.Group.IsBusy = true;
+        _bench.AnswerAfter(prior: 10, number: 11);
+        Assert.Equal(PartitionFault.Busy, (await refused).Fault);
+        _bench.Group.IsBusy = false;
+
+        Assert.Equal(PartitionFault.Busy, (await _bench.DoneAsync(_bench.Write(epoch: 1, sequence: 0))).Fault);
+        Assert.Equal(new Offset(1), _bench.Group.NextOffset);
+    }
+
+    [Fact]
+    public async Task Lesson_8_a_numbered_marker_is_recognized_after_a_restart_and_by_a_new_leader()
+    {
+        await _bench.StoreAsync(number: 10);
+        await _bench.DoneAsync(_bench.End(number: 10, numbered: true));
+        await _bench.StoreAsync(number: 11);
+        _bench.RestartFrom(_bench.Group.Checkpoint());
+        _bench.Group.Lead(term: 2);
+
+        Assert.Equal(
+            EndOutcome.Ended,
+            await _bench.DoneAsync(_bench.End(number: 10, coordinatorEpoch: 2, term: 2, numbered: true)));
+        Assert.Equal(new Offset(2), _bench.Partition.Transactions.FirstOpen);
+    }
+
+    [Fact]
     public async Task A_leader_tells_of_its_producers_what_is_committed()
     {
         await _bench.StoreAsync(number: 10);
