@@ -257,6 +257,14 @@ groups:
           summary: "A queue on broker {{ $labels.broker }} has jobs and no workers"
           description: Start its workers. See queue_unattended in docs/runbooks.md.
 
+      - alert: QueueJobsHeld
+        expr: broker_health_condition{condition="queue_held"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An open transaction holds jobs of a queue on broker {{ $labels.broker }}"
+          description: End it, or fence its producer. See queue_held in docs/runbooks.md.
+
       - alert: DeadLettersBlocked
         expr: broker_health_condition{condition="dead_letters_blocked"} == 1
         for: 5m

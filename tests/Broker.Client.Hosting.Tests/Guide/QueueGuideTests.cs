@@ -38,6 +38,27 @@ public sealed class QueueGuideTests
         Assert.Equal(1, (await test.Client.Queues.ListOffsetsAsync("jobs", Token)).Single().Delayed);
     }
 
+    [Fact]
+    public async Task The_guide_finishes_a_job_and_publishes_its_result_in_one_transaction()
+    {
+        await using Scenario test = await CreateAsync();
+        await CreateQueueAsync(test.Client, Token);
+        await test.Cluster.CreateTopicAsync("done", 1, Token);
+        await using var producer = test.Client.CreateProducer<string, string>();
+        await producer.SendAsync("jobs", null, "resize", Token);
+        await using var queue = test.Client.CreateQueueConsumer<string, string>(new() { GroupId = "jobs" });
+        queue.Subscribe("jobs");
+        await using var done = test.Client.CreateConsumer<string, string>(new() { GroupId = "check" });
+        done.Subscribe("done");
+
+        using CancellationTokenSource stop = new();
+        Task working = TransactAsync(test.Client, queue, stop.Token);
+        Assert.Equal("RESIZE", (await done.ReadAsync(Token).FirstAsync(Token)).Value);
+        await Until(async () => await test.Client.Queues.ListOffsetsAsync("jobs", Token) is [{ Backlog: 0 }]);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);
+    }
+
     private static async Task CreateQueueAsync(BrokerClient client, CancellationToken token)
     {
         // <snippet>
@@ -65,6 +86,21 @@ public sealed class QueueGuideTests
             {
                 job.Release();
             }
+        }
+        // </snippet>
+    }
+
+    private static async Task TransactAsync(
+        BrokerClient client, IQueueConsumer<string, string> queue, CancellationToken token)
+    {
+        // <snippet>
+        await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "worker-1" });
+        await foreach (var job in queue.ReadAsync(token))
+        {
+            await using var transaction = await producer.BeginTransactionAsync(token);
+            job.Accept(transaction);
+            await producer.PostAsync("done", job.Key, job.Value.ToUpperInvariant(), token);
+            await transaction.CommitAsync(token);
         }
         // </snippet>
     }
