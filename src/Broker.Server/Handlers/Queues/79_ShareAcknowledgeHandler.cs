@@ -8,7 +8,7 @@ using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Handlers.Queues;
 
-/// <summary>ShareAcknowledge, versions 1 and 2. Version 2 adds lock renewal. Tagged fields name a transaction.</summary>
+/// <summary>ShareAcknowledge, versions 1 and 2. Version 2 adds lock renewal; tags can name a transaction.</summary>
 internal sealed class ShareAcknowledgeHandler(QueueService queues, ShareSessions sessions, PartitionFinder finder)
     : MessageHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(ApiKey.ShareAcknowledge)
 {
