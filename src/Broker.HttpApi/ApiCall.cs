@@ -192,9 +192,23 @@ public sealed class ApiCall
 
     internal void ReleaseMemory() => Limits.Memory.Release(Interlocked.Exchange(ref _reserved, 0));
 
-    /// <summary>Records usage of a byte-rate quota, and returns how long the caller must pause.</summary>
-    internal TimeSpan Charge(string quota, long bytes) =>
-        Services.QuotaLimiter.IsActive ? Services.QuotaLimiter.Charge(Context, quota, bytes) : TimeSpan.Zero;
+    /// <summary>
+    /// Applies the request-time quota to a routed call. As for a Kafka request, the time until it first waits counts,
+    /// and a caller over its quota is delayed.
+    /// </summary>
+    internal async Task<T> MeterAsync<T>(Func<Task<T>> routed)
+    {
+        if (Charge(ClientQuota.RequestPercentage, 0) is { TotalMilliseconds: >= 1 } pause)
+            await Task.Delay(pause, Token);
+        long start = Stopwatch.GetTimestamp();
+        Task<T> result = routed();
+        Charge(ClientQuota.RequestPercentage, Stopwatch.GetElapsedTime(start).TotalSeconds * 100);
+        return await result;
+    }
+
+    /// <summary>Records usage of a quota, and returns how long the caller must pause.</summary>
+    internal TimeSpan Charge(string quota, double amount) =>
+        Services.QuotaLimiter.IsActive ? Services.QuotaLimiter.Charge(Context, quota, amount) : TimeSpan.Zero;
 
     internal void RequireQuota(string quota)
     {

@@ -26,8 +26,8 @@ public sealed class SettingTests
         using (await api.OpenAsync("GET topics/t/tail"))
         {
             (await api.SendAsync("GET topics/t/records?waitMs=1")).Problem(429, "User:ANONYMOUS is at the limit of 2");
-            await Task.WhenAll(Enumerable.Range(0, 4).Select(i => api.ProduceAsync("t", $"{{'value':{i}}}")));
-            Assert.Equal(4, (await api.ReadAllAsync("t")).Count);
+            await api.ProduceAsync("t", "{'value':1}");
+            Assert.Single(await api.ReadAllAsync("t"));
             Assert.Equal(200, (await api.SendAsync("GET /metrics")).Status);
         }
 

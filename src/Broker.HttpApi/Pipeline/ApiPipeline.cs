@@ -21,7 +21,8 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
     private const int MaxClientIdLength = 256;
 
     private readonly BrowserGuard _guard = new(new AllowedHosts(host.Node().Options, host.Bind.Host));
-    private readonly RequestAdmission _admission = new(new(host.Node().Options.HttpApi, host.Node().Options.Resources));
+    private readonly RequestAdmission _admission = new(new(
+        host.Node().Options.HttpApi, host.Node().Options.Resources, host.Node().Options.Connections.MaxConnections));
     private readonly ILogger _logger = host.Loggers.CreateLogger(LogCategory);
     private readonly ClientPool _clients = new();
 

@@ -35,7 +35,7 @@ internal static class WorkerEndpoints
         if (waitMs > 0)
             call.BeginWait();
         var options = new FetchOptions(limit, TimeSpan.FromMilliseconds(waitMs)) { Memory = call.Limits.Memory };
-        FetchResult result = await call.Session.ReceiveAsync(topic, group, options, call.Token);
+        FetchResult result = await call.MeterAsync(() => call.Session.ReceiveAsync(topic, group, options, call.Token));
         if (call.Token.IsCancellationRequested)
             await call.Session.AcknowledgeAsync(group, [.. result.Records.Select(r => r.Receipt)], Settlement.Return);
 
@@ -60,7 +60,8 @@ internal static class WorkerEndpoints
         AcknowledgeRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.AcknowledgeRequest);
         Outcome outcome = Inputs.Choice<Outcome>("outcome", request.Outcome)!.Value;
         Receipt[] receipts = [.. Inputs.Items("receipts", request.Receipts, MaxRecords).Select(Receipts.Parse)];
-        RouteError?[] errors = await call.Session.AcknowledgeAsync(group, receipts, (Settlement)outcome);
+        RouteError?[] errors =
+            await call.MeterAsync(() => call.Session.AcknowledgeAsync(group, receipts, (Settlement)outcome));
         int first = Array.FindIndex(errors, error => error is not null);
         return first < 0 ? TypedResults.NoContent() : throw KafkaErrors.Of(
             errors[first]!.Code, $"receipts[{first}]: {errors[first]!.Message}",

@@ -42,7 +42,7 @@ internal static class ProduceEndpoint
         call.Charge(ClientQuota.ProducerByteRate, body.Bytes.Length);
 
         // Not cancelled by a disconnect: the records hold their memory until they have a result.
-        var results = await session.ProduceAsync(found!, records);
+        var results = await call.MeterAsync(() => session.ProduceAsync(found!, records));
         int first = Array.FindIndex(results, result => result.Error is not null);
         return first < 0
             ? new ProduceResult(Array.ConvertAll(results, result => new RecordOffset(result.Partition, result.Offset)))

@@ -50,27 +50,39 @@ internal static class ReadEndpoints
             : new(partition, from, time, cursor);
         TopicReader reader = await OpenAsync(call, topic, start, "latest", encoding, isolation);
         reader.BeginWait();
-        RecordPage page = await reader.ReadAsync(TailRecords, TimeSpan.Zero);
-        call.Http.Response.ContentType = EventStream;
-        call.Http.Response.Headers["X-Accel-Buffering"] = "no";
+        await SendPageAsync(call, reader, isFirst: true);
         try
         {
             while (true)
             {
-                await WriteEventAsync(call, $"event: records\nid: {page.Cursor}", page);
                 call.ReleaseMemory();
                 while (call.Charge(ClientQuota.ConsumerByteRate, 0) is { TotalMilliseconds: >= 1 } pause)
                     await Task.Delay(pause, call.Token);
-                page = await reader.ReadAsync(TailRecords, KeepAlive);
-
-                // A stream must not outlive its token or password. Each read checks the ACLs.
-                await HttpAuthentication.AuthenticateAsync(call.Http, call.Node);
+                await SendPageAsync(call, reader, isFirst: false);
             }
         }
         catch (Exception failure) when (Problem.From(failure) is { } problem)
         {
             await WriteEventAsync(call, "event: problem", problem);
         }
+    }
+
+    /// <summary>A method of its own, so that a waiting tail does not keep its previous page alive.</summary>
+    private static async Task SendPageAsync(ApiCall call, TopicReader reader, bool isFirst)
+    {
+        RecordPage page = await reader.ReadAsync(TailRecords, isFirst ? TimeSpan.Zero : KeepAlive);
+        if (isFirst)
+        {
+            call.Http.Response.ContentType = EventStream;
+            call.Http.Response.Headers["X-Accel-Buffering"] = "no";
+        }
+        else
+        {
+            // A stream must not outlive its token or password. Each read checks the ACLs.
+            await HttpAuthentication.AuthenticateAsync(call.Http, call.Node);
+        }
+
+        await WriteEventAsync(call, $"event: records\nid: {page.Cursor}", page);
     }
 
     private static async Task<TopicReader> OpenAsync(

@@ -57,7 +57,7 @@ internal sealed class TopicReader(
             ReadCommitted = isolation == Isolation.ReadCommitted,
             Memory = call.Limits.Memory,
         };
-        FetchResult result = await call.Session.ReadAsync(found, positions, options, call.Token);
+        FetchResult result = await call.MeterAsync(() => call.Session.ReadAsync(found, positions, options, call.Token));
         foreach ((int partition, long offset) in positions)
             cursor[partition] = offset;
         if (result.Records is [.., var last])

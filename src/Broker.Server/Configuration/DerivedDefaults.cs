@@ -30,7 +30,7 @@ internal static class DerivedDefaults
             Connections = connections with
             {
                 // Caps a configured value too: without free descriptors, storage and the runtime fail.
-                MaxConnections = (int)Math.Min(maxConnections, descriptors),
+                MaxConnections = (int)Math.Min(maxConnections, limits.ClientConnections),
                 MaxResponseBytes = (int)Share(Settings.ConnectionResponseBytes, connections.MaxResponseBytes, 32),
             },
             Compaction = options.Compaction with

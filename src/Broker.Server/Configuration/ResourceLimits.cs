@@ -46,7 +46,7 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
 
     internal int HttpConnections => Math.Min(UsableDescriptors / 16, Share(1, 1024 * MiB) / MiB);
 
-    /// <summary>For HTTP requests that wait for records. With the API on, Kafka clients get as many fewer.</summary>
+    /// <summary>For waiting HTTP requests. With the API on, it lowers the default max.connections.</summary>
     internal int HttpWaitingConnections =>
         (int)Math.Clamp(Math.Min(HeapBytes / (64 << 10), (UsableDescriptors - 4096L) * 3 / 8), 0, 16_384);
 
@@ -61,6 +61,10 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     /// <summary>Reads the limits of the current process.</summary>
     public static ResourceLimits OfProcess() => new(
         GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, PosixFileSystem.ReadDescriptorLimit() ?? int.MaxValue);
+
+    /// <summary>A configured max.connections goes before <see cref="HttpWaitingConnections"/>.</summary>
+    internal int HttpWaitingConnectionsBeside(int maxConnections) =>
+        Math.Clamp(ClientConnections - maxConnections, 0, HttpWaitingConnections);
 
     /// <summary>A fraction of the heap, but at least 2 MiB and at most <paramref name="max"/>.</summary>
     internal int Share(int divisor, long max) => (int)Math.Min(Math.Max(HeapBytes / divisor, 2 * MiB), max);

@@ -4,7 +4,7 @@ using Broker.Storage;
 namespace Broker.Server.Http;
 
 /// <summary>The configured limits of the HTTP API, lowered to fit the heap and file descriptors.</summary>
-internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resources)
+internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resources, int maxConnections)
 {
     private const int HeapPerClient = 16 << 20;
 
@@ -16,8 +16,9 @@ internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resou
     /// <summary>Not counting those that wait for records.</summary>
     public int MaxConcurrentRequests => options.MaxConcurrentRequests;
 
-    public int MaxWaiting =>
-        Math.Min(options.MaxWaitingRequests, resources.HttpWaitingConnections + (resources.HttpConnections / 2));
+    public int MaxWaiting => Math.Min(
+        options.MaxWaitingRequests,
+        resources.HttpWaitingConnectionsBeside(maxConnections) + (resources.HttpConnections / 2));
 
     /// <summary>One user always leaves an eighth of the places to the others.</summary>
     public int MaxWaitingPerUser => Math.Min(options.MaxWaitingRequestsPerUser, MaxWaiting - (MaxWaiting / 8));

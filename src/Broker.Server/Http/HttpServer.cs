@@ -129,7 +129,7 @@ public sealed class HttpServer : IAsyncDisposable
         ResourceLimits limits = ResourceLimits.OfProcess();
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListenerFactory(
             services.GetRequiredService<SocketTransportFactory>(), limits.HttpConnections,
-            extension is null ? 0 : limits.HttpWaitingConnections));
+            extension is null ? 0 : limits.HttpWaitingConnectionsBeside(node!.Options.Connections.MaxConnections)));
         if (hasMetrics)
             builder.Services.AddOpenTelemetry().WithMetrics(all => all.AddBrokerMeters().AddPrometheusExporter());
         extension?.AddServices(builder.Services);

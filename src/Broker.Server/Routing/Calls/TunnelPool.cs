@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Network.Tunnels;
@@ -11,11 +12,12 @@ namespace Broker.Server.Routing.Calls;
 /// <summary>The tunnels of <see cref="TunnelCalls"/>. Each carries one request at a time. Thread-safe.</summary>
 internal sealed class TunnelPool(ClientTunnels tunnels, TimeProvider time)
 {
+    /// <summary>In use for each broker, so that a hung one delays no other; and idle in all.</summary>
     private const int MaxTunnels = 32;
 
     private static readonly TimeSpan NetworkTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Turns _turns = new(MaxTunnels);
+    private readonly Dictionary<BrokerId, Turns> _turns = [];
     private readonly Lock _gate = new();
 
     // Least recently used first. The key is the broker and the tunnel's header.
@@ -29,10 +31,13 @@ internal sealed class TunnelPool(ClientTunnels tunnels, TimeProvider time)
         var header = new TunnelHeader(caller.Principal, caller.Address);
         string key = $"{broker.Id} {broker.Process} {Convert.ToBase64String(header.ToBytes())}";
         Stream? stream = null;
-        await _turns.EnterAsync(CancellationToken.None);
+        Turns? entered = null;
         using var timeout = new CancellationTokenSource(caller.Timeout + NetworkTimeout, time);
         try
         {
+            Turns turns = TurnsOf(broker.Id);
+            await turns.EnterAsync(timeout.Token);
+            entered = turns;
             stream = TakeIdle(key) ?? await tunnels.OpenAsync(BrokerAddresses.OfTunnel(broker), header, timeout.Token);
             using var writer = new ProtocolWriter();
             Frame.WriteRequest(writer, RequestHeader.For(request.ApiKey, version, 0, caller.ClientId), request);
@@ -54,7 +59,7 @@ internal sealed class TunnelPool(ClientTunnels tunnels, TimeProvider time)
         }
         finally
         {
-            _turns.Leave();
+            entered?.Leave();
         }
     }
 
@@ -78,6 +83,12 @@ internal sealed class TunnelPool(ClientTunnels tunnels, TimeProvider time)
         ResponseHeader.Read(ref reader, ApiCatalogue.Of(key), version);
         response.Read(ref reader, version);
         return response;
+    }
+
+    private Turns TurnsOf(BrokerId broker)
+    {
+        lock (_gate)
+            return _turns.TryGetValue(broker, out Turns? turns) ? turns : _turns[broker] = new Turns(MaxTunnels);
     }
 
     private Stream? TakeIdle(string key)

@@ -33,7 +33,9 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
         bool isOpen = false;
         try
         {
-            IPeerConnection connection = await dial();
+            IPeerConnection connection;
+            using (time.CreateTimer(_ => Tick(), null, LaneConnection.TickInterval, LaneConnection.TickInterval))
+                connection = await dial();
             isOpen = true;
             Task running = _lane.RunAsync(connection, this);
             await _lane.Closed;
@@ -90,7 +92,7 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
     }
 
     /// <summary>Abandons the calls whose partitions have another leader: a deposed one may never respond.</summary>
-    void ILaneEnd.Tick()
+    public void Tick()
     {
         Pending[] all;
         lock (_gate)

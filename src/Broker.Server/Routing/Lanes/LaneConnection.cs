@@ -31,7 +31,7 @@ internal sealed class LaneConnection(TimeProvider time)
     /// <summary>Five seconds. Ticks are counted instead of time, so a pause of this process is not silence.</summary>
     private const int SilentTicks = 20;
 
-    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _gate = new();
     private readonly Queue<(PeerFrameKind Kind, long Call, ProtocolWriter? Body)> _queue = new();
@@ -39,6 +39,7 @@ internal sealed class LaneConnection(TimeProvider time)
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _ticks;
     private int _silentTicks;
+    private volatile bool _isReading = true;
 
     public Task Closed => _closed.Task;
 
@@ -95,7 +96,7 @@ internal sealed class LaneConnection(TimeProvider time)
 
     private void Tick(ILaneEnd end)
     {
-        if (Interlocked.Increment(ref _silentTicks) > SilentTicks)
+        if (_isReading && Interlocked.Increment(ref _silentTicks) > SilentTicks)
             Close();
         else if (Interlocked.Increment(ref _ticks) % TicksPerPing == 0)
             Send(PeerFrameKind.Ping, 0);
@@ -156,11 +157,14 @@ internal sealed class LaneConnection(TimeProvider time)
         {
             while (await connection.ReceiveAsync(MaxFrameBytes, CancellationToken.None) is { } frame)
             {
+                // While this end does not read, it cannot tell whether the other is silent.
+                _isReading = false;
                 Volatile.Write(ref _silentTicks, 0);
                 if (frame.Kind == PeerFrameKind.Ping || frame.Header.Length < sizeof(long))
                     frame.Release();
                 else
                     await end.ReceivedAsync(BinaryPrimitives.ReadInt64LittleEndian(frame.Header.Span), frame);
+                _isReading = true;
             }
         }
         catch (Exception failure) when (failure is PeerConnectionException or ProtocolException)

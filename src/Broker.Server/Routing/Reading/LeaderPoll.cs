@@ -27,7 +27,6 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
     /// <summary>Deadlines may fire up to 2 ms early.</summary>
     private static readonly TimeSpan TimerSlack = TimeSpan.FromMilliseconds(3);
 
-    private long _reserved;
     private int _partitions;
     private int _polled;
     private bool _isThrottled;
@@ -72,7 +71,7 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
         }
         finally
         {
-            options.Memory?.Release(_reserved);
+            page.ReleaseMemory();
         }
     }
 
@@ -170,7 +169,7 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
         (TopicImage? topic, RouteError? error) = Find();
         Error ??= leaders.Stopping.IsCancellationRequested ? RouteError.Stopping : error;
         _partitions = topic?.Partitions.Count ?? 0;
-        _isThrottled |= page.Records.Count == 0 && options.Memory is { } memory && memory.Used >= memory.Capacity;
+        _isThrottled |= page.LacksMemory;
         _needsPause |= _isThrottled;
         return _isThrottled || stop.IsCancellationRequested ? null : topic;
     }
@@ -191,11 +190,11 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
                     _needsPause |= Unavailable.Add(part.Index);
                 else
                     await TakeAsync(leader, call, part);
+                _isThrottled |= page.TakeThrottled();
             }
         }
 
-        options.Memory?.Reserve(page.Bytes - _reserved);
-        _reserved = page.Bytes;
+        _needsPause |= _isThrottled;
     }
 
     private FetchResult Conclude(bool wasStopped)

@@ -13,11 +13,22 @@ namespace Broker.Server.Routing.Reading;
 /// <param name="decompression">Runs compressed batches, whose cost has no bound that suits an I/O thread.</param>
 internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits, DiskReads decompression)
 {
+    private bool _wasThrottled;
+
     public List<IncomingRecord> Records { get; } = [];
 
     public long Bytes { get; private set; }
 
     public bool IsFull => Records.Count >= options.MaxRecords || Bytes >= options.MaxBytes;
+
+    /// <summary>Whether the memory budget forbids starting the page.</summary>
+    public bool LacksMemory => Records.Count == 0 && options.Memory is { } memory && memory.Used >= memory.Capacity;
+
+    /// <summary>Whether a part was left undecoded for that reason since the last call.</summary>
+    public bool TakeThrottled() => Interlocked.Exchange(ref _wasThrottled, false);
+
+    /// <summary>Returns the page's bytes to the budget. Call it once, when the caller takes over.</summary>
+    public void ReleaseMemory() => options.Memory?.Release(Bytes);
 
     /// <summary>Adds the records from an offset on. Of a receive or browse, it adds only those in its ranges.</summary>
     /// <returns>The first offset that was not examined, and the reason if that record is unreadable.</returns>
@@ -35,6 +46,11 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
 
     private (long Next, string? Failure) Add(RoutedCall call, PartResult part, long next)
     {
+        // Here and not earlier: one batch can queue thousands of readers at the decompression loop.
+        _wasThrottled = LacksMemory;
+        if (_wasThrottled)
+            return (next, null);
+
         int range = 0;
         try
         {
@@ -99,6 +115,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
                 DeliveryCount = isListed ? part.Ranges[range].DeliveryCount : 0,
                 Receipt = call.Kind == CallKind.Receive ? new(call.Topic, part.Index, offset, call.Holder) : default,
             });
+            options.Memory?.Reserve(Records[^1].Size);
             (Bytes, next) = (Bytes + Records[^1].Size, offset + 1);
         }
 
