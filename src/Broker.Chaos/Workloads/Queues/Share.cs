@@ -89,6 +89,8 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
         await drained.CancelAsync();
         await working;
         await ReadDeadLettersAsync(stage, client, token);
+        if (stage.Library.Links is not null)
+            await NoteEndsAsync(stage, client, token);
         if (inTransactions)
             await JobResults.ReadAsync(stage, client, StallLimit, token);
         await FinalReads.RunAsync(stage, _known.ToDictionary(), token);
@@ -96,6 +98,15 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
 
     private ShareWorker NewWorker(Stage stage, int number, Random? dice) =>
         new(stage, dice) { TransactionalId = inTransactions ? $"{stage.Names.Prefix}worker-{number}" : null };
+
+    /// <summary>An AMQP sender learns no offsets, so the final reads go to the ends of the logs.</summary>
+    private async Task NoteEndsAsync(Stage stage, BrokerClient client, CancellationToken token)
+    {
+        TopicPartition[] all =
+            [.. Enumerable.Range(0, Partitions).Select(index => new TopicPartition(stage.Names.Topic(Topic), index))];
+        foreach (var end in await client.Partitions.ListOffsetsAsync(all, StartPosition.Latest, token: token))
+            _known.Note(stage.Keys.KeyOf(end.Key), end.Value.Value - 1);
+    }
 
     private static IEnumerable<KeyValuePair<string, byte[]?>> HeadersOf(long value)
     {
