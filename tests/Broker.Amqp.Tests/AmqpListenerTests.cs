@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using Amqp;
+using Amqp.Framing;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Server.Configuration;
@@ -68,6 +69,31 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         Assert.Equal(AmqpFault.ConnectionForced, await closed);
         Assert.Equal(("a", 0u), (again.Body, again.Header?.DeliveryCount ?? 0));
         await after.CloseAsync(Limit, null);
+    }
+
+    [Fact]
+    public async Task A_temporary_topic_has_retention_instead_of_a_backlog_limit_and_ends_with_its_link()
+    {
+        using var loggers = new LoggerFactory();
+        await using TestCluster cluster = await TestCluster.StartAsync(Options("PLAINTEXT", loggers), Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        var session = new Session(await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{_port}")));
+        var attached = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var source = new Source { Dynamic = true, Capabilities = ["temporary-topic"] };
+        var receiver = new ReceiverLink(
+            session, "in", source, (_, attach) => attached.SetResult(((Source)attach.Source).Address));
+        string name = await attached.Task.WaitAsync(Limit, Token);
+
+        await new SenderLink(session, "out", name).SendAsync(new Message("a"), Limit);
+        Assert.Equal("a", (await receiver.ReceiveAsync(Limit)).Body);
+        var configs = await admin.Admin.DescribeTopicConfigsAsync(name, token: Token);
+        Assert.Equal("268435456", configs["retention.bytes"]);
+        Assert.False(await admin.Queues.ExistsAsync(name, Token));
+
+        await session.Connection.CloseAsync(Limit, null);
+        using var deadline = new CancellationTokenSource(Limit);
+        while (cluster[1].Node.Cluster!.Image.FindTopic(name) is not null)
+            await Task.Delay(10, deadline.Token);
     }
 
     [Fact]

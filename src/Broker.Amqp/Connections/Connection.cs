@@ -167,15 +167,17 @@ internal sealed class Connection
 
             // The links now submit what these frames brought, and other connections get the thread.
             await Task.Yield();
+
+            // Senders that wait for a quota or a leader leave half of the budget to deliveries.
             while (!_isClosing && (Stream.Backlog + Inbound.Bytes > MaxBacklogBytes
-                || (Inbound.Bytes > 0 && Inbound.IsBudgetFull)))
+                || (Inbound.Bytes > 0 && Services.Transit.Used >= Services.Transit.Capacity / 2)))
             {
                 await Stream.Progress.WaitAsync();
             }
 
             if (_isClosing)
                 return;
-            await Stream.ReceiveAsync();
+            await Stream.ReceiveAsync(readsAhead: _isOpen);
         }
     }
 

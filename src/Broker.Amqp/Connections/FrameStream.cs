@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 using Broker.Amqp.Wire;
 using Broker.Server.Network;
 using Microsoft.Azure.Amqp.Framing;
@@ -122,10 +123,14 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
     }
 
     /// <exception cref="ClientLostException">The connection has ended.</exception>
-    public async ValueTask ReceiveAsync()
+    public async ValueTask ReceiveAsync(bool readsAhead = false)
     {
         bool isBusy = _end == _input.Length ? _end > 0 : _end > IdleBufferBytes / 2 && _input.Length > IdleBufferBytes;
-        Resize(isBusy ? BusyBufferBytes : IdleBufferBytes);
+        int needed = Math.Max(IdleBufferBytes, Unread.Count < Frames.HeaderBytes ? 0 : FrameBytes);
+
+        // A connection keeps its buffer while it is idle, so large ones may take only half of the budget.
+        bool isLarge = readsAhead && isBusy && services.State.Used - _input.Length < services.State.Capacity / 2;
+        Resize(isLarge ? BusyBufferBytes : (int)BitOperations.RoundUpToPowerOf2((uint)needed));
         ReceivingSince = services.Time.GetTimestamp();
         try
         {

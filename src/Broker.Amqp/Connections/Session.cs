@@ -52,7 +52,10 @@ internal sealed class Session
         {
             case Transfer transfer:
                 _nextIncoming++;
-                Find(transfer.Handle)?.OnTransfer(transfer, frame.Payload);
+                if (Find(transfer.Handle) is { } receiving)
+                    receiving.OnTransfer(transfer, frame.Payload);
+                else
+                    Connection.Transactions.Fail(transfer.State, Transactions.LostWork);
                 break;
             case Disposition disposition:
                 Apply(disposition);
@@ -156,6 +159,14 @@ internal sealed class Session
             return;
 
         uint distance = (disposition.Last ?? first) - first;
+
+        // A link that the broker has detached has returned its deliveries.
+        if (disposition.State is TransactionalState && (distance >= _unsettled.Count
+            || !Enumerable.Range(0, (int)distance + 1).All(i => _unsettled.ContainsKey(first + (uint)i))))
+        {
+            Connection.Transactions.Fail(disposition.State, Transactions.LostWork);
+        }
+
         if (distance > _unsettled.Count)
         {
             foreach (Delivery delivery in _unsettled.Values.Where(each => each.Id - first <= distance).ToArray())

@@ -51,6 +51,15 @@ internal sealed class CoordinatorLink(Session session, Attach request)
         return Frames.Decode(body.Bytes.ToArray());
     }
 
+    private Transaction Take(Discharge discharge)
+    {
+        Transactions open = Connection.Transactions;
+        Transaction transaction = open.Find(discharge.TxnId);
+        if (Connection.Links.Exists(link => link is ReceivingLink each && open.Of(each.PartialState) == transaction))
+            transaction.Failure ??= Transactions.LostWork;
+        return open.Remove(discharge.TxnId);
+    }
+
     private async Task ExecuteAsync(Arrival arrival, byte[] message, Task previous)
     {
         try
@@ -63,7 +72,7 @@ internal sealed class CoordinatorLink(Session session, Attach request)
                     Reply(arrival, new Declared { TxnId = id });
                     break;
                 case Discharge discharge:
-                    Transaction transaction = Connection.Transactions.Remove(discharge.TxnId);
+                    Transaction transaction = Take(discharge);
                     await previous;
                     if (discharge.Fail == true)
                         transaction.RollBack();

@@ -32,7 +32,7 @@ internal sealed class IncomingLink(Session session, Attach request)
         if (Request.Target is not Target target)
             throw new AmqpFault(AmqpFault.InvalidField, "A sender needs a target.");
         if (target.Dynamic == true)
-            _destination = await CreateTemporaryQueueAsync();
+            _destination = await CreateTemporaryAsync(target.Capabilities);
         else if (target.Address?.ToString() is { Length: > 0 } address)
             _destination = await ResolveAsync(address, AclOperation.Write, WantsQueue(target.Capabilities));
         return new Target
@@ -82,6 +82,8 @@ internal sealed class IncomingLink(Session session, Attach request)
     // Messages that arrived before a detach are still written: a client need not wait for presettled ones.
     protected override async Task ServeAsync()
     {
+        // A client that opens a link for each message must wait too.
+        await ThrottleAsync(ClientQuota.ProducerByteRate, Stopping);
         Complete(0);
         while (End is null || _waiting.Count > 0)
         {

@@ -140,9 +140,12 @@ internal abstract class Link(Session session, Attach request)
     protected Task DelayAsync(TimeSpan time, CancellationToken stop) =>
         Waiting.FirstAsync(Task.Delay(time, Services.Time, stop));
 
-    protected async Task<Destination> CreateTemporaryQueueAsync()
+    protected async Task<Destination> CreateTemporaryAsync(Multiple<AmqpSymbol>? capabilities)
     {
-        (Destination? queue, RouteError? error) = await Serial.Outside(Caller.CreateTemporaryQueueAsync);
+        (Destination? queue, RouteError? error) = await Serial.Outside(
+            () => Has(capabilities, "temporary-topic")
+                ? Caller.CreateTemporaryTopicAsync()
+                : Caller.CreateTemporaryQueueAsync());
         return queue ?? throw AmqpFault.Of(error!);
     }
 

@@ -132,11 +132,11 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
 
         _filter = new MessageFilter(source.FilterSet, Connection.Origin);
         bool? wantsQueue = WantsQueue(source.Capabilities);
-        Destination destination = source.Dynamic == true ? await CreateTemporaryQueueAsync()
+        Destination destination = source.Dynamic == true ? await CreateTemporaryAsync(source.Capabilities)
             : source.Address?.ToString() is { Length: > 0 } address
                 ? await ResolveAsync(address, AclOperation.Read, wantsQueue)
             : throw new AmqpFault(AmqpFault.InvalidField, "A receiver needs the address of a queue or topic.");
-        bool isQueue = (destination.IsQueue || wantsQueue == true) && !Has(source.Capabilities, "temporary-topic");
+        bool isQueue = destination.IsQueue || wantsQueue == true;
         _feed = isQueue ? OpenQueue(destination, source) : await OpenTopicAsync(destination, source);
 
         Source result = _subscription is { IsDurable: true } ? DurableSource(destination.Name) : new();
@@ -156,6 +156,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             bool isDraining = _drainingSince is not null;
             if (isDraining && (allowed <= 0 || IsDrainOverdue()))
                 CompleteDrain();
+            else if (allowed <= 0 && _credit > 0 && _tables.IsBudgetFull)
+                await DelayAsync(Pause, Stopping); // Nothing signals that another client has freed memory.
             else if (allowed <= 0 || (isDraining && _rounds > 0))
                 await Changed.WaitAsync();
             else if (!CanWrite)

@@ -19,6 +19,9 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
     private long _credit;
     private int _inFlight;
 
+    /// <summary>The state of the delivery whose last frame has not arrived.</summary>
+    public DeliveryState? PartialState => _current?.State;
+
     public override void OnFlow(Flow flow)
     {
         if (flow.Echo == true && IsAttached)
@@ -33,6 +36,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
         }
         catch (AmqpFault fault)
         {
+            Connection.Transactions.Fail(transfer.State ?? PartialState, fault);
             Stop(LinkEnd.Failed, fault);
         }
     }
@@ -81,6 +85,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
 
     protected override async Task FinishAsync()
     {
+        Connection.Transactions.Fail(PartialState, Transactions.LostWork);
         DropPartial();
         while (_inFlight > 0)
             await Changed.WaitAsync();

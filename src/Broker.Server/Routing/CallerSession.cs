@@ -171,13 +171,17 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
         access.AuthorizeGroup(AclOperation.Delete, group) ?? LevelError
         ?? await router.Subscriptions.DeleteAsync(access.Authorized, group);
 
-    public async Task<Routed<Destination>> CreateTemporaryQueueAsync()
+    public Task<Routed<Destination>> CreateTemporaryQueueAsync() => CreateTemporaryAsync(isQueue: true);
+
+    public Task<Routed<Destination>> CreateTemporaryTopicAsync() => CreateTemporaryAsync(isQueue: false);
+
+    private async Task<Routed<Destination>> CreateTemporaryAsync(bool isQueue)
     {
         if (!_calls.TryEnter())
             return Closed;
         try
         {
-            Routed<Destination> created = await router.TemporaryQueues.CreateAsync(access);
+            Routed<Destination> created = await router.TemporaryQueues.CreateAsync(access, isQueue);
             lock (_gate)
             {
                 if (created.Value is { } queue)

@@ -102,6 +102,9 @@ internal interface ICallerSession : IDisposable
     /// </summary>
     Task<Routed<Destination>> CreateTemporaryQueueAsync();
 
+    /// <summary>The same, but an ordinary topic that keeps only its latest records, so that it never fills.</summary>
+    Task<Routed<Destination>> CreateTemporaryTopicAsync();
+
     /// <summary>Begins a transaction. Its transactional id is the broker's own, and needs no ACL.</summary>
     /// <param name="timeout">Lowered to transaction.max.timeout.ms. The coordinator aborts it after this time.</param>
     Task<Routed<ICallerTransaction>> BeginTransactionAsync(TimeSpan timeout);

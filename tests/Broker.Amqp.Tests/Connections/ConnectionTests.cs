@@ -109,6 +109,18 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    public void The_buffers_of_idle_senders_do_not_fill_the_budget()
+    {
+        using var rig = new Rig(stateBytes: 2 << 20);
+        for (int i = 0; i < 30; i++)
+        {
+            Peer peer = rig.Connect();
+            peer.Publish(peer.Sender("jobs"), Sample.Text(new string('x', 10_000)));
+            Assert.IsType<Accepted>(peer.TakeLastOutcome());
+        }
+    }
+
+    [Fact]
     public void Handles_beyond_the_limit_close_the_connection()
     {
         using var rig = new Rig();

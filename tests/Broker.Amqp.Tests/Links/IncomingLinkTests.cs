@@ -100,6 +100,34 @@ public sealed class IncomingLinkTests
         Assert.IsType<Accepted>(peer.TakeLastOutcome());
     }
 
+    [Fact]
+    public void A_new_link_gets_no_credit_while_the_client_is_over_its_quota()
+    {
+        using var rig = new Rig();
+        Peer peer = rig.Connect();
+        rig.Router.Pause = TimeSpan.FromSeconds(2);
+
+        peer.Sender("jobs");
+        Assert.False(peer.Has<Flow>());
+        rig.Advance(2);
+
+        Assert.True(peer.Has<Flow>());
+    }
+
+    [Fact]
+    public void Senders_that_wait_leave_memory_for_deliveries()
+    {
+        using var rig = new Rig(transitBytes: 1 << 20);
+        Peer peer = rig.Connect();
+        uint link = peer.Sender("jobs");
+        rig.Router.HoldWrites();
+
+        for (int i = 0; i < 30; i++)
+            peer.Publish(link, Sample.Text(new string('x', 50_000)));
+
+        Assert.InRange(rig.Services.Transit.Used, 500_000, 600_000);
+    }
+
     [Theory]
     [InlineData("nowhere", null, AmqpFault.NotFound)]
     [InlineData("secret", null, AmqpFault.UnauthorizedAccess)]

@@ -136,6 +136,21 @@ public sealed class OutgoingLinkTests
         Assert.Contains(reason, peer.Take<Detach>().Error.Description);
     }
 
+    [Fact]
+    public void Deliveries_resume_when_other_clients_free_memory()
+    {
+        using var rig = new Rig();
+        Peer peer = Worker(rig, messages: 3, credit: 0);
+        rig.Services.State.Reserve(rig.Services.State.Capacity);
+        peer.Grant(0, 10);
+        Assert.Equal(["0"], peer.Texts());
+
+        rig.Services.State.Release(rig.Services.State.Capacity);
+        rig.Advance(1);
+
+        Assert.Equal(["1", "2"], peer.Texts());
+    }
+
     private static Peer Worker(Rig rig, int messages, uint credit)
     {
         rig.Router.Add("jobs", [.. Enumerable.Range(0, messages).Select(i => Sample.Text($"{i}"))]);

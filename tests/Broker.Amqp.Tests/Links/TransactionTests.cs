@@ -31,6 +31,10 @@ public sealed class TransactionTests
     [InlineData("detach")]
     [InlineData("failed write")]
     [InlineData("malformed send")]
+    [InlineData("oversized send")]
+    [InlineData("partial send")]
+    [InlineData("send on a failed link")]
+    [InlineData("accept of a returned message")]
     public void Without_a_commit_nothing_is_sent_and_the_message_returns(string how)
     {
         using var rig = new Rig();
@@ -38,6 +42,15 @@ public sealed class TransactionTests
         rig.Router.WriteError = how == "failed write" ? new(ErrorCode.PolicyViolation, "Full.") : null;
         if (how == "malformed send")
             peer.Publish(Sender, [0xff], transaction);
+        byte[] oversized = Sample.Text(new string('x', Rig.MaxMessageBytes));
+        if (how is "oversized send" or "send on a failed link")
+            peer.Publish(Sender, oversized, how == "oversized send" ? transaction : null);
+        if (how == "send on a failed link")
+            peer.Publish(Sender, Sample.Text("lost"), transaction);
+        if (how == "partial send")
+            peer.Send(new Transfer { Handle = Sender, DeliveryId = 99, More = true, State = Accept(transaction) }, [0]);
+        if (how == "accept of a returned message")
+            peer.Settle(7, Accept(transaction));
 
         if (how == "detach")
             peer.Detach(Control);

@@ -176,6 +176,12 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             return Task.FromResult(Find(_temporary));
         }
 
+        public Task<Routed<Destination>> CreateTemporaryTopicAsync()
+        {
+            _router.Logs[_temporary = Destination.TemporaryPrefix + _id] = [];
+            return Task.FromResult(Find(_temporary));
+        }
+
         public Task<Routed<ICallerTransaction>> BeginTransactionAsync(TimeSpan timeout) =>
             Task.FromResult(new Routed<ICallerTransaction>(new Work(_router), null));
 

@@ -15,7 +15,7 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
     private readonly List<Peer> _peers = [];
     private readonly List<Exception> _bugs = [];
 
-    public Rig(int stateBytes = 64 << 20)
+    public Rig(int stateBytes = 64 << 20, int transitBytes = 64 << 20)
     {
         SetSynchronizationContext(this);
         Router = new MemoryRouter(Time);
@@ -25,7 +25,7 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
             MaxMessageBytes = MaxMessageBytes,
             IdleTimeout = TimeSpan.FromSeconds(60),
             StallTimeout = TimeSpan.FromSeconds(30),
-            Transit = new MemoryBudget(64 << 20),
+            Transit = new MemoryBudget(transitBytes),
             State = new MemoryBudget(stateBytes),
         };
     }

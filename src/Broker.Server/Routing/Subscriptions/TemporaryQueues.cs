@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using Broker.Metadata;
 using Broker.Model;
@@ -10,20 +11,26 @@ using Broker.Server.Services;
 namespace Broker.Server.Routing.Subscriptions;
 
 /// <summary>
-/// Queues that end with their session. A name holds the id of the session's broker, so a sweep can delete the queues
+/// Queues and topics that end with their session. A name holds the id of its broker, so a sweep can delete those
 /// of a broker that has restarted or is gone, and those whose deletion failed. Thread-safe.
 /// </summary>
 internal sealed class TemporaryQueues(
     IClusterView cluster, TopicService topics, ShareSubscriptions subscriptions, RandomIds ids)
 {
-    private const string MaxBytes = "268435456";
+    private const long MaxBytes = 256 << 20;
+
+    private static readonly ImmutableArray<KeyValuePair<string, string?>> QueueSettings =
+        [new(QueueConfigs.IsQueue, "true"), new(QueueConfigs.MaxBacklogBytes, $"{MaxBytes}")];
+
+    private static readonly ImmutableArray<KeyValuePair<string, string?>> TopicRetention =
+        [new(TopicConfigTable.RetentionBytes, $"{MaxBytes}"), new(TopicConfigTable.SegmentBytes, $"{MaxBytes / 4}")];
 
     private readonly HashSet<string> _inUse = [];
 
     // Only the sweep uses it.
     private HashSet<string> _orphans = [];
 
-    public async Task<Routed<Destination>> CreateAsync(CallerAccess access)
+    public async Task<Routed<Destination>> CreateAsync(CallerAccess access, bool isQueue)
     {
         string name = $"{Destination.TemporaryPrefix}{cluster.Self}.{ids.NewGuid():N}";
         if (access.AuthorizeCreation(name) is { } denial)
@@ -31,14 +38,13 @@ internal sealed class TemporaryQueues(
 
         lock (_inUse)
             _inUse.Add(name);
-        KeyValuePair<string, string?> isQueue = new(QueueConfigs.IsQueue, "true");
-        var spec =
-            new TopicWish(name, TopicId.Empty, 1, -1, [], [isQueue, new(QueueConfigs.MaxBacklogBytes, MaxBytes)]);
+        var spec = new TopicWish(name, TopicId.Empty, 1, -1, [], isQueue ? QueueSettings : TopicRetention);
         ChangeResult created = (await topics.CreateAsync(access.Authorized, [spec], validateOnly: false))[0];
-        RouteError? error = new PartResult(-1, created.Code, created.Message).Failure
-            ?? await subscriptions.ConfigureAsync(access.Authorized, name, ShareConfigTable.DeadLetterTopic, "");
+        RouteError? error = new PartResult(-1, created.Code, created.Message).Failure;
+        if (error is null && isQueue)
+            error = await subscriptions.ConfigureAsync(access.Authorized, name, ShareConfigTable.DeadLetterTopic, "");
         if (error is null && cluster.Image.FindTopic(name) is { } topic)
-            return new(new Destination(name, topic.Id, 1, IsQueue: true), null);
+            return new(new Destination(name, topic.Id, 1, isQueue), null);
 
         lock (_inUse)
             _inUse.Remove(name);
@@ -70,7 +76,8 @@ internal sealed class TemporaryQueues(
 
     private bool IsOrphan(TopicImage topic)
     {
-        if (!topic.Name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal) || !topic.Settings.IsQueue
+        if (!topic.Name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal)
+            || topic.Settings is { IsQueue: false, RetentionBytes: not MaxBytes }
             || topic.Name.Split('.') is not [_, var broker, var random] || !Guid.TryParseExact(random, "N", out _)
             || !int.TryParse(broker, NumberStyles.None, CultureInfo.InvariantCulture, out int owner))
         {
