@@ -87,6 +87,8 @@ public sealed class ClientConnection : IDisposable
         _session.Dispose();
     }
 
+    internal void ReleaseSent() => _transport.ReleaseSent();
+
     internal ConnectionSummary Describe() => new(
         _id,
         _session.Client.Listener,

@@ -33,6 +33,11 @@ public interface IClientTransport : IDisposable
     /// </summary>
     void BeginLast();
 
+    /// <summary>Releases buffers of sent data that the client has acknowledged. Any thread.</summary>
+    void ReleaseSent()
+    {
+    }
+
     /// <summary>Breaks the connection: what is waiting on it ends. Any thread, any number of times.</summary>
     void Abort();
 }

@@ -79,6 +79,8 @@ public sealed class KafkaListener : IDisposable
 
     private void Shed()
     {
+        // A consumer that pauses sends no request that would release its last response.
+        ForEachConnection(connection => connection.ReleaseSent());
         bool isLowOnMemory = _resources.Dispatcher.IsLowOnMemory;
         bool isAtLimit = _resources.Counts.Total >= _resources.Options.Connections.MaxConnections;
         if (isLowOnMemory || isAtLimit)

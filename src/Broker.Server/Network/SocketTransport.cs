@@ -77,6 +77,8 @@ public sealed class SocketTransport : IClientTransport
 
     public void AcknowledgeNow() => LinuxTcp.AcknowledgeNow(_socket);
 
+    public void ReleaseSent() => _splicing.ReleaseAcknowledged();
+
     public void BeginLast()
     {
         _isLast = true;

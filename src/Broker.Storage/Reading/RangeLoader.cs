@@ -59,7 +59,7 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
             return null;
 
         var range = new CachedRange(this, segment, start, end, state.Truncations);
-        return Cache.TryAdd(range, resources.Time.GetTimestamp()) ? range : null;
+        return Cache.TryAdd(range, resources.Time) ? range : null;
     }
 
     /// <summary>

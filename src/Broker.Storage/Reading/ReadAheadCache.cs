@@ -26,14 +26,7 @@ public sealed class ReadAheadCache(long bytes)
     public void Expire(TimeProvider time)
     {
         lock (_gate)
-        {
-            for (int i = _ranges.Count - 1; i >= 0; i--)
-            {
-                if (time.GetElapsedTime(_ranges[i].LastUsed) > Expiry)
-                    Evict(_ranges[i]);
-            }
-        }
-
+            EvictExpired(time);
         Pages.Trim();
     }
 
@@ -70,12 +63,16 @@ public sealed class ReadAheadCache(long bytes)
         }
     }
 
-    /// <summary>Makes space by evicting the passed ranges that are furthest from their next consumer.</summary>
-    internal bool TryAdd(CachedRange range, long timestamp)
+    /// <summary>
+    /// Makes space by evicting expired ranges, then the passed ranges that are furthest from their next consumer.
+    /// </summary>
+    internal bool TryAdd(CachedRange range, TimeProvider time)
     {
         lock (_gate)
         {
-            while (_ranges.Count == MaxRanges || Budget.Used + range.Length > bytes)
+            if (!Fits(range))
+                EvictExpired(time);
+            while (!Fits(range))
             {
                 CachedRange? furthest = null;
                 foreach (CachedRange other in _ranges)
@@ -90,7 +87,7 @@ public sealed class ReadAheadCache(long bytes)
             }
 
             Budget.Reserve(range.Length);
-            (range.Charge, range.LastUsed) = (range.Length, timestamp);
+            (range.Charge, range.LastUsed) = (range.Length, time.GetTimestamp());
             range.Log.Cached++;
             _ranges.Add(range);
             return true;
@@ -168,6 +165,17 @@ public sealed class ReadAheadCache(long bytes)
                 if (_ranges[i].Log == log)
                     Remove(_ranges[i]);
             }
+        }
+    }
+
+    private bool Fits(CachedRange range) => _ranges.Count < MaxRanges && Budget.Used + range.Length <= bytes;
+
+    private void EvictExpired(TimeProvider time)
+    {
+        for (int i = _ranges.Count - 1; i >= 0; i--)
+        {
+            if (time.GetElapsedTime(_ranges[i].LastUsed) > Expiry)
+                Evict(_ranges[i]);
         }
     }
 

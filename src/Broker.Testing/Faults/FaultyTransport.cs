@@ -31,6 +31,8 @@ internal sealed class FaultyTransport(IClientTransport inner, ActiveFaults fault
 
     public void AcknowledgeNow() => inner.AcknowledgeNow();
 
+    public void ReleaseSent() => inner.ReleaseSent();
+
     public void BeginLast() => inner.BeginLast();
 
     public void Abort()

@@ -7,8 +7,9 @@ namespace Broker.Server.Network.Splicing;
 
 /// <summary>
 /// Sends the read cache's pages to one socket by reference, and everything else by copying. It holds the pages until
-/// the client has acknowledged them, so that those of a stalled client count against the pool. One send at a time; the
-/// other members are thread-safe.
+/// the client has acknowledged them, so that those of a stalled remote client count against the pool. A client on this
+/// host acknowledges bytes before it reads them; the kernel then holds their pages. One send at a time; the other
+/// members are thread-safe.
 /// </summary>
 internal sealed class SplicingSender(PolledSocket socket, SafeHandle handle) : IDisposable
 {
