@@ -1,4 +1,3 @@
-using System.Reflection;
 using Xunit;
 
 namespace Broker.Storage.Tests.Files;
@@ -72,19 +71,16 @@ public sealed class OpenFilesTests : IDisposable
         string path = Path.Combine(_directory, "file");
         File.WriteAllBytes(path, new byte[1]);
         using var disk = new PosixFileSystem();
-        IFileSystem system = DispatchProxy.Create<IFileSystem, OpenHook>();
+        var system = new ObservedOpens(disk);
         using var files = new OpenFiles(system);
-        ((OpenHook)system).Open = () =>
+        system.Opened = opened =>
         {
-            IFile opened = disk.Open(path, FileMode.Open);
-            if (opened.Length == 1)
-            {
-                File.Delete(path);
-                File.WriteAllBytes(path, new byte[2]);
-                files.Forget(path);
-            }
+            if (opened.Length != 1)
+                return;
 
-            return opened;
+            File.Delete(path);
+            File.WriteAllBytes(path, new byte[2]);
+            files.Forget(path);
         };
 
         using FileLease lease = files.Lease(path);
@@ -110,10 +106,43 @@ public sealed class OpenFilesTests : IDisposable
 
     private FileLease Lease(int file) => _files.Lease(Path.Combine(_directory, $"{file}"), FileMode.OpenOrCreate);
 
-    public class OpenHook : DispatchProxy
+    private sealed class ObservedOpens(IFileSystem inner) : IFileSystem
     {
-        public Func<IFile> Open { get; set; } = null!;
+        public Action<IFile>? Opened { get; set; }
 
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => Open();
+        public IFile Open(string path, FileMode mode)
+        {
+            IFile file = inner.Open(path, mode);
+            Opened?.Invoke(file);
+            return file;
+        }
+
+        public bool FileExists(string path) => inner.FileExists(path);
+
+        public bool DirectoryExists(string path) => inner.DirectoryExists(path);
+
+        public void CreateDirectory(string path) => inner.CreateDirectory(path);
+
+        public IReadOnlyList<string> ListFiles(string directory) => inner.ListFiles(directory);
+
+        public IReadOnlyList<string> ListDirectories(string directory) => inner.ListDirectories(directory);
+
+        public void Rename(string from, string to) => inner.Rename(from, to);
+
+        public void DeleteFile(string path) => inner.DeleteFile(path);
+
+        public void DeleteDirectory(string path) => inner.DeleteDirectory(path);
+
+        public void FlushDirectory(string path) => inner.FlushDirectory(path);
+
+        public void FlushFiles(IReadOnlyList<IFile> files) => inner.FlushFiles(files);
+
+        public void FlushFileSystem(string path) => inner.FlushFileSystem(path);
+
+        public long AvailableBytes(string path) => inner.AvailableBytes(path);
+
+        public long TotalBytes(string path) => inner.TotalBytes(path);
+
+        public IDisposable? TryLock(string path) => inner.TryLock(path);
     }
 }
