@@ -2,7 +2,7 @@ namespace Broker.Storage;
 
 /// <summary>
 /// Flushes several files side by side: a disk that has many flushes in its queue serves them together. The caller works
-/// along. One list at a time; a second caller flushes its own alone meanwhile.
+/// along. One list at a time. The threads start with the first list.
 /// </summary>
 internal sealed class FlushThreads : IDisposable
 {
@@ -18,14 +18,11 @@ internal sealed class FlushThreads : IDisposable
 
     public FlushThreads(int count) => _count = count;
 
-    public void Flush(IReadOnlyList<IFile> files)
+    /// <summary>Returns false, and flushes nothing, while the threads work for another caller.</summary>
+    public bool TryFlush(IReadOnlyList<IFile> files)
     {
         if (!_turn.TryEnter())
-        {
-            foreach (IFile file in files)
-                file.Flush();
-            return;
-        }
+            return false;
 
         try
         {
@@ -43,6 +40,7 @@ internal sealed class FlushThreads : IDisposable
                 throw new FlushFailedException(failure.Message, failure);
             if (_failure is not null)
                 throw new StorageException(_failure.Message, _failure);
+            return true;
         }
         finally
         {

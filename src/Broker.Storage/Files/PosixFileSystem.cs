@@ -13,7 +13,9 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     private const long MostKeptByFileSystem = 4096 * 4096;
 
-    private readonly FlushThreads _threads = new(count: 3);
+    // Disk loops and their bulk threads flush at the same time.
+    private readonly FlushThreads[] _threads =
+        [.. Enumerable.Range(0, Math.Max(2, Stripes.Count)).Select(_ => new FlushThreads(count: 3))];
 
     private readonly PortableFlusher? _portable =
         HostPlatform.UsesPortableIo ? new(file => ((PosixFile)file).FlushPortably()) : null;
@@ -152,10 +154,14 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     public void FlushFiles(IReadOnlyList<IFile> files)
     {
-        if (files.Count == 1)
-            files[0].Flush();
-        else
-            _threads.Flush(files);
+        for (int i = 0; files.Count > 1 && i < _threads.Length; i++)
+        {
+            if (_threads[i].TryFlush(files))
+                return;
+        }
+
+        foreach (IFile file in files)
+            file.Flush();
     }
 
     public void FlushFileSystem(string path)
@@ -207,7 +213,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     public void Dispose()
     {
-        _threads.Dispose();
+        Array.ForEach(_threads, threads => threads.Dispose());
         Volumes.Dispose();
     }
 
