@@ -13,7 +13,7 @@ internal sealed class NodePeers : IAsyncDisposable
 {
     private static readonly PeerMethod Presence = PeerMethods.Presence;
 
-    private static readonly TimeSpan SessionTeardown = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan TeardownPoll = TimeSpan.FromMilliseconds(2);
 
     private readonly TimeProvider _time;
     private readonly PeerBook _book;
@@ -85,11 +85,18 @@ internal sealed class NodePeers : IAsyncDisposable
     /// <summary>Done when the broker has answered, or its session has ended, or the time is over.</summary>
     public async Task SignOfLifeAsync(BrokerId broker, TimeSpan patience, CancellationToken cancellation)
     {
-        PeerReply reply = await Mesh.CallAsync(broker, Presence, ReadOnlyMemory<byte>.Empty, patience, cancellation);
+        long start = _time.GetTimestamp();
+        while (true)
+        {
+            PeerReply reply =
+                await Mesh.CallAsync(broker, Presence, ReadOnlyMemory<byte>.Empty, patience, cancellation);
 
-        // A session refuses calls a moment before its end is reported.
-        if (reply.Status == PeerCallStatus.Unavailable && !Silent.FellSilentLately(broker) && !Silent.Contains(broker))
-            await Task.Delay(SessionTeardown, _time, cancellation);
+            // A session refuses calls for a while before its end is reported, and the caller relies on that report.
+            bool isEnding = reply.Status == PeerCallStatus.Unavailable && Silent.IsConnected(broker);
+            if (!isEnding || _time.GetElapsedTime(start) >= patience)
+                return;
+            await Task.Delay(TeardownPoll, _time, cancellation);
+        }
     }
 
     public ValueTask DisposeAsync()

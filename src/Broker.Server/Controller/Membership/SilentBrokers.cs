@@ -32,6 +32,13 @@ internal sealed class SilentBrokers : IPeerObserver
         }
     }
 
+    /// <summary>Whether a session was reported to have begun, and not yet to have ended.</summary>
+    public bool IsConnected(BrokerId broker)
+    {
+        lock (_gate)
+            return _connected.Contains(broker);
+    }
+
     /// <summary>Whether its last session ended not longer ago than the limit, and it has no other one.</summary>
     public bool FellSilentLately(BrokerId broker)
     {
