@@ -87,7 +87,7 @@ public sealed class ClientConnection : IDisposable
         _session.Dispose();
     }
 
-    internal void ReleaseSent() => _transport.ReleaseSent();
+    internal void ReleaseAcknowledged() => _transport.ReleaseAcknowledged();
 
     internal ConnectionSummary Describe() => new(
         _id,

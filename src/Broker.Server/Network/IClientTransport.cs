@@ -34,7 +34,7 @@ public interface IClientTransport : IDisposable
     void BeginLast();
 
     /// <summary>Releases buffers of sent data that the client has acknowledged. Any thread.</summary>
-    void ReleaseSent()
+    void ReleaseAcknowledged()
     {
     }
 

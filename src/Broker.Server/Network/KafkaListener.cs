@@ -80,7 +80,7 @@ public sealed class KafkaListener : IDisposable
     private void Shed()
     {
         // A consumer that pauses sends no request that would release its last response.
-        ForEachConnection(connection => connection.ReleaseSent());
+        ForEachConnection(connection => connection.ReleaseAcknowledged());
         bool isLowOnMemory = _resources.Dispatcher.IsLowOnMemory;
         bool isAtLimit = _resources.Counts.Total >= _resources.Options.Connections.MaxConnections;
         if (isLowOnMemory || isAtLimit)

@@ -77,7 +77,7 @@ public sealed class SocketTransport : IClientTransport
 
     public void AcknowledgeNow() => LinuxTcp.AcknowledgeNow(_socket);
 
-    public void ReleaseSent() => _splicing.ReleaseAcknowledged();
+    public void ReleaseAcknowledged() => _splicing.ReleaseAcknowledged();
 
     public void BeginLast()
     {

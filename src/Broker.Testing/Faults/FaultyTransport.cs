@@ -31,7 +31,7 @@ internal sealed class FaultyTransport(IClientTransport inner, ActiveFaults fault
 
     public void AcknowledgeNow() => inner.AcknowledgeNow();
 
-    public void ReleaseSent() => inner.ReleaseSent();
+    public void ReleaseAcknowledged() => inner.ReleaseAcknowledged();
 
     public void BeginLast() => inner.BeginLast();
 
