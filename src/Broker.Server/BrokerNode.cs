@@ -47,7 +47,13 @@ public sealed class BrokerNode
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
-        _options = ThreadSettings.Apply(DerivedDefaults.Apply(options, environment.Limits), environment);
+        _options = ThreadSettings.Apply(
+            DerivedDefaults.Apply(options, environment.Limits),
+            environment.Threads with
+            {
+                GroupLoops = environment.Replicas.OwnerLoops,
+                DiskLoops = environment.Replicas.DiskLoops,
+            });
         environment.Scheduler.UseNetworkThreads(_options.Threads.Network);
         Security = new NodeSecurity(_options, environment, () => Cluster!);
         _loggers = new PartitionLoggers(

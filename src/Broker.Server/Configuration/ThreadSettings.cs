@@ -50,14 +50,14 @@ internal static class ThreadSettings
             Decompression: (int)Math.Clamp(Math.Min(cores / 4, heapBytes / HeapPerDecompressionThread), 1, 16));
     }
 
-    /// <summary>Fills in the environment's counts where none is set, and scales the journal's default.</summary>
-    public static BrokerOptions Apply(BrokerOptions options, BrokerEnvironment environment)
+    /// <summary>Fills in the host's counts where none is set, and scales the journal's default.</summary>
+    public static BrokerOptions Apply(BrokerOptions options, ThreadCounts host)
     {
-        (ThreadCounts set, ThreadCounts host) = (options.Threads, environment.Threads);
+        ThreadCounts set = options.Threads;
         var threads = new ThreadCounts(
             Or(set.Network, host.Network),
-            Or(set.GroupLoops, environment.Replicas.OwnerLoops),
-            Or(set.DiskLoops, environment.Replicas.DiskLoops),
+            Or(set.GroupLoops, host.GroupLoops),
+            Or(set.DiskLoops, host.DiskLoops),
             Or(set.Read, host.Read),
             Or(set.Decompression, host.Decompression));
         int journals = options.Given.ContainsKey(Settings.JournalBytes.Key) ? 1 : Math.Max(1, threads.DiskLoops / 2);

@@ -32,12 +32,12 @@ public sealed class ThreadSettingsTests
             "--num.decompression.threads=2",
         ];
 
-        BrokerOptions options = ThreadSettings.Apply(TestOptions.With(counts), environment);
+        BrokerOptions options = ThreadSettings.Apply(TestOptions.With(counts), host);
 
         Assert.Equal(new ThreadCounts(3, 5, 8, 7, 2), options.Threads);
         Assert.Equal(256L << 20, options.JournalBytes);
-        options = ThreadSettings.Apply(TestOptions.With([.. counts, "--log.journal.bytes=1048576"]), environment);
+        options = ThreadSettings.Apply(TestOptions.With([.. counts, "--log.journal.bytes=1048576"]), host);
         Assert.Equal(1 << 20, options.JournalBytes);
-        Assert.Equal(environment.Threads, ThreadSettings.Apply(TestOptions.With(), environment).Threads);
+        Assert.Equal(host, ThreadSettings.Apply(TestOptions.With(), host).Threads);
     }
 }
