@@ -1,6 +1,5 @@
 using Broker.Server.Configuration;
 using Broker.Server.Tests.Network;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Broker.Server.Tests.Configuration;
@@ -25,7 +24,7 @@ public sealed class ThreadSettingsTests
     [Fact]
     public void Settings_replace_the_defaults_and_the_journal_grows_with_the_disk_loops_unless_it_is_set()
     {
-        var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(1), NullLoggerFactory.Instance);
+        ThreadCounts host = ThreadSettings.DefaultsFor(processors: 8, heapBytes: 8L << 30);
         string[] counts =
         [
             "--num.network.threads=3", "--num.group.loops=5", "--num.disk.loops=8", "--num.disk.read.threads=7",
