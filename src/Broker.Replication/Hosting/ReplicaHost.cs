@@ -174,12 +174,14 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         {
             loop.Attach(owner);
             owner.Begin(spec.CampaignAtOnce);
+
+            // Before this round sends the first pre-votes, whose responses would otherwise be dropped.
+            lock (_gate)
+                _replicas = _replicas.Add(spec.Id, owner.Replica);
+            _router.Add(owner);
             begun.SetResult();
         }));
         await begun.Task;
-        lock (_gate)
-            _replicas = _replicas.Add(spec.Id, owner.Replica);
-        _router.Add(owner);
         return owner.Replica;
     }
 

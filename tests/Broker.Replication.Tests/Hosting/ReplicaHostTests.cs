@@ -12,7 +12,10 @@ public sealed class ReplicaHostTests
     [Fact]
     public async Task A_new_group_has_its_first_replica_as_leader_at_once()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        // No election timeout passes during the test, so only the immediate campaign can elect a leader.
+        var options = new ClusterOptions();
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            options with { Host = options.Host with { Raft = options.Host.Raft with { ElectionTicks = 30_000 } } });
 
         TestBroker leader = await cluster.LeaderAsync();
 
