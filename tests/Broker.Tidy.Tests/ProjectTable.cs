@@ -42,6 +42,21 @@ internal static class ProjectTable
             "Broker.Server", "Broker.Model", "Broker.Metadata", "Broker.Protocol", "Broker.Replication",
             "Broker.Storage",
         ],
+        ["Broker.Tiering"] =
+        [
+            "Broker.Metadata", "Broker.Model", "Broker.Protocol", "Broker.Raft", "Broker.Replication",
+            "Broker.Server", "Broker.Storage",
+        ],
+        ["Broker.Schemas"] = [],
+        ["Broker.SchemaRegistry"] =
+        [
+            "Broker.Metadata", "Broker.Model", "Broker.Protocol", "Broker.Replication", "Broker.Schemas",
+            "Broker.Server", "Broker.Storage",
+        ],
+        ["Broker.Client.SchemaRegistry"] = ["Broker.Client"],
+        ["Broker.Client.SchemaRegistry.Avro"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
+        ["Broker.Client.SchemaRegistry.Json"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
+        ["Broker.Client.SchemaRegistry.Protobuf"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
@@ -79,6 +94,13 @@ internal static class ProjectTable
         ["Broker.Testing"] = [],
         ["Broker.HttpApi"] = ["Microsoft.AspNetCore.OpenApi"],
         ["Broker.Amqp"] = ["Microsoft.Azure.Amqp"],
+        ["Broker.Tiering"] = ["AWSSDK.S3", "AWSSDK.SecurityToken", "Azure.Storage.Blobs"],
+        ["Broker.Schemas"] = ["Apache.Avro", "Google.Protobuf", "JsonSchema.Net", "protobuf-net.Reflection"],
+        ["Broker.SchemaRegistry"] = [],
+        ["Broker.Client.SchemaRegistry"] = [],
+        ["Broker.Client.SchemaRegistry.Avro"] = ["Apache.Avro"],
+        ["Broker.Client.SchemaRegistry.Json"] = ["JsonSchema.Net"],
+        ["Broker.Client.SchemaRegistry.Protobuf"] = ["Google.Protobuf"],
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
         [
