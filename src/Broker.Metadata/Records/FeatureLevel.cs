@@ -81,6 +81,9 @@ public static class FeatureLevel
     /// <summary>Share state can hold acknowledgements until their transaction ends.</summary>
     public const int TransactionalAcknowledgements = 9;
 
+    /// <summary>Tiered topics, and their manifests in logs and checkpoints.</summary>
+    public const int TieredStorage = 9;
+
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 

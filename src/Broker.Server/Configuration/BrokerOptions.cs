@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Compaction;
 using Broker.Server.Configuration.Authentication;
@@ -49,6 +50,12 @@ public sealed record BrokerOptions
     public required int FoundingLevel { get; init; }
 
     public required TopicOptions Topics { get; init; }
+
+    internal RemoteLogOptions RemoteLog { get; init; } = new();
+
+    /// <summary>What the controller needs to plan topics and validate their configs.</summary>
+    internal TopicDefaults TopicDefaults =>
+        Topics.Defaults with { Configs = Topics.Configs.Values };
 
     public required RequestLimits Requests { get; init; }
 

@@ -101,6 +101,7 @@ public static class BrokerOptionsLoader
             MetadataVoters = values.Get(Settings.Voters) ?? [],
             FoundingLevel = values.Get(Settings.FoundingLevel),
             Topics = TopicDefaultSetting.Bind(Topics(values), values.Given),
+            RemoteLog = RemoteLogSettings.Read(values),
             Requests = Requests(values),
             Connections = Connections(values),
             Raft = Raft(values),

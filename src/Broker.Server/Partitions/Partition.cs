@@ -6,6 +6,7 @@ using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Partitions.Remote;
 using Broker.Server.Partitions.Transactions;
 using Broker.Storage;
 
@@ -89,6 +90,11 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     internal TransactionIndex Transactions { get; } = new();
 
+    internal RemoteLog Remote { get; } = new();
+
+    /// <summary>Whether some records exist only in remote storage, as far as this replica is concerned.</summary>
+    internal bool HasEvicted => _replica is { } replica && replica.LogStart < replica.LocalStart;
+
     internal TransactionGate Gate { get; }
 
     internal PartitionBudget Budget { get; }
@@ -158,6 +164,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         Gate.Forget(producer => !Producers.Contains(producer));
         Budget.Recount();
         return true;
+    }
+
+    /// <summary>On the group's loop. From now on, remote storage serves the records below this offset.</summary>
+    public void Evict(Offset below)
+    {
+        Remote.EvictedBelow = below;
+        Transactions.Forget(below);
+        Budget.Recount();
     }
 
     public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, short acks, long deadline)
@@ -292,7 +306,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint)
     {
         if (!ProducerCheckpoint.TryDecode(
-            checkpoint, out var state, out ProducerId forgotten, out List<AbortedTransaction> aborted))
+            Remote.Restore(checkpoint), out var state, out ProducerId forgotten, out List<AbortedTransaction> aborted))
         {
             // Begun without it, the partition would show its readers what was aborted.
             throw new StorageException(
@@ -305,11 +319,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             state.Where(each => each.Value.IsOpen)
                 .Select(each => KeyValuePair.Create(each.Key, each.Value.OpenSince)),
             aborted);
+        Transactions.Forget(Remote.EvictedBelow);
         Budget.Recount();
     }
 
     void IReplicaStateMachine.Appended(in LogEntry entry, bool recovering)
     {
+        if (entry.Kind == EntryKind.RemoteManifest)
+            Remote.Appended(entry);
         if (entry.Kind != EntryKind.Data)
             return;
 
@@ -332,12 +349,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     {
         Producers.Truncated(from);
         Transactions.Truncated(from);
+        Remote.Truncated(from);
     }
 
     void IReplicaStateMachine.Committed(LogIndex commit, Offset highWatermark)
     {
         Producers.Committed(commit);
         Transactions.Committed(commit);
+        Remote.Committed(commit);
         Budget.Recount();
         if (highWatermark.Value <= _highWatermark)
             return;
@@ -368,9 +387,12 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _waiters.WakeAll();
     }
 
-    void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into) =>
+    void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into)
+    {
+        Remote.WriteCheckpoint(into);
         into.Write(ProducerCheckpoint.Encode(
             Producers.CommittedState(), Producers.Forgotten, Transactions.AllAborted()));
+    }
 
     private void Ended(in RecordBatchHeader header, in LogEntry entry)
     {

@@ -185,7 +185,7 @@ internal sealed class LogRecovery
         _state.Epochs.Reset(first.Header.PreviousTerm, last.Header.Epochs);
         _state.Epochs.TrimFront(first.FirstIndex, first.Header.PreviousTerm);
         _state.LogStartIndex = LogIndex.Max(last.Header.LogStartIndex, first.FirstIndex);
-        _state.LogStartOffset = Offset.Max(last.Header.LogStartOffset, first.FirstOffset);
+        _state.LogStartOffset = last.Header.LogStartOffset;
     }
 
     private LogDamage? ScanLast(Segment last, string? broken)

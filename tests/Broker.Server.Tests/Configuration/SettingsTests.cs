@@ -24,6 +24,7 @@ public sealed class SettingsTests
                 .Select(field => (SettingDefinition)field.GetValue(null)!)
                 .Concat(MonitoringSettings.All).Concat(ShareSettings.All).Concat(HttpApiSettings.All)
                 .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
+                .Concat(RemoteLogSettings.All)
                 .Concat(BalancerSettings.All).Concat(ThreadSettings.All).Concat(AmqpSettings.All)
                 .Concat(SecuritySettings.All).Concat(BudgetSettings.All)
                 .Select(setting => setting.Key).Order(StringComparer.Ordinal),
