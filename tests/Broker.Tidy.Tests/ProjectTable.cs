@@ -53,7 +53,7 @@ internal static class ProjectTable
             "Broker.Metadata", "Broker.Model", "Broker.Protocol", "Broker.Replication", "Broker.Schemas",
             "Broker.Server", "Broker.Storage",
         ],
-        ["Broker.Client.SchemaRegistry"] = ["Broker.Client"],
+        ["Broker.Client.SchemaRegistry"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
         ["Broker.Client.SchemaRegistry.Avro"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
         ["Broker.Client.SchemaRegistry.Json"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
         ["Broker.Client.SchemaRegistry.Protobuf"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
