@@ -43,6 +43,7 @@ internal static class KafkaErrors
         ErrorCode.InvalidConfig => (400, "Correct the config. GET on a configs route lists the valid names."),
         ErrorCode.ThrottlingQuotaExceeded => (429, "Retry later."),
         ErrorCode.RequestTimedOut => (504, UnavailableRemedy),
+        ErrorCode.CorruptMessage => (500, "Restore the object in remote storage, or read from a later offset."),
         ErrorCode.UnknownServerError => (500, "See the brokers' logs."),
         _ when code == ErrorCode.BrokerNotAvailable || Retriable.Is(code) => (503, UnavailableRemedy),
         _ => (400, InvalidRemedy),

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Partitions.Reading;
 
 namespace Broker.Server.Partitions;
 
@@ -24,6 +25,8 @@ internal sealed class HostedPartitions(
     public IReadOnlyList<Partition> All() => [.. _partitions.Values.OrderBy(partition => partition.Id)];
 
     public Partition Make(PartitionId id, TopicSettings settings) => new(id, settings, resources, leadershipChanged);
+
+    public void ReadRemotelyWith(IRemoteReads reads) => resources.RemoteReads = reads;
 
     public void Add(Partition partition)
     {

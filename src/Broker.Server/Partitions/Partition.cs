@@ -44,7 +44,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _lastLed = new LastLeadership(resources.Time);
         _resources = resources;
         _leadershipChanged = leadershipChanged;
-        _reads = new PartitionReads(this, resources.DiskReads, new BatchTimestamps(resources.Limits));
+        _reads = new PartitionReads(this, resources);
         _intake = new BatchIntake(this, resources);
         Gate = new TransactionGate(id, end => _ = EndTransactionAsync(end));
         Budget = new PartitionBudget(Producers, Transactions, resources.Budgets);
@@ -232,6 +232,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     public void Watch(PartitionWaiter waiter) => _waiters.Add(waiter);
 
     public void Unwatch(PartitionWaiter waiter) => _waiters.Remove(waiter);
+
+    /// <summary>Makes waiting fetches read again, after a download from remote storage.</summary>
+    public void WakeReaders() => _waiters.WakeAll();
 
     public ValueTask<OffsetOutcome> LookUpAsync(long timestamp, Term expectedEpoch, bool readCommitted) =>
         _replica is { } replica

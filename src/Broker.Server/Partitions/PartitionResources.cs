@@ -13,6 +13,9 @@ internal sealed record PartitionResources
 
     public required DiskReads DiskReads { get; init; }
 
+    /// <summary>Null without remote storage. Set before the first replica opens.</summary>
+    public IRemoteReads? RemoteReads { get; set; }
+
     /// <summary>Whether so few of a partition's replicas can be reached that it can't have a leader.</summary>
     public required Func<PartitionId, bool> HasLostMajority { get; init; }
 
