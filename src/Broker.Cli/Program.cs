@@ -21,6 +21,7 @@ RootCommand root = new(
     new DevCommand(),
     new RecoverCommand(),
     new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
+    new Command("remote-storage", "Manage the ownership of the object store") { new ClaimRemoteStorageCommand() },
     new Command("topic", "Create, list, describe, alter and delete topics, and delete their oldest records")
     {
         new CreateTopicCommand(),

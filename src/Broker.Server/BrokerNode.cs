@@ -44,6 +44,7 @@ public sealed class BrokerNode
     private volatile NodeControl? _control;
     private volatile NodeReplicas? _replicas;
     private volatile bool _isReady;
+    private ITiering? _tiering;
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
@@ -166,6 +167,8 @@ public sealed class BrokerNode
 
     private async Task OpenAndServeAsync(CancellationToken stop)
     {
+        if (_options.RemoteStorage.IsEnabled && _environment.StartTiering is null)
+            throw new ConfigurationException(["remote.storage.url: call WithTiering() on the broker's environment."]);
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);
 
         // The monitor can end a start on a hung disk only if that does not block its caller.
@@ -279,6 +282,8 @@ public sealed class BrokerNode
 
         await parts.Clock.StartAsync(parts.Log, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time);
+        if (_options.RemoteStorage.IsEnabled)
+            _tiering = _environment.StartTiering!(new(_options, _environment, parts, control, replicas, work));
         work.Add(control.Announcer.RunAsync);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);
@@ -340,6 +345,7 @@ public sealed class BrokerNode
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         IRouter router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
+        _tiering?.Serve(services, router);
         parts.Listeners.ServeAmqp(router, control.View, parts, work);
         Access = new NodeAccess(
             services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas));

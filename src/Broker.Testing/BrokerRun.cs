@@ -5,6 +5,8 @@ using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Testing.Faults;
+using Broker.Tiering;
+using Broker.Tiering.Stores;
 
 namespace Broker.Testing;
 
@@ -40,6 +42,11 @@ internal sealed class BrokerRun
                 inner, faults, cluster.LostResponses, () => Node!.Cluster!.Image),
             NewMeter = NewMeter,
         };
+        environment = environment.WithWrappedTiering(store =>
+        {
+            _resources.Enqueue(store);
+            return new FaultyStore(store, cluster.RemoteStorage.Faults, TimeProvider.System, new Random());
+        });
         Node = new BrokerNode(
             options, cluster.Options.ConfigureEnvironment?.Invoke(options.Id.Value, environment) ?? environment);
         Exited = Task.Run(RunAsync);

@@ -29,11 +29,17 @@ internal static class ClusterConfigs
             settings["listeners.client.bind"] = Address(id - 1);
             settings["peer.bind"] = peers[id];
             settings["metadata.voters"] = string.Join(',', peers.Select(peer => $"{peer.Key}@{peer.Value}"));
+            if (options.RemoteStorage)
+                settings["remote.storage.url"] = FileUrl(Path.Combine(root, "remote-storage"));
             IEnumerable<KeyValuePair<string, string>>? own = options.BrokerSettings?.Invoke(id);
             return settings.Concat(security?.CreateSettings(id) ?? [])
                 .Concat(options.Settings).Concat(own ?? []).ToArray();
         })];
     }
+
+    // Not new Uri(path), which would read a percent sign in the path as an escape.
+    private static string FileUrl(string path) => "file:///" + string.Join(
+        '/', path.TrimStart('/').Split(Path.DirectorySeparatorChar).Select(Uri.EscapeDataString)).Replace("%3A", ":");
 
     private static Dictionary<string, string> Defaults(int brokers)
     {

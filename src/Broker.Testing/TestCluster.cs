@@ -45,6 +45,9 @@ public sealed class TestCluster : IAsyncDisposable
     public ClientOptions ClientOptions =>
         ClientOptions.For(BootstrapServers) with { Tls = Security?.Tls, Sasl = Security?.Admin };
 
+    /// <summary>Injects faults into the object store, if the brokers have one.</summary>
+    public TestRemoteStorage RemoteStorage { get; } = new();
+
     internal string Root => _root.FullName;
 
     internal PeerLinks Links { get; } = new();
@@ -215,6 +218,7 @@ public sealed class TestCluster : IAsyncDisposable
     public Task HealAsync(CancellationToken token = default)
     {
         LostResponses.Clear();
+        RemoteStorage.Clear();
         _brokers.ForEach(broker => broker.Faults.Clear(FaultKinds.All));
         _brokers.ForEach(broker => broker.Reconnect());
         _brokers.ForEach(broker => broker.Start());

@@ -30,7 +30,7 @@ internal static class ProjectTable
         ["Broker.Testing"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
-            "Broker.Protocol",
+            "Broker.Protocol", "Broker.Tiering",
         ],
         ["Broker.HttpApi"] =
         [
@@ -60,6 +60,7 @@ internal static class ProjectTable
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
+            "Broker.Tiering",
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
             "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos",
         ],
@@ -116,6 +117,6 @@ internal static class ProjectTable
     public static IReadOnlySet<string> ServerSide { get; } = new HashSet<string>
     {
         "Broker.Storage", "Broker.Raft", "Broker.Replication", "Broker.Metadata", "Broker.MetadataQuorum",
-        "Broker.Server",
+        "Broker.Server", "Broker.Tiering",
     };
 }

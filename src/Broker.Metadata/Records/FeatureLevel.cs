@@ -84,6 +84,9 @@ public static class FeatureLevel
     /// <summary>Tiered topics, and their manifests in logs and checkpoints.</summary>
     public const int TieredStorage = 9;
 
+    /// <summary>The metadata records the cluster's claim to its remote storage prefix.</summary>
+    public const int RemoteStorageClaims = 9;
+
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 

@@ -33,6 +33,8 @@ public sealed record BrokerOptions
     /// <summary>Whether <c>broker serve</c> adds the HTTP API and web console at <see cref="HttpBind"/>.</summary>
     public bool ServesHttpApi { get; init; }
 
+    internal RemoteStorageOptions RemoteStorage { get; init; } = new();
+
     public HttpApiOptions HttpApi { get; init; } = new();
 
     internal AmqpOptions Amqp { get; init; } = new();

@@ -110,6 +110,7 @@ public static class BrokerOptionsLoader
             Balancer = BalancerSettings.Read(values),
             Leadership = Leadership(values),
             Scrub = Scrub(values),
+            RemoteStorage = RemoteStorageSettings.Read(values),
             Compaction = Compaction(values),
             Offsets = Offsets(values),
             Transactions = Transactions(values),

@@ -19,6 +19,7 @@ internal static class BrokerOptionsRules
 
         CheckAdvertised(Settings.PeerAdvertised.Key, options.PeerAdvertised, errors);
         CheckVoter(options, errors);
+        RemoteStorageSettings.Check(options, errors);
         ShareSettings.Check(options.Groups.Share, errors);
         HttpApiSettings.Check(options, errors);
         AmqpSettings.Check(options, errors);

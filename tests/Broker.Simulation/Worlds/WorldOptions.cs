@@ -107,6 +107,9 @@ public sealed record WorldOptions
     /// <summary>Brokers run the disk monitor and its probe.</summary>
     public bool MonitorsDisks { get; init; }
 
+    /// <summary>Brokers share a simulated object store.</summary>
+    public bool HasRemoteStorage { get; init; }
+
     /// <summary>Brokers are set draining.</summary>
     public bool HasDrains { get; init; }
 

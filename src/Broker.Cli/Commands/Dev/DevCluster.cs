@@ -22,6 +22,7 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
         {
             FirstPort = port,
             DataDirectory = directory,
+            RemoteStorage = true,
             Loggers = loggers,
             LogLevel = level,
             Timeout = Timeout.InfiniteTimeSpan,

@@ -5,6 +5,7 @@ using Broker.Cli.Output;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
+using Broker.Tiering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -48,7 +49,9 @@ internal sealed partial class ServeCommand : Command
             BrokerEnvironment.Real(
                 TimeProvider.System,
                 new Random(),
-                new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information)).WithAmqp()));
+                new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information))
+                .WithTiering()
+                .WithAmqp()));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         builder.Services.AddHostedService<SystemdNotifier>();

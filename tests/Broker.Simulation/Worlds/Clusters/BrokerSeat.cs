@@ -10,6 +10,7 @@ using Broker.Simulation.Metadata;
 using Broker.Simulation.Network;
 using Broker.Simulation.Time;
 using Broker.Storage;
+using Broker.Tiering;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -117,7 +118,7 @@ internal sealed class BrokerSeat : Machine
             Random = new Random(Queue.Random.Next()),
             Loggers = loggers,
             Replicas = _world.HostOptions,
-        });
+        }.WithTiering(_ => _world.RemoteStorage.Open(time)));
         _node = node;
         await RunAsync(node);
         Queue.After(1, Queue.World, "exits", () =>

@@ -106,6 +106,9 @@ public sealed class ClusterWorld : World
 
     internal MetadataGroup Metadata { get; }
 
+    /// <summary>Used with <see cref="WorldOptions.HasRemoteStorage"/>.</summary>
+    internal SimulatedStore RemoteStorage => field ??= new SimulatedStore(Queue);
+
     internal ClientInvariantSet Invariants { get; }
 
     internal IReadOnlyList<BrokerSeat> Seats => _seats;

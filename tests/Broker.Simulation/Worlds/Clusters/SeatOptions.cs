@@ -26,6 +26,7 @@ internal static class SeatOptions
             {
               "broker.id": {{id.Value}}, "data.dir": "/data", "balancer.enable": false,
               "listeners.client.bind": "{{ClientNetwork.AddressOf(id)}}",
+              "remote.storage.url": "{{(world.Options.HasRemoteStorage ? SimulatedStore.Url : "")}}",
               "peer.bind": "{{SimulatedNetwork.AddressOf(id)}}", "metadata.voters": "{{voters}}"
             }
             """);
