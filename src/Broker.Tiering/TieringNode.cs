@@ -2,6 +2,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Node;
 using Broker.Server.Routing;
 using Broker.Tiering.Stores;
+using Broker.Tiering.Uploads;
 
 namespace Broker.Tiering;
 
@@ -27,7 +28,8 @@ internal sealed class TieringNode : ITiering
         StoreMonitor.Register(statistics, Ownership, host.Parts.Metrics.Meter, host.Parts.Health);
         host.Work.Add(RunStoreAsync);
 
-        StartUploads();
+        Uploads = new UploadService(host, Store);
+        host.Work.Add(Uploads.RunAsync);
 
         StartReads();
     }
@@ -37,11 +39,9 @@ internal sealed class TieringNode : ITiering
 
     public StoreOwnership Ownership { get; }
 
-    public void Serve(NodeServices services, IRouter router)
-    {
-    }
+    public UploadService Uploads { get; }
 
-    private void StartUploads()
+    public void Serve(NodeServices services, IRouter router)
     {
     }
 

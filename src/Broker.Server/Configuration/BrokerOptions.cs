@@ -57,7 +57,7 @@ public sealed record BrokerOptions
 
     /// <summary>What the controller needs to plan topics and validate their configs.</summary>
     internal TopicDefaults TopicDefaults =>
-        Topics.Defaults with { Configs = Topics.Configs.Values };
+        Topics.Defaults with { Configs = Topics.Configs.Values, HasRemoteStorage = RemoteStorage.IsEnabled };
 
     public required RequestLimits Requests { get; init; }
 

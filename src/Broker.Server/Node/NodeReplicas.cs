@@ -95,6 +95,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _host.ChooseSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
         Elections = NewElections(parts.Peers.Mesh, control);
         Health.StorageConditions.Register(parts.Health, _host, parts.Storage.Resources.Reserve);
+        Health.RemoteStorageCondition.Register(parts.Health, options.RemoteStorage.IsEnabled, () => control.View.Image);
     }
 
     public ReplicaHost Host => _host;

@@ -5,7 +5,7 @@ using Broker.Storage;
 
 namespace Broker.Tiering.Manifests;
 
-/// <summary>Appends a manifest, unless the term or the log's latest manifest has changed since it was drafted.</summary>
+/// <summary>Appends a manifest, unless the term or the latest manifest has changed since it was drafted.</summary>
 internal sealed class ManifestProposal(RemoteLog log, RemoteManifest? basis, byte[] manifest, Term term) : Proposal
 {
     private readonly TaskCompletionSource<bool> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);

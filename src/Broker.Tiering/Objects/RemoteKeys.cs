@@ -10,7 +10,7 @@ namespace Broker.Tiering.Objects;
 /// </summary>
 internal static class RemoteKeys
 {
-    /// <summary>Has one small object for each topic that has uploaded, so that cleanup need not list them all.</summary>
+    /// <summary>Holds a marker for each topic that has uploaded, so that cleanup need not list all objects.</summary>
     public const string Markers = "tiered/";
 
     public static string MarkerOf(TopicId topic) => $"{Markers}{topic.Value:N}";

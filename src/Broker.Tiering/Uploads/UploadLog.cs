@@ -16,7 +16,7 @@ internal static partial class UploadLog
     public static partial void Began(ILogger logger, PartitionId partition, Offset start);
 
     [LoggerMessage(LogLevel.Information,
-        "{Partition}: tiered storage is off. The log starts at offset {Start}, and its remote objects will be deleted.")]
+        "{Partition}: tiered storage is off. The log starts at offset {Start}, and its objects will be deleted.")]
     public static partial void Retired(ILogger logger, PartitionId partition, Offset start);
 
     [LoggerMessage(LogLevel.Warning,
