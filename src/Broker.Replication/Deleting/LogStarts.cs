@@ -33,10 +33,6 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
             IsUrgent ? HeldUpTo(out _) : LowestMatch(static progress => progress.HeardAt, out _), owner.Log.Applied)
         : LogIndex.Zero;
 
-    /// <summary>The last entry that this replica may evict. A leader keeps what its followers still need.</summary>
-    public LogIndex EvictionLimit =>
-        LogIndex.Min(core.Role == RaftRole.Leader ? HeldUpTo(out _) : core.PersistedIndex, owner.Log.Applied);
-
     /// <inheritdoc cref="Replica.DeleteExpired"/>
     public void Expire(Offset before)
     {

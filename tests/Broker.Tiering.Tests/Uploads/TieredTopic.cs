@@ -17,7 +17,7 @@ internal sealed class TieredTopic(TestCluster cluster, BrokerClient client, Part
 
     public static readonly TopicPartition Only = new(Name, 0);
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     private readonly IObjectStore _store = ObjectStores.Open(cluster[1].Options, TimeProvider.System, new Random(1));
 
