@@ -6,11 +6,15 @@ namespace Broker.Client.Producing;
 /// Collects the failures of one <c>SendBatchAsync</c> call. Its records share batches with those of other calls, so a
 /// batch's own result does not say which of them failed. Thread-safe.
 /// </summary>
-internal sealed class BatchCall
+/// <param name="links">At least one element for each record; its contents do not matter.</param>
+internal sealed class BatchCall(int[] links)
 {
     private readonly Lock _lock = new();
     private List<RecordError>? _invalid;
     private (int Index, Exception Error)? _first;
+
+    /// <summary>For each record, the next one in its batch. The owner of that batch writes and reads it.</summary>
+    public int[] Links => links;
 
     /// <summary>The failure of the earliest record, with every invalid record at its index in the call.</summary>
     public Exception? Error

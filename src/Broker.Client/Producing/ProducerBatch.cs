@@ -14,7 +14,7 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
 {
     private readonly RecordBatchBuilder _builder = new(compression);
     private readonly List<(int Index, TaskCompletionSource<RecordPosition> Ack, bool IsPosted)> _waiting = [];
-    private readonly List<(int Index, int IndexInCall, BatchCall Call)> _calls = [];
+    private readonly List<CallRun> _runs = [];
     private readonly TaskCompletionSource<Exception?> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Completes with null once the batch is acknowledged, or with the reason it failed.</summary>
@@ -64,7 +64,7 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
 
         if (record.Call is { } call)
         {
-            _calls.Add((RecordCount - 1, record.IndexInCall, call));
+            AddToRun(call, record.IndexInCall);
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
     {
         ProducerBatch first = new(compression, createdAt), second = new(compression, createdAt);
         var acks = _waiting.ToDictionary(each => each.Index);
-        var calls = _calls.ToDictionary(each => each.Index);
+        var calls = RecordsOfCalls().ToDictionary(each => each.Index);
         using RecordBatchReader reader = new();
         reader.Open(Bytes);
         while (reader.TryRead(out RecordView view))
@@ -144,9 +144,37 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
     public void Fail(Exception cause, RequestException[]? invalid = null)
     {
         _waiting.ForEach(waiting => OutgoingRecord.Fail(waiting.Ack, invalid?[waiting.Index] ?? cause));
-        foreach ((int index, int indexInCall, BatchCall call) in _calls)
+        foreach ((int index, int indexInCall, BatchCall call) in RecordsOfCalls())
             call.Fail(indexInCall, invalid?[index] ?? cause, invalid?[index].RecordErrors[0].Message);
         _builder.Dispose();
         _done.SetResult(cause);
+    }
+
+    private void AddToRun(BatchCall call, int indexInCall)
+    {
+        if (_runs is [.., var run] && run.Call == call && run.End == RecordCount - 1)
+            (call.Links[run.LastInCall], run.LastInCall, run.End) = (indexInCall, indexInCall, RecordCount);
+        else
+            _runs.Add(new(call, RecordCount - 1, indexInCall) { End = RecordCount, LastInCall = indexInCall });
+    }
+
+    private IEnumerable<(int Index, int IndexInCall, BatchCall Call)> RecordsOfCalls()
+    {
+        foreach (CallRun run in _runs)
+        {
+            for (int index = run.Start, inCall = run.FirstInCall; index < run.End; index++)
+            {
+                yield return (index, inCall, run.Call);
+                inCall = run.Call.Links[inCall];
+            }
+        }
+    }
+
+    /// <summary>Adjacent records of one call. They are linked, so that a record costs no allocation.</summary>
+    private sealed record CallRun(BatchCall Call, int Start, int FirstInCall)
+    {
+        public int End { get; set; }
+
+        public int LastInCall { get; set; }
     }
 }

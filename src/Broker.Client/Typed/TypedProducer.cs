@@ -16,6 +16,7 @@ internal sealed class TypedProducer<TKey, TValue>(
     private static ArrayBufferWriter<byte>? _scratch;
 
     private readonly bool _isAsync = keySerde is IAsyncSerde<TKey> || valueSerde is IAsyncSerde<TValue>;
+    private int[]? _spareLinks;
 
     public Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         SendAsync(new(topic, key, value), token);
@@ -49,7 +50,8 @@ internal sealed class TypedProducer<TKey, TValue>(
     {
         HashSet<ProducerBatch> batches = [];
         List<Task<ProducerBatch>> waiting = [];
-        BatchCall call = new();
+        int[]? spare = Interlocked.Exchange(ref _spareLinks, null);
+        BatchCall call = new(spare?.Length >= records.Length ? spare : new int[records.Length]);
         for (int i = 0; i < records.Length; i++)
         {
             if (Admit(records[i], null, isPosted: false, token, out Task<ProducerBatch>? later, call, i) is { } batch)
@@ -219,6 +221,7 @@ internal sealed class TypedProducer<TKey, TValue>(
         token.ThrowIfCancellationRequested();
         batches.UnionWith(waiting.Where(each => each.IsCompletedSuccessfully).Select(each => each.Result));
         Exception?[] errors = await producer.Queues.FlushAsync(batches, token).ConfigureAwait(false);
+        _spareLinks = call.Links.Length <= MaxKeptScratch / sizeof(int) ? call.Links : null;
         Exception? first = admitted.Exception?.InnerException ?? call.Error;
 
         // A serde that gave up by its own timeout leaves a cancelled task, which has no exception.
