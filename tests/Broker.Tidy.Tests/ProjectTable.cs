@@ -96,7 +96,7 @@ internal static class ProjectTable
         ["Broker.HttpApi"] = ["Microsoft.AspNetCore.OpenApi"],
         ["Broker.Amqp"] = ["Microsoft.Azure.Amqp"],
         ["Broker.Tiering"] = ["AWSSDK.S3", "AWSSDK.SecurityToken", "Azure.Storage.Blobs"],
-        ["Broker.Schemas"] = ["Apache.Avro", "Google.Protobuf", "JsonSchema.Net", "protobuf-net.Reflection"],
+        ["Broker.Schemas"] = ["Google.Protobuf"],
         ["Broker.SchemaRegistry"] = [],
         ["Broker.Client.SchemaRegistry"] = [],
         ["Broker.Client.SchemaRegistry.Avro"] = ["Apache.Avro"],
