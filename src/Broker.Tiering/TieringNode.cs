@@ -1,6 +1,7 @@
 using Broker.Server.Configuration;
 using Broker.Server.Node;
 using Broker.Server.Routing;
+using Broker.Tiering.Reads;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Uploads;
 
@@ -31,7 +32,7 @@ internal sealed class TieringNode : ITiering
         Uploads = new UploadService(host, Store);
         host.Work.Add(Uploads.RunAsync);
 
-        StartReads();
+        RemoteReads.Start(host, Store);
     }
 
     /// <summary>Has timeouts and retries, and refuses writes unless this cluster owns the prefix.</summary>
@@ -49,9 +50,5 @@ internal sealed class TieringNode : ITiering
     {
         using (Store)
             await Ownership.RunAsync(stop);
-    }
-
-    private void StartReads()
-    {
     }
 }

@@ -85,6 +85,8 @@ public sealed record BrokerOptions
 
     public required long TailCacheBytes { get; init; }
 
+    internal long RemoteCacheBytes { get; init; } = 128 << 20;
+
     /// <summary>If false, the operating system alone decides which log pages stay cached.</summary>
     public bool TrimsPageCache { get; init; } = true;
 

@@ -122,6 +122,7 @@ public static class BrokerOptionsLoader
             Security = new SecurityOptionsReader(values, errors).Read(),
             ClockStepDelay = values.Get(Settings.ClockStepDelay),
             TailCacheBytes = values.Get(Settings.TailCacheBytes),
+            RemoteCacheBytes = values.Get(Settings.RemoteCacheBytes),
             TrimsPageCache = values.Get(Settings.PageCacheTrim),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
             DiskStallTimeout = values.Get(Settings.DiskStallTimeout),
