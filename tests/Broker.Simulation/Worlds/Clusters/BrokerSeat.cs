@@ -10,7 +10,6 @@ using Broker.Simulation.Metadata;
 using Broker.Simulation.Network;
 using Broker.Simulation.Time;
 using Broker.Storage;
-using Broker.Tiering;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -106,7 +105,7 @@ internal sealed class BrokerSeat : Machine
         var time = new SimulatedTime(Queue, life);
         ILoggerFactory loggers = Queue.Trace.IsOn ? new TraceLoggers(Queue, Name) : NullLoggerFactory.Instance;
         _stop = new CancellationTokenSource();
-        var node = new BrokerNode(SeatOptions.Of(_world, Id), new BrokerEnvironment
+        var environment = new BrokerEnvironment
         {
             Time = time,
             Scheduler = new SimulatedScheduler(Queue, life),
@@ -118,7 +117,9 @@ internal sealed class BrokerSeat : Machine
             Random = new Random(Queue.Random.Next()),
             Loggers = loggers,
             Replicas = _world.HostOptions,
-        }.WithTiering(_ => _world.RemoteStorage.Open(time)));
+        };
+        var node = new BrokerNode(
+            SeatOptions.Of(_world, Id), _world.Bucket?.Attach(environment, Id, life) ?? environment);
         _node = node;
         await RunAsync(node);
         Queue.After(1, Queue.World, "exits", () =>
