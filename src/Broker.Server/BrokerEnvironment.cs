@@ -5,6 +5,8 @@ using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Broker.Server.Node;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Schemas;
+using Broker.Server.Security;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -55,6 +57,9 @@ public sealed partial record BrokerEnvironment
 
     /// <summary>Serves AMQP until its token is cancelled. Broker.Amqp sets it.</summary>
     internal Func<AmqpHost, CancellationToken, Task>? ServeAmqp { get; init; }
+
+    /// <summary>Creates the schema registry. Broker.SchemaRegistry sets it.</summary>
+    internal Func<BrokerOptions, HttpSecurity, ILoggerFactory, ISchemaRegistry>? OpenSchemaRegistry { get; init; }
 
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }

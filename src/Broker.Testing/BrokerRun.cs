@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Broker.Model;
+using Broker.SchemaRegistry;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
@@ -47,6 +48,7 @@ internal sealed class BrokerRun
             _resources.Enqueue(store);
             return new FaultyStore(store, cluster.RemoteStorage.Faults, TimeProvider.System, new Random());
         });
+        environment = environment.WithSchemaRegistry();
         Node = new BrokerNode(
             options, cluster.Options.ConfigureEnvironment?.Invoke(options.Id.Value, environment) ?? environment);
         Exited = Task.Run(RunAsync);

@@ -27,6 +27,7 @@ internal static class ClusterConfigs
             settings["broker.id"] = $"{id}";
             settings["data.dir"] = Path.Combine(root, $"broker-{id}");
             settings["listeners.client.bind"] = Address(id - 1);
+            settings["schema.registry.bind"] = $"127.0.0.1:{ports.Next()}";
             settings["peer.bind"] = peers[id];
             settings["metadata.voters"] = string.Join(',', peers.Select(peer => $"{peer.Key}@{peer.Value}"));
             if (options.RemoteStorage)

@@ -38,6 +38,10 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The value for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', _brokers.Select(broker => broker.Address));
 
+    /// <summary>The value for a client's <c>schema.registry.url</c>: the URLs of all brokers.</summary>
+    public string SchemaRegistryUrl =>
+        string.Join(',', _brokers.Select(broker => broker.SchemaRegistryUrl.AbsoluteUri.TrimEnd('/')));
+
     /// <summary>Null unless the cluster was started with <see cref="StartSecureAsync"/>.</summary>
     public TestSecurity? Security { get; }
 

@@ -30,7 +30,7 @@ internal static class ProjectTable
         ["Broker.Testing"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
-            "Broker.Protocol", "Broker.Tiering",
+            "Broker.Protocol", "Broker.Tiering", "Broker.SchemaRegistry",
         ],
         ["Broker.HttpApi"] =
         [
@@ -60,7 +60,7 @@ internal static class ProjectTable
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
-            "Broker.Tiering",
+            "Broker.Tiering", "Broker.SchemaRegistry",
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
             "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos",
         ],

@@ -104,6 +104,7 @@ public static class TopicConfigTable
     [
         .. Basic.Concat(ExtendedTopicConfigs.Definitions).Concat(IgnoredTopicConfigs.All)
             .Concat(QueueConfigs.Definitions).Concat(TieringConfigs.Definitions)
+            .Concat(SchemaConfigs.Definitions)
             .OrderBy(definition => definition.Name, StringComparer.Ordinal),
     ];
 

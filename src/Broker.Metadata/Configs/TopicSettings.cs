@@ -38,6 +38,14 @@ public sealed record TopicSettings(
 
     public long SegmentJitterMs { get; init; }
 
+    public SchemaRule KeySchema { get; init; }
+
+    public SchemaRule ValueSchema { get; init; }
+
+    /// <summary>Whether keys or values are checked against the schema registry.</summary>
+    public bool ValidatesSchemas =>
+        KeySchema.Validation != SchemaValidation.None || ValueSchema.Validation != SchemaValidation.None;
+
     /// <summary>Whether the topic is a work queue for the share group of the same name.</summary>
     public bool IsQueue { get; init; }
 
@@ -89,6 +97,8 @@ public sealed record TopicSettings(
             TimestampBeforeMaxMs = Math.Min(Whole(TopicConfigTable.MessageTimestampBeforeMaxMs), difference),
             TimestampAfterMaxMs = Math.Min(Whole(TopicConfigTable.MessageTimestampAfterMaxMs), difference),
             MaxCompactionLagMs = Whole(TopicConfigTable.MaxCompactionLagMs),
+            KeySchema = SchemaConfigs.Read(configs, SchemaConfigs.Key),
+            ValueSchema = SchemaConfigs.Read(configs, SchemaConfigs.Value),
             IsQueue = isQueue,
             IsTiered = isTiered,
             LocalRetentionMs = Whole(TieringConfigs.LocalRetentionMs),

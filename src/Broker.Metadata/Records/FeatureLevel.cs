@@ -99,6 +99,9 @@ public static class FeatureLevel
     /// <summary>The peer lane of routed calls, and queue locks that last as long as a session.</summary>
     public const int RoutingLanes = 9;
 
+    /// <summary>The schema registry's topic, the routed call that writes it, and schema validation.</summary>
+    public const int SchemaRegistry = 9;
+
     /// <summary>A committed offset stores its topic's id.</summary>
     public const int OffsetTopicIds = 9;
 

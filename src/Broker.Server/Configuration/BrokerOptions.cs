@@ -37,6 +37,8 @@ public sealed record BrokerOptions
 
     public HttpApiOptions HttpApi { get; init; } = new();
 
+    internal SchemaRegistryOptions SchemaRegistry { get; init; } = new();
+
     internal AmqpOptions Amqp { get; init; } = new();
 
     public MetricsOptions Metrics { get; init; } = new();

@@ -95,6 +95,7 @@ public static class BrokerOptionsLoader
             PeerAdvertised = (values.Address(Settings.PeerAdvertised) ?? peerBind).GetValueOrDefault(),
             HttpBind = values.Address(Settings.HttpBind),
             ServesHttpApi = values.Get(HttpApiSettings.Enable),
+            SchemaRegistry = SchemaRegistrySettings.Read(values),
             HttpApi = HttpApiSettings.Read(values),
             Amqp = AmqpSettings.Read(values),
             Rehearses = values.Get(Settings.Rehearsal),

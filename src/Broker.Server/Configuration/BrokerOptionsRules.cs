@@ -22,6 +22,7 @@ internal static class BrokerOptionsRules
         RemoteStorageSettings.Check(options, errors);
         ShareSettings.Check(options.Groups.Share, errors);
         HttpApiSettings.Check(options, errors);
+        SchemaRegistrySettings.Check(options, errors);
         AmqpSettings.Check(options, errors);
         CheckSharedAddresses(options, errors);
         Below(Settings.Heartbeat, options.Raft.Heartbeat, Settings.ElectionMin, options.Raft.ElectionMin, errors);

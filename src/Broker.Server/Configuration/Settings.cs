@@ -377,6 +377,6 @@ public static class Settings
         .. RemoteStorageSettings.All,
         .. BudgetSettings.All,
         .. AuthorizationSettings.All, .. MonitoringSettings.All, .. HttpApiSettings.All,
-        .. AmqpSettings.All, .. SecuritySettings.All,
+        .. AmqpSettings.All, .. SchemaRegistrySettings.All, .. SecuritySettings.All,
     ];
 }

@@ -204,6 +204,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
                 Math.Max(options.Requests.QueuedRequestBytes, options.Resources.HeapBytes / 8)),
             DiskReads = _diskReads,
             Decompression = _decompression,
+            Schemas = parts.Schemas.Validator,
             Limits = options.Resources,
             Budgets = control.Budgets,
             HasLostMajority = control.View.HasLostMajority,

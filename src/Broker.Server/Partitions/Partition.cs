@@ -52,6 +52,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public PartitionId Id { get; }
 
+    public string Topic { get; init; } = "";
+
     /// <summary>The topic's; replaced when they change.</summary>
     public TopicSettings Settings => _settings;
 

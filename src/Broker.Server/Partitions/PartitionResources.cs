@@ -22,6 +22,9 @@ internal sealed record PartitionResources
     /// <summary>Null: no transactions are served.</summary>
     public ITransactionVerifier? Verifier { get; init; }
 
+    /// <summary>Completes when the broker serves clients: with null if it was composed without the registry.</summary>
+    public Task<ISchemaValidator?> Schemas { get; init; } = Task.FromResult<ISchemaValidator?>(null);
+
     public StateBudgets Budgets { get; init; } = new();
 
     public required TimeProvider Time { get; init; }

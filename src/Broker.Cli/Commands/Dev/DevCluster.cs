@@ -16,7 +16,8 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
     private volatile TestBroker? _serving;
 
     /// <summary>Starts the brokers, shows them when they are ready, and runs until stopped.</summary>
-    public async Task RunAsync(DevAmqp amqp, Action<TestCluster, HostAndPort> show, CancellationToken stop)
+    public async Task RunAsync(
+        DevAmqp amqp, DevSchemaRegistry registry, Action<TestCluster, HostAndPort> show, CancellationToken stop)
     {
         var options = new TestClusterOptions
         {
@@ -27,7 +28,7 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
             LogLevel = level,
             Timeout = Timeout.InfiniteTimeSpan,
             BrokerSettings = amqp.SettingsOf,
-            ConfigureEnvironment = amqp.Configure,
+            ConfigureEnvironment = (id, environment) => registry.Configure(id, amqp.Configure(id, environment)),
             Settings =
             {
                 ["num.partitions"] = "3",

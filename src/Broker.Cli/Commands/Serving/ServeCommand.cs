@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Runtime.ExceptionServices;
 using Broker.Amqp;
 using Broker.Cli.Output;
+using Broker.SchemaRegistry;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
@@ -51,7 +52,8 @@ internal sealed partial class ServeCommand : Command
                 new Random(),
                 new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information))
                 .WithTiering()
-                .WithAmqp()));
+                .WithAmqp()
+                .WithSchemaRegistry()));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         builder.Services.AddHostedService<SystemdNotifier>();
