@@ -60,6 +60,10 @@ console:
   hosts: []
   annotations: {}
 
+# The schema registry's REST API, behind the Service RELEASE-schemas. Topics validate schemas without it too.
+schemaRegistry:
+  enabled: false
+
 # Objects for the Prometheus Operator.
 monitoring:
   # The labels by which your Prometheus selects them.
