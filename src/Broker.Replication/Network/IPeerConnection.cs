@@ -33,6 +33,7 @@ public interface IPeerConnection : IAsyncDisposable
     /// The connection from here on as raw bytes, for a protocol of somebody else's (the metadata voters). Frames can't
     /// be used any more; disposing the stream closes the connection.
     /// </summary>
+    /// <exception cref="PeerConnectionException">The connection is already closed.</exception>
     Stream DetachStream();
 
     /// <summary>

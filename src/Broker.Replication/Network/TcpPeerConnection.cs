@@ -74,7 +74,19 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
         }
     }
 
-    public Stream DetachStream() => AfterReceived(socket.DetachStream());
+    public Stream DetachStream()
+    {
+        try
+        {
+            return AfterReceived(socket.DetachStream());
+        }
+        catch (Exception failure) when (failure is ObjectDisposedException or SocketException or IOException)
+        {
+            // The mesh may close the connection at any time, also between the handshake and this call.
+            socket.Dispose();
+            throw new PeerConnectionException(PeerConnectionError.Reset, $"{Remote}: closed after the handshake");
+        }
+    }
 
     public Stream DetachPolledStream() => AfterReceived(new PolledStream(socket));
 

@@ -28,6 +28,19 @@ public sealed class TcpPeerConnectionTests
         Assert.False(receiver.HasUnreadData);
     }
 
+    [Fact]
+    public async Task Detaching_a_closed_connection_fails_like_any_other_use_of_it()
+    {
+        (IPeerConnection sender, IPeerConnection receiver) = await ConnectAsync();
+        await using (sender)
+        {
+            await receiver.DisposeAsync();
+
+            Assert.Equal(
+                PeerConnectionError.Reset, Assert.Throws<PeerConnectionException>(receiver.DetachStream).Error);
+        }
+    }
+
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, false)]
