@@ -34,16 +34,42 @@ public sealed class PeerHandshakeTests
     {
         await using SecuredMesh first = new(1, own), second = new(id, other);
         Exception?[] failures = await Task.WhenAll(Enum.GetValues<PeerLane>()
+            .Where(lane => lane != PeerLane.Routing)
             .SelectMany(lane => new[] { DialAsync(first, second, lane), DialAsync(second, first, lane) }));
+        Exception?[] routing = await Task.WhenAll(
+            DialAsync(first, second, PeerLane.Routing), DialAsync(second, first, PeerLane.Routing));
 
         if (connects)
         {
+            // These brokers are authenticated, but have not joined a cluster.
             Assert.All(failures, Assert.Null);
+            Assert.All(routing, failure => Assert.Contains("does not serve clients yet", failure?.Message));
             return;
         }
 
-        Assert.All(failures, failure => Assert.Contains("peer authentication failed", failure?.Message));
+        Assert.All([.. failures, .. routing], (Exception? failure) =>
+            Assert.Contains("peer authentication failed", failure?.Message));
         Assert.Empty(first.ObservedClusters);
+    }
+
+    [Theory]
+    [InlineData(Old, true)]
+    [InlineData(New, false)]
+    [InlineData("", false)]
+    public async Task A_routing_lane_needs_the_secret_as_well_as_the_cluster_id(string other, bool connects)
+    {
+        await using SecuredMesh listener = new(1, Old), dialer = new(Voter, other);
+        var cluster = new ClusterId(new Guid("11111111-1111-4111-8111-111111111111"));
+        listener.Mesh.SetClusterId(cluster);
+        dialer.Mesh.SetClusterId(cluster);
+        listener.Mesh.AcceptRoutingLanes(_ => Task.CompletedTask);
+
+        Exception? failure = await DialAsync(dialer, listener, PeerLane.Routing);
+
+        if (connects)
+            Assert.Null(failure);
+        else
+            Assert.Contains("peer authentication failed", failure?.Message);
     }
 
     [Fact]
