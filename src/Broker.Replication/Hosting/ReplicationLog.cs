@@ -21,7 +21,7 @@ internal static partial class ReplicationLog
     public static partial void Readmitted(this ILogger log, PartitionId partition);
 
     [LoggerMessage(3106, LogLevel.Error,
-        "{Partition}: out of disk space; rejecting writes and transferring leadership")]
+        "{Partition}: out of disk space; rejecting writes. Another replica takes over if it has space")]
     public static partial void StorageFull(this ILogger log, PartitionId partition);
 
     [LoggerMessage(3125, LogLevel.Error,
