@@ -33,22 +33,19 @@ public sealed class PeerHandshakeTests
     public async Task Every_lane_is_checked_in_both_directions(string own, int id, string other, bool connects)
     {
         await using SecuredMesh first = new(1, own), second = new(id, other);
+
+        // The routing lane also needs a cluster id, so the next test covers it.
         Exception?[] failures = await Task.WhenAll(Enum.GetValues<PeerLane>()
             .Where(lane => lane != PeerLane.Routing)
             .SelectMany(lane => new[] { DialAsync(first, second, lane), DialAsync(second, first, lane) }));
-        Exception?[] routing = await Task.WhenAll(
-            DialAsync(first, second, PeerLane.Routing), DialAsync(second, first, PeerLane.Routing));
 
         if (connects)
         {
-            // These brokers are authenticated, but have not joined a cluster.
             Assert.All(failures, Assert.Null);
-            Assert.All(routing, failure => Assert.Contains("does not serve clients yet", failure?.Message));
             return;
         }
 
-        Assert.All([.. failures, .. routing], (Exception? failure) =>
-            Assert.Contains("peer authentication failed", failure?.Message));
+        Assert.All(failures, failure => Assert.Contains("peer authentication failed", failure?.Message));
         Assert.Empty(first.ObservedClusters);
     }
 
@@ -58,18 +55,21 @@ public sealed class PeerHandshakeTests
     [InlineData("", false)]
     public async Task A_routing_lane_needs_the_secret_as_well_as_the_cluster_id(string other, bool connects)
     {
-        await using SecuredMesh listener = new(1, Old), dialer = new(Voter, other);
+        await using SecuredMesh first = new(1, Old), second = new(Voter, other);
+        first.Mesh.AcceptRoutingLanes(_ => Task.CompletedTask);
+        second.Mesh.AcceptRoutingLanes(_ => Task.CompletedTask);
+        Assert.NotNull(await DialAsync(second, first, PeerLane.Routing));
         var cluster = new ClusterId(new Guid("11111111-1111-4111-8111-111111111111"));
-        listener.Mesh.SetClusterId(cluster);
-        dialer.Mesh.SetClusterId(cluster);
-        listener.Mesh.AcceptRoutingLanes(_ => Task.CompletedTask);
+        first.Mesh.SetClusterId(cluster);
+        second.Mesh.SetClusterId(cluster);
 
-        Exception? failure = await DialAsync(dialer, listener, PeerLane.Routing);
+        Exception?[] failures = await Task.WhenAll(
+            DialAsync(first, second, PeerLane.Routing), DialAsync(second, first, PeerLane.Routing));
 
         if (connects)
-            Assert.Null(failure);
+            Assert.All(failures, Assert.Null);
         else
-            Assert.Contains("peer authentication failed", failure?.Message);
+            Assert.All(failures, failure => Assert.Contains("peer authentication failed", failure?.Message));
     }
 
     [Fact]
