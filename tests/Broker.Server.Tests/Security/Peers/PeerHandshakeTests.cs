@@ -33,7 +33,10 @@ public sealed class PeerHandshakeTests
     public async Task Every_lane_is_checked_in_both_directions(string own, int id, string other, bool connects)
     {
         await using SecuredMesh first = new(1, own), second = new(id, other);
+
+        // The routing lane also needs a cluster id, so the next test covers it.
         Exception?[] failures = await Task.WhenAll(Enum.GetValues<PeerLane>()
+            .Where(lane => lane != PeerLane.Routing)
             .SelectMany(lane => new[] { DialAsync(first, second, lane), DialAsync(second, first, lane) }));
 
         if (connects)
@@ -44,6 +47,29 @@ public sealed class PeerHandshakeTests
 
         Assert.All(failures, failure => Assert.Contains("peer authentication failed", failure?.Message));
         Assert.Empty(first.ObservedClusters);
+    }
+
+    [Theory]
+    [InlineData(Old, true)]
+    [InlineData(New, false)]
+    [InlineData("", false)]
+    public async Task A_routing_lane_needs_the_secret_as_well_as_the_cluster_id(string other, bool connects)
+    {
+        await using SecuredMesh first = new(1, Old), second = new(Voter, other);
+        first.Mesh.AcceptRoutingLanes(_ => Task.CompletedTask);
+        second.Mesh.AcceptRoutingLanes(_ => Task.CompletedTask);
+        Assert.NotNull(await DialAsync(second, first, PeerLane.Routing));
+        var cluster = new ClusterId(new Guid("11111111-1111-4111-8111-111111111111"));
+        first.Mesh.SetClusterId(cluster);
+        second.Mesh.SetClusterId(cluster);
+
+        Exception?[] failures = await Task.WhenAll(
+            DialAsync(first, second, PeerLane.Routing), DialAsync(second, first, PeerLane.Routing));
+
+        if (connects)
+            Assert.All(failures, Assert.Null);
+        else
+            Assert.All(failures, failure => Assert.Contains("peer authentication failed", failure?.Message));
     }
 
     [Fact]
