@@ -87,6 +87,9 @@ public static class FeatureLevel
     /// <summary>The metadata records the cluster's claim to its remote storage prefix.</summary>
     public const int RemoteStorageClaims = 9;
 
+    /// <summary>Continuous backup: its peer call and its objects.</summary>
+    public const int Backups = 9;
+
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 

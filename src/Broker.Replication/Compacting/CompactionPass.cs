@@ -56,6 +56,8 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
     {
         try
         {
+            if (replica.Pin is { } pin && replica.Log.KeptFrom is not null)
+                await pin.Released;
             if (!await replica.Owner.Lane.RunAsync(() => replica.Log.Adopt(ready)))
                 _refused = new StorageException("the log changed during compaction");
         }

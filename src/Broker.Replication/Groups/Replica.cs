@@ -50,6 +50,9 @@ public sealed class Replica
 
     internal ProposalQuota Quota { get; }
 
+    /// <summary>Set by <see cref="LogPin"/>.</summary>
+    internal LogPin? Pin { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     internal GroupOwner Owner => _owner ?? throw new InvalidOperationException($"{Id} has not started yet.");
 
     /// <summary>

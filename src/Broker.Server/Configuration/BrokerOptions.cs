@@ -73,6 +73,8 @@ public sealed record BrokerOptions
 
     internal BalancerOptions Balancer { get; init; } = new();
 
+    internal BackupOptions Backup { get; init; } = new();
+
     public required LeadershipOptions Leadership { get; init; }
 
     public required ScrubOptions Scrub { get; init; }

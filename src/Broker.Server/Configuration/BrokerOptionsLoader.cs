@@ -109,6 +109,7 @@ public static class BrokerOptionsLoader
             Moves = Moves(values),
             Rebuilds = Rebuilds(values),
             Balancer = BalancerSettings.Read(values),
+            Backup = BackupSettings.Read(values),
             Leadership = Leadership(values),
             Scrub = Scrub(values),
             RemoteStorage = RemoteStorageSettings.Read(values),

@@ -375,6 +375,7 @@ public static class Settings
         ConsumerMigration, .. ShareSettings.All,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
         .. RemoteStorageSettings.All,
+        .. BackupSettings.All,
         .. BudgetSettings.All,
         .. AuthorizationSettings.All, .. MonitoringSettings.All, .. HttpApiSettings.All,
         .. AmqpSettings.All, .. SchemaRegistrySettings.All, .. SecuritySettings.All,

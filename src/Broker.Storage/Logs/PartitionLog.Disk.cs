@@ -101,6 +101,8 @@ public sealed partial class PartitionLog
             segments = _state.Segments;
         }
 
+        if (KeptFrom is { } kept)
+            start = LogIndex.Min(start, kept);
         AwaitsCheckpoint = start > covered && Array.Exists(
             segments, segment => segment.LastIndex >= covered && segment.LastIndex < start);
         start = LogIndex.Min(start, covered);
