@@ -1,6 +1,7 @@
 using Broker.Server.Configuration;
 using Broker.Server.Node;
 using Broker.Server.Routing;
+using Broker.Tiering.Backups;
 using Broker.Tiering.Reads;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Uploads;
@@ -28,8 +29,9 @@ internal sealed class TieringNode : ITiering
         Store = new OwnedStore(new OriginStore(own, Open), Ownership);
         StoreMonitor.Register(statistics, Ownership, host.Parts.Metrics.Meter, host.Parts.Health);
         host.Work.Add(RunStoreAsync);
+        Backups = new BackupService(host, Store);
 
-        Uploads = new UploadService(host, Store);
+        Uploads = new UploadService(host, Store) { BackupHorizon = () => Backups.Horizon };
         host.Work.Add(Uploads.RunAsync);
 
         RemoteReads.Start(host, Store);
@@ -42,9 +44,9 @@ internal sealed class TieringNode : ITiering
 
     public UploadService Uploads { get; }
 
-    public void Serve(NodeServices services, IRouter router)
-    {
-    }
+    public BackupService Backups { get; }
+
+    public void Serve(NodeServices services, IRouter router) => Backups.Start();
 
     private async Task RunStoreAsync(CancellationToken stop)
     {

@@ -39,6 +39,7 @@ internal sealed class TieredTopic(TestCluster cluster, BrokerClient client, Part
         options.Settings["remote.log.object.bytes"] = "2048";
         options.Settings["remote.log.upload.interval.ms"] = "50";
         options.Settings["remote.log.delete.delay.ms"] = "50";
+        options.Settings["backup.enable"] = "false";
         options.Settings["remote.log.manager.task.interval.ms"] = "50";
         options.Settings["log.retention.check.interval.ms"] = "100";
         TestCluster cluster = await TestCluster.StartAsync(options, Token);

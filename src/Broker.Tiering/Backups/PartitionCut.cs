@@ -1,0 +1,111 @@
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Remote;
+using Broker.Server.Queues;
+using Broker.Storage;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>A leader's applied state at one moment. It pins the entries to upload until it is disposed.</summary>
+internal sealed class PartitionCut : IDisposable
+{
+    private PartitionCut(Replica replica) => (Replica, Pin) = (replica, new LogPin(replica));
+
+    public Replica Replica { get; }
+
+    public LogPin Pin { get; }
+
+    /// <summary>The leader's status at the cut.</summary>
+    public ReplicaStatus Status { get; private set; } = null!;
+
+    /// <summary>Null if nothing has changed since the previous point.</summary>
+    public LogBase? Snapshot { get; private set; }
+
+    /// <summary>What is tiered, and therefore not uploaded again.</summary>
+    public RemoteManifest? Manifest { get; private set; }
+
+    /// <summary>The backup without its objects; only with a <see cref="Snapshot"/>.</summary>
+    public PartitionBackup Outline { get; private set; } = null!;
+
+    /// <summary><see cref="PartitionLog.Truncations"/> at the cut.</summary>
+    public int Truncations { get; private set; }
+
+    /// <summary>Returns null unless the replica is a ready leader. Does not wake a hibernating group.</summary>
+    public static async Task<PartitionCut?> TakeAsync(
+        Replica replica,
+        Partition partition,
+        ShareReplica? share,
+        PartitionBackup? previous,
+        CancellationToken cancellation)
+    {
+        var cut = new PartitionCut(replica);
+        bool isUnchanged = false;
+        try
+        {
+            cut.Snapshot = await replica.BaseAsync(Take, cancellation);
+        }
+        finally
+        {
+            if (cut.Snapshot is { } snapshot)
+                cut.Pin.KeepFrom(snapshot.Segments.IsEmpty ? cut.Outline.First : LogIndex.Zero);
+            else
+                cut.Dispose();
+        }
+
+        return cut.Snapshot is not null || isUnchanged ? cut : null;
+
+        LogBase? Take(GroupOwner owner)
+        {
+            cut.Status = replica.Status;
+            if (!cut.Status.IsLeaderReady || cut.Status.Term != owner.Core.CurrentTerm)
+                return null;
+
+            PartitionLog log = replica.Log;
+            isUnchanged = previous is not null && previous.Last == owner.Log.Applied
+                && previous.LastTerm == log.TermOf(previous.Last) && previous.First >= log.SendableIndex;
+            return isUnchanged || owner.LeaderSnapshot() is not { } whole
+                ? null
+                : cut.Describe(whole, partition, share);
+        }
+    }
+
+    public void Dispose() => Pin.Dispose();
+
+    // On the group's loop, so that everything is as of the checkpoint.
+    private LogBase? Describe(LogBase snapshot, Partition partition, ShareReplica? share)
+    {
+        PartitionLog log = Replica.Log;
+        Manifest = partition.Remote.Manifest;
+        LogIndex first = Manifest is { Entries.Length: > 0 } tiered
+            ? LogIndex.Max(snapshot.LogStartIndex, tiered.LastIndex + 1)
+            : snapshot.LogStartIndex;
+        if (first > snapshot.Index)
+        {
+            if (log.TermOf(first - 1) is not { } term)
+                return null;
+            snapshot = snapshot with
+            {
+                Index = first - 1,
+                Term = term,
+                LogStartIndex = first,
+                Segments = [],
+                Epochs = [],
+            };
+        }
+
+        IEnumerable<ProducerId> open =
+            partition.Producers.CommittedState().Where(each => each.Value.IsOpen).Select(each => each.Key);
+        Truncations = log.Truncations;
+        Outline = new PartitionBackup
+        {
+            Id = Replica.Id,
+            First = snapshot.Index + 1,
+            Last = snapshot.Checkpoint.Index,
+            LastTerm = snapshot.Checkpoint.Term,
+            EndOffset = Replica.HighWatermark,
+            OpenProducers = [.. open.Union(share?.HoldingProducers() ?? [])],
+        };
+        return snapshot;
+    }
+}
