@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Broker.Cli;
 using Broker.Cli.Commands.Access;
+using Broker.Cli.Commands.Backups;
 using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Commands.Dev;
@@ -20,6 +21,12 @@ RootCommand root = new(
     new ServeCommand(),
     new DevCommand(),
     new RecoverCommand(),
+    new RestoreCommand(),
+    new Command("backup", "List and verify the backup points in a bucket")
+    {
+        new ListBackupsCommand(),
+        new VerifyBackupCommand(),
+    },
     new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
     new Command("remote-storage", "Manage the ownership of the object store") { new ClaimRemoteStorageCommand() },
     new Command("topic", "Create, list, describe, alter and delete topics, and delete their oldest records")

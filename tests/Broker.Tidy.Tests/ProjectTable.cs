@@ -62,7 +62,7 @@ internal static class ProjectTable
         [
             "Broker.Tiering", "Broker.SchemaRegistry",
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
-            "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos",
+            "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos", "Broker.Metadata",
         ],
 
         // It knows a cluster only from outside.
