@@ -35,7 +35,7 @@ internal sealed class BackupService : IBackupCluster
     {
         (_host, _options, _time) = (host, host.Options.Backup, host.Environment.Time);
         _archive = new BackupArchive(store);
-        _random = new Random(host.Environment.Random.Next());
+        _random = new Random(_options.IsEnabled ? host.Environment.Random.Next() : 0);
         _monitor = new BackupMonitor(
             _options, () => IsLeader, _time, host.Environment.Loggers.CreateLogger("Broker.Backup"));
     }

@@ -42,12 +42,16 @@ internal sealed class SimulatedBucket
 
     public long EvictedOffsets => _evictions.Evicted;
 
+    /// <summary>Set it before the run. Backups delay the deletion of tiered objects.</summary>
+    public bool HasBackups { get; set; }
+
     public MemoryBucket Objects => _objects;
 
     public bool Contains(byte[] token) => KeysWith(token).Any();
 
     public IEnumerable<string> KeysWith(byte[] token) =>
-        _objects.Keys.Where(key => _objects.Find(key).AsSpan().IndexOf(token) >= 0);
+        _objects.Keys.Where(key => !key.StartsWith("backup/", StringComparison.Ordinal))
+            .Where(key => _objects.Find(key).AsSpan().IndexOf(token) >= 0);
 
     public IReadOnlyList<HealthCondition> HealthOf(BrokerId broker) => _hosts[broker].Host.Parts.Health.Current();
 
@@ -61,6 +65,7 @@ internal sealed class SimulatedBucket
             DeleteDelay = TimeSpan.FromMilliseconds(_world.Seed % 3 * 400),
             TaskInterval = TimeSpan.FromMilliseconds(500),
         },
+        Backup = new() { IsEnabled = HasBackups, Interval = TimeSpan.FromMilliseconds(600), RetainedPoints = 3 },
         RemoteCacheBytes = _world.Seed % 2 == 0 ? 64 << 10 : 1 << 20,
     };
 
