@@ -165,6 +165,7 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
         for (string path = _root; !Directory.Exists(path) && Path.GetDirectoryName(path) is { } parent; path = parent)
             parents.Add(parent);
         Directory.CreateDirectory(Temporary);
+        _hasSeenRoot = true;
         parents.ForEach(_files.FlushDirectory);
         foreach (FileInfo file in new DirectoryInfo(Temporary).GetFiles())
         {
