@@ -55,8 +55,8 @@ internal static class ProjectTable
         ],
         ["Broker.Client.SchemaRegistry"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
         ["Broker.Client.SchemaRegistry.Avro"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
-        ["Broker.Client.SchemaRegistry.Json"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
-        ["Broker.Client.SchemaRegistry.Protobuf"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
+        ["Broker.Client.SchemaRegistry.Json"] = ["Broker.Client", "Broker.Client.SchemaRegistry", "Broker.Schemas"],
+        ["Broker.Client.SchemaRegistry.Protobuf"] = ["Broker.Client", "Broker.Client.SchemaRegistry", "Broker.Schemas"],
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
@@ -100,7 +100,7 @@ internal static class ProjectTable
         ["Broker.SchemaRegistry"] = [],
         ["Broker.Client.SchemaRegistry"] = [],
         ["Broker.Client.SchemaRegistry.Avro"] = ["Apache.Avro"],
-        ["Broker.Client.SchemaRegistry.Json"] = ["JsonSchema.Net"],
+        ["Broker.Client.SchemaRegistry.Json"] = [],
         ["Broker.Client.SchemaRegistry.Protobuf"] = ["Google.Protobuf"],
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
