@@ -26,8 +26,15 @@ internal sealed class AvroSchema : ParsedSchema
         return new AvroSchema(root, AvroPrinter.Print(json, sorted: false), parser.Definitions.Bytes);
     }
 
-    private protected override void Compare(ParsedSchema writer, Findings findings) =>
-        new AvroCompatibility(findings).Compare(_root, ((AvroSchema)writer)._root);
+    private protected override void Compare(ParsedSchema writer, Findings findings)
+    {
+        var written = ((AvroSchema)writer)._root;
+        new AvroCompatibility(findings).Compare(_root, written);
+        if (findings.Count == 0 && (_root.Kind == AvroKind.Bytes) != (written.Kind == AvroKind.Bytes))
+        {
+            findings.Add(FieldPath.Root, "a schema of only \"bytes\" has an encoding of its own. Use a new subject.");
+        }
+    }
 
     private protected override Fault? Check(ReadOnlySpan<byte> payload, ref WorkBudget budget) =>
         _root.Kind == AvroKind.Bytes ? null : AvroValidator.Check(_root, payload, ref budget);

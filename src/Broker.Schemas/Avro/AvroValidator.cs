@@ -93,7 +93,8 @@ internal static class AvroValidator
 
     private static Fault? Blocks(AvroType type, ref ByteReader reader, ref WorkBudget budget, int depth)
     {
-        for (long index = 0; ;)
+        long index = 0;
+        while (true)
         {
             long size = 0;
             if (!reader.TryZigZag(out long count) || count == long.MinValue ||

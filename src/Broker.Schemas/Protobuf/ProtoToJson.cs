@@ -44,11 +44,7 @@ internal sealed class ProtoToJson(JsonOutput output)
                 continue;
             }
 
-            if (++_values > SchemaLimits.MaxJsonValues)
-            {
-                throw Fault.TooManyValues().ToException();
-            }
-
+            Count(1);
             if (field.Oneof is { } oneof)
             {
                 if ((oneofs ??= []).TryGetValue(oneof, out int previous) && previous != field.Number)
@@ -65,10 +61,18 @@ internal sealed class ProtoToJson(JsonOutput output)
 
         foreach (var field in type.IsMapEntry ? type.Fields : type.Implicit)
         {
-            fields.TryAdd(field.Number, []);
+            Count(fields.TryAdd(field.Number, []) ? 1 : 0);
         }
 
         return fields;
+    }
+
+    private void Count(int values)
+    {
+        if ((_values += values) > SchemaLimits.MaxJsonValues)
+        {
+            throw Fault.TooManyValues().ToException();
+        }
     }
 
     private void WriteField(ProtoField field, List<ProtoValue> values)
