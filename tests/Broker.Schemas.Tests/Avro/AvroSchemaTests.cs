@@ -54,9 +54,11 @@ public sealed class AvroSchemaTests
     [InlineData("['null','int']", "'string'", "R.f: the reader's union [null, int] has no branch")]
     [InlineData("{'type':'map','values':'int'}", "{'type':'map','values':'float'}", "R.f[]: the reader's int")]
     [InlineData(
-        "{'type':'fixed','name':'F','size':1}", "{'type':'fixed','name':'F','size':2}", "R.f: the reader's fixed F has 1")]
+        "{'type':'fixed','name':'F','size':1}", "{'type':'fixed','name':'F','size':2}",
+        "R.f: the reader's fixed F has 1")]
     [InlineData(
-        "{'type':'fixed','name':'F','size':1}", "{'type':'fixed','name':'G','size':1}", "R.f: the reader's fixed F cannot")]
+        "{'type':'fixed','name':'F','size':1}", "{'type':'fixed','name':'G','size':1}",
+        "R.f: the reader's fixed F cannot")]
     [InlineData("{'type':'fixed','name':'F','size':1,'aliases':['G']}", "{'type':'fixed','name':'G','size':1}", null)]
     [InlineData("{'type':'fixed','name':'a.F','size':1}", "{'type':'fixed','name':'b.F','size':1}", null)]
     [InlineData(
