@@ -21,9 +21,14 @@ internal static class Eviction
     /// <summary>The pressure is high once less than this fraction of the logs' size is free.</summary>
     private const int FreeShare = 4;
 
+    /// <summary>On a small disk that fraction fills faster than it is evicted, so up to half is kept free.</summary>
+    private const long MinFreeBytes = 4L << 30;
+
     /// <param name="freeBytes">What records may still take; 0 while they are refused.</param>
     public static DiskPressure PressureOf(long freeBytes, long logBytes) =>
-        freeBytes == 0 ? DiskPressure.Full : freeBytes < logBytes / FreeShare ? DiskPressure.High : DiskPressure.None;
+        freeBytes == 0 ? DiskPressure.Full
+        : freeBytes < Math.Max(logBytes / FreeShare, Math.Min(logBytes, MinFreeBytes)) ? DiskPressure.High
+        : DiskPressure.None;
 
     /// <summary>The local limits, each -1 for none: the time before which segments go, and the size to keep.</summary>
     public static (long OlderThan, long MaxBytes) LimitsOf(

@@ -23,6 +23,10 @@ internal sealed class UploadService
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>While uploads complete, so that a busy partition is uploaded and evicted promptly.</summary>
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan BusyPeriod = TimeSpan.FromSeconds(1);
+
     /// <summary>Keeps the CPU time of polling flat on a broker with thousands of partitions.</summary>
     private static readonly TimeSpan MinIntervalPerReplica = TimeSpan.FromMicroseconds(200);
 
@@ -34,6 +38,7 @@ internal sealed class UploadService
     private readonly Random _random;
     private readonly List<Task> _ending = [];
     private SortedDictionary<PartitionId, TieredLeader> _leaders = [];
+    private (long Versions, long At) _lastChange;
     private volatile UploadStatus _status = UploadStatus.Empty;
 
     public UploadService(TieringHost host, IObjectStore store)
@@ -74,6 +79,8 @@ internal sealed class UploadService
         set => _shared.Grace.BackupHorizon = value;
     }
 
+    private bool IsBusy => _lastChange.Versions != 0 && _shared.Time.GetElapsedTime(_lastChange.At) < BusyPeriod;
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         TimeSpan interval =
@@ -84,7 +91,8 @@ internal sealed class UploadService
             while (true)
             {
                 TimeSpan least = MinIntervalPerReplica * replicas.Count;
-                await Task.Delay(least > interval ? least : interval, _shared.Time, cancellation);
+                TimeSpan wanted = IsBusy && BusyInterval < interval ? BusyInterval : interval;
+                await Task.Delay(least > wanted ? least : wanted, _shared.Time, cancellation);
                 if (_shared.Cluster.Image.Level < FeatureLevel.TieredStorage)
                     continue;
 
@@ -106,6 +114,7 @@ internal sealed class UploadService
     private void Tick(IReadOnlyList<Replica> replicas)
     {
         long now = _shared.Time.ExpiryNow();
+        long versions = 0;
         DiskPressure? pressure = null;
         SortedDictionary<PartitionId, TieredLeader> led = [];
         UploadStatus status = UploadStatus.Empty;
@@ -119,6 +128,7 @@ internal sealed class UploadService
                 continue;
             }
 
+            versions += partition.Remote.Manifest?.Version ?? 0;
             Eviction.Apply(replica, partition, pressure ??= PressureOf(replicas), now);
             if (partition.Status is not { IsLeaderReady: true } leading)
                 continue;
@@ -128,6 +138,8 @@ internal sealed class UploadService
             status = status.Add(leader);
         }
 
+        if (versions != _lastChange.Versions)
+            _lastChange = (versions, _shared.Time.GetTimestamp());
         _ending.RemoveAll(task => task.IsCompleted);
         _ending.AddRange(_leaders.Values.Select(former => former.EndAsync()));
         (_leaders, _status) = (led, status);

@@ -90,6 +90,7 @@ public sealed class TieredTopicTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Tiering_is_turned_off_only_with_consent_and_can_be_turned_on_again()
     {
         await using TieredTopic topic = await StartAsync(1);
@@ -130,6 +131,7 @@ public sealed class TieredTopicTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_trickle_is_uploaded_on_the_timer_and_merged()
     {
         await using TieredTopic topic = await StartAsync(1);
@@ -178,6 +180,7 @@ public sealed class TieredTopicTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_broker_without_a_store_is_unhealthy_and_its_manifests_can_be_dumped()
     {
         await using TieredTopic topic = await StartAsync(1, "remote.storage.enable=true");
