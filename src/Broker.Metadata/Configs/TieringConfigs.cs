@@ -48,7 +48,7 @@ internal static class TieringConfigs
                 : null;
         }
 
-        ImmutableSortedDictionary<string, string> effective = defaults.Configs.SetItems(configs);
+        ImmutableSortedDictionary<string, string> effective = defaults.Complete(configs);
         var settings = TopicSettings.From(effective);
         return (wasEnabled ? null : CheckAvailable(image, topic, defaults))
             ?? CheckPolicy(wasEnabled || settings.IsQueue ? configs : effective)

@@ -19,4 +19,8 @@ public sealed record TopicDefaults(int Partitions, int ReplicationFactor, int Ma
 
     /// <summary>Whether <c>remote.storage.url</c> is set.</summary>
     internal bool HasRemoteStorage { get; init; }
+
+    /// <summary>A topic's configs, completed with the broker's defaults.</summary>
+    internal ImmutableSortedDictionary<string, string> Complete(ImmutableSortedDictionary<string, string> configs) =>
+        Configs.SetItems(configs);
 }
