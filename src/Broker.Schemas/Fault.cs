@@ -1,9 +1,11 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace Broker.Schemas;
 
 /// <summary>
 /// An error in a payload. Each level adds its field while the walk returns, so a valid payload pays nothing for paths.
+/// What formats a message is never inlined: a validator would clear its buffers on every call.
 /// </summary>
 internal sealed class Fault(string reason)
 {
@@ -16,6 +18,7 @@ internal sealed class Fault(string reason)
 
     public static Fault NotUtf8() => new("the string is not valid UTF-8.");
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static Fault TooDeep() => new(
         $"the value is nested too deeply; the limit is {SchemaLimits.MaxPayloadDepth} levels. Flatten the data.");
 
@@ -31,8 +34,10 @@ internal sealed class Fault(string reason)
     public static Fault Expected(string what, JsonElement found) =>
         new($"expected {what}, but found {Excerpt.Of(found)}.");
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public Fault In(ReadOnlySpan<char> field) => this == Silent ? this : Under("." + Excerpt.Of(field));
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public Fault At(long index) => this == Silent ? this : Under($"[{index}]");
 
     public PayloadError ToError() => new("$" + string.Concat(Enumerable.Reverse(_segments ?? [])), reason);

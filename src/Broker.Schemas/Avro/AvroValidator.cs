@@ -1,4 +1,4 @@
-using System.Text.Unicode;
+using System.Runtime.CompilerServices;
 
 namespace Broker.Schemas;
 
@@ -14,6 +14,7 @@ internal static class AvroValidator
         return Value(type, ref reader, ref budget, 1) ?? (reader.Remaining == 0 ? null : Trailing(reader.Remaining));
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Fault? Value(AvroType type, ref ByteReader reader, ref WorkBudget budget, int depth)
     {
         long number;
@@ -71,13 +72,15 @@ internal static class AvroValidator
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Fault? Text(scoped ref ByteReader reader, out ReadOnlySpan<byte> text)
     {
         text = default;
         return !reader.TryZigZag(out long length) || !reader.TryTake(length, out text) ? Fault.Truncated()
-            : Utf8.IsValid(text) ? null : Fault.NotUtf8();
+            : ByteReader.IsUtf8(text) ? null : Fault.NotUtf8();
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Fault? Record(AvroType type, ref ByteReader reader, ref WorkBudget budget, int depth)
     {
         foreach (var field in type.Fields)
@@ -91,6 +94,7 @@ internal static class AvroValidator
         return null;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Fault? Blocks(AvroType type, ref ByteReader reader, ref WorkBudget budget, int depth)
     {
         long index = 0;
@@ -131,8 +135,10 @@ internal static class AvroValidator
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Fault OutOfRange(long number, string what, AvroType type) => new($"{number} is not {what} {type}.");
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Fault Trailing(int bytes) =>
         new($"{bytes} bytes follow the value. Check that the record was written with the schema of its id.");
 }

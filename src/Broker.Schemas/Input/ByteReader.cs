@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Unicode;
 
 namespace Broker.Schemas;
 
@@ -13,12 +15,18 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 
     public readonly int Remaining => _bytes.Length - Position;
 
+    /// <summary>Most strings are short and ASCII, for which that check is faster.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool IsUtf8(ReadOnlySpan<byte> text) => Ascii.IsValid(text) || Utf8.IsValid(text);
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryVarint(out ulong value)
     {
-        if ((uint)Position < (uint)_bytes.Length && _bytes[Position] < 0x80)
+        int at = Position;
+        if ((uint)at < (uint)_bytes.Length && _bytes[at] < 0x80)
         {
-            value = _bytes[Position++];
+            value = _bytes[at];
+            Position = at + 1;
             return true;
         }
 

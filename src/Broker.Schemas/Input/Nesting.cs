@@ -6,7 +6,7 @@ namespace Broker.Schemas;
 internal static class Nesting
 {
     /// <summary>So few levels fit any stack, which spares flat payloads the check.</summary>
-    private const int Shallow = 4;
+    private const int Shallow = 8;
 
     public static bool Allows(int depth, int limit) =>
         depth < Shallow || (depth <= limit && RuntimeHelpers.TryEnsureSufficientExecutionStack());

@@ -101,7 +101,7 @@ internal sealed class SchemaJson : IDisposable
 
             throw Error(
                 start + exception.BytePositionInLine.GetValueOrDefault(),
-                $"invalid JSON: {JsonInput.CauseOf(exception)} Fix the syntax; strings need double quotes.");
+                $"invalid JSON: {JsonInput.CauseOf(exception)} Fix the syntax there.");
         }
     }
 }

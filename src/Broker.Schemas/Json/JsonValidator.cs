@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -127,7 +128,7 @@ internal ref struct JsonValidator
         }
 
         int index = 0, contained = 0;
-        HashSet<string>? keys = schema.UniqueItems && value.GetArrayLength() > 1 ? [] : null;
+        HashSet<string>? keys = schema.UniqueItems && MayHaveDuplicates(value) ? [] : null;
         foreach (var item in value.EnumerateArray())
         {
             Spend(1);
@@ -149,6 +150,57 @@ internal ref struct JsonValidator
 
         return schema.Contains is null || schema.ContainsCount.Contains(contained) ? null : _silent ?? new Fault(
             $"expected {schema.ContainsCount} items that match \"contains\", but found {contained}.");
+    }
+
+    /// <summary>Distinct hashes prove that items are unique without building their keys.</summary>
+    private readonly bool MayHaveDuplicates(JsonElement array)
+    {
+        long[] hashes = ArrayPool<long>.Shared.Rent(array.GetArrayLength());
+        int count = 0;
+        foreach (var item in array.EnumerateArray())
+        {
+            hashes[count++] = HashOf(item);
+        }
+
+        hashes.AsSpan(0, count).Sort();
+        bool repeated = false;
+        for (int i = 1; i < count; i++)
+        {
+            repeated |= hashes[i] == hashes[i - 1];
+        }
+
+        ArrayPool<long>.Shared.Return(hashes);
+        return repeated;
+    }
+
+    private readonly long HashOf(JsonElement value)
+    {
+        Spend(2);
+        long hash = (long)value.ValueKind;
+        switch (value.ValueKind)
+        {
+            case JsonValueKind.String:
+                return string.GetHashCode(TextOf(value));
+            case JsonValueKind.Number:
+                Spend(JsonMarshal.GetRawUtf8Value(value).Length / 8);
+                return JsonNumber.Of(value).GetHashCode();
+            case JsonValueKind.Array:
+                foreach (var item in value.EnumerateArray())
+                {
+                    hash = (hash * 31) + HashOf(item);
+                }
+
+                break;
+            case JsonValueKind.Object:
+                foreach (var property in value.EnumerateObject())
+                {
+                    hash += HashCode.Combine(string.GetHashCode(NameOf(property)), HashOf(property.Value));
+                }
+
+                break;
+        }
+
+        return hash;
     }
 
     private Fault? Object(Subschema schema, JsonElement value, bool[]? seen)

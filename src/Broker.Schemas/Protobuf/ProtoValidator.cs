@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Text.Unicode;
+using System.Runtime.CompilerServices;
 using FieldType = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 
 namespace Broker.Schemas;
@@ -76,6 +76,7 @@ internal static class ProtoValidator
         return Fault.TooMuchWork();
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Fault? Value(
         ProtoField? field, int number, ProtoWire wire, ref ByteReader reader, ref WorkBudget budget, int depth)
     {
@@ -107,9 +108,10 @@ internal static class ProtoValidator
         }
 
         return packed ? Packed(field!, bytes)
-            : field?.Type == FieldType.String && !Utf8.IsValid(bytes) ? Fault.NotUtf8() : null;
+            : field?.Type == FieldType.String && !ByteReader.IsUtf8(bytes) ? Fault.NotUtf8() : null;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Fault? Number(ProtoField? field, ProtoWire wire, ref ByteReader reader) => wire switch
     {
         ProtoWire.Varint => !reader.TryVarint(out ulong bits) ? Fault.Truncated()
@@ -121,14 +123,17 @@ internal static class ProtoValidator
         _ => new Fault("the wire type does not exist. Check the serializer and the message indexes."),
     };
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Fault NotInEnum(ProtoEnum type, int number) =>
         new($"{number} is not a value of the closed enum {Excerpt.Of(type.FullName)}.");
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Fault WrongWireType(ProtoField field, ProtoWire wire) => new(
         $"the wire type {(int)wire} does not fit {field.TypeName}. " +
         "Check that the record was written with the schema of its id.");
 
     /// <summary>Counts a repeated field's earlier items only now, so that valid payloads do not pay for it.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Fault Locate(Fault fault, ProtoField? field, int number, ReadOnlySpan<byte> before)
     {
         if (field is { IsRepeated: true, IsNumeric: false })
@@ -153,7 +158,9 @@ internal static class ProtoValidator
             _many?[index] = true;
         }
 
-        public readonly Fault? Check()
+        public readonly Fault? Check() => type.Required.Length == 0 ? null : FirstMissing();
+
+        private readonly Fault? FirstMissing()
         {
             for (int i = 0; i < type.Required.Length; i++)
             {
