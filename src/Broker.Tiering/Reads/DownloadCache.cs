@@ -215,16 +215,19 @@ internal sealed class DownloadCache(
     {
         while (_used + slot.Charge > capacity && _resident.Count >= minEntries)
         {
-            (Slot? spare, Slot? slow) = (null, null);
+            // A waiting reader goes before read-ahead, which may be its own and depend on what it is waiting for.
+            (Slot? spare, Slot? ahead, Slot? slow) = (null, null, null);
             foreach (Slot each in _resident)
             {
                 if (IsSpare(each, now))
                     spare = spare?.LastUse <= each.LastUse ? spare : each;
-                else if (slot.IsRequested && each.FirstRead is { } read && time.GetElapsedTime(read, now) >= Turn)
+                else if (each is { IsRequested: false, Value: not null })
+                    ahead = each;
+                else if (each.FirstRead is { } read && time.GetElapsedTime(read, now) >= Turn)
                     slow = slow?.LastUse <= each.LastUse ? slow : each;
             }
 
-            if ((spare ?? slow) is not { } victim)
+            if ((spare ?? (slot.IsRequested ? ahead ?? slow : null)) is not { } victim)
                 return false;
             Remove(victim);
         }

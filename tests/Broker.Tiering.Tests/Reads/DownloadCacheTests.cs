@@ -97,6 +97,22 @@ public sealed class DownloadCacheTests
     }
 
     [Fact]
+    public void A_waiting_reader_displaces_the_furthest_read_ahead()
+    {
+        foreach (int chunk in Enumerable.Range(0, 3))
+        {
+            _cache.TryReadAhead(Chunk(chunk), out _);
+            Complete(chunk);
+        }
+
+        Get(8);
+        Get(9);
+
+        Assert.Equal([0, 1, 2, 8, 9], _started);
+        Assert.Equal([0, 1], Enumerable.Range(0, 3).Where(chunk => Get(chunk).Value is not null));
+    }
+
+    [Fact]
     public void A_fault_stays_until_a_retry_succeeds_and_retries_back_off()
     {
         Get(0);
