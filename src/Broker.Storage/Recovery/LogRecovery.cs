@@ -132,8 +132,8 @@ internal sealed class LogRecovery
 
         if (_known.Term == Term.Zero)
         {
-            // The log start was lost with the vote journal.
-            _resources.Journal.RecordLogStart(_group, first.FirstIndex, first.FirstOffset);
+            // The log start was lost with the vote journal. The missing records may have been evicted, not deleted.
+            _resources.Journal.RecordLogStart(_group, first.FirstIndex, segments[^1].Header.LogStartOffset);
             return;
         }
 

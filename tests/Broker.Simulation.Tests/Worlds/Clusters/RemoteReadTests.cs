@@ -93,6 +93,23 @@ public sealed class RemoteReadTests : IDisposable
     }
 
     [Fact]
+    public void A_replica_that_lost_its_votes_does_not_take_evicted_records_for_deleted()
+    {
+        (Destination topic, BrokerId follower) = CreateEvicted("events", isQueue: false);
+        BrokerSeat seat = _world.World.Seat(follower);
+        seat.Stop();
+        _world.Until(() => !seat.IsUp);
+        foreach (string name in seat.Disk.ListFiles("/data/votes"))
+            seat.Disk.Lose($"/data/votes/{name}");
+        _world.World.Forgot(follower);
+
+        seat.Start();
+        _world.Until(() => seat.IsReady && seat.Counts(new PartitionId(topic.Id, 0)));
+
+        Assert.Equal(Offset.Zero, Bucket.LogStartOf(follower, new PartitionId(topic.Id, 0)));
+    }
+
+    [Fact]
     public void A_queue_delivers_remote_jobs_in_order()
     {
         (Destination queue, BrokerId entry) = CreateEvicted("jobs", isQueue: true);

@@ -14,8 +14,10 @@ namespace Broker.Simulation.Worlds.Clusters;
 /// <summary>The remote storage of a cluster, and each broker's faulty connection to it.</summary>
 internal sealed class SimulatedBucket
 {
+    /// <summary>Backups are off, because they would keep merged objects from being deleted under readers.</summary>
     public const string Settings = """
         "remote.storage.url": "s3://simulated/cluster", "remote.storage.request.timeout.ms": 1000,
+        "backup.enable": false,
         """;
 
     private const long Millisecond = EventQueue.TicksPerMillisecond;
@@ -52,6 +54,9 @@ internal sealed class SimulatedBucket
     public IEnumerable<string> KeysWith(byte[] token) =>
         _objects.Keys.Where(key => !key.StartsWith("backup/", StringComparison.Ordinal))
             .Where(key => _objects.Find(key).AsSpan().IndexOf(token) >= 0);
+
+    public Offset? LogStartOf(BrokerId broker, PartitionId partition) =>
+        _hosts[broker].Host.Replicas.Partitions.Find(partition)?.Replica.LogStart;
 
     public IReadOnlyList<HealthCondition> HealthOf(BrokerId broker) => _hosts[broker].Host.Parts.Health.Current();
 
