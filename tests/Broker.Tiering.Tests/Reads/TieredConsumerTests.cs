@@ -91,6 +91,7 @@ public sealed class TieredConsumerTests
             Settings =
             {
                 ["remote.storage.url"] = "file:///unused",
+                ["backup.enable"] = "false",
                 ["remote.log.upload.interval.ms"] = "100",
                 ["log.retention.check.interval.ms"] = "100",
             },

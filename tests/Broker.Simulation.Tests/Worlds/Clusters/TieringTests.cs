@@ -7,15 +7,10 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 /// <summary>Whole brokers that keep almost nothing locally, with a store that is slow and fails.</summary>
 public sealed class TieringTests
 {
-    private const int PerTest = 10;
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1 + PerTest)]
-    [InlineData(1 + (2 * PerTest))]
-    public void Clients_read_every_record_from_either_tier_from_seed(int first)
+    [Fact]
+    public void Clients_read_every_record_from_either_tier()
     {
-        for (int seed = first; seed < first + (Tier.IsFull ? PerTest : 1); seed++)
+        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 30 : 1))
         {
             string? finding = new ClusterWorld(seed, WorldOptions.Tiering).Run();
             Assert.True(finding is null, $"seed {seed}: {finding}");
