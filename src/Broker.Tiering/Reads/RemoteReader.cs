@@ -147,7 +147,7 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
             if (entries.FirstOrDefault(each => each.Next > from) is not { } first || first.MaxTimestamp <= max)
                 return new RemoteOutcome { MaxTimestamp = max };
 
-            (object? value, RemoteOutcome outcome) = Get(_metadata, Download.OfMetadata(log, first), manifest, true);
+            (object? value, RemoteOutcome outcome) = GetMetadata(log, first, manifest);
             if (value is ObjectIndex index)
             {
                 ImmutableArray<ObjectBlock> blocks = index.Blocks;
@@ -228,7 +228,7 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
             RemoteEntry entry = entries[IndexOf(entries, from)];
             if (entry.MaxTimestamp >= timestamp)
             {
-                (object? value, RemoteOutcome outcome) = Get(_metadata, Download.OfMetadata(log, entry), manifest, true);
+                (object? value, RemoteOutcome outcome) = GetMetadata(log, entry, manifest);
                 if (value is ImmutableArray<RemoteEntry> page)
                 {
                     entries = page;
@@ -251,6 +251,9 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
 
         return default;
     }
+
+    private Downloaded GetMetadata(IRemoteLog log, RemoteEntry entry, RemoteManifest manifest) =>
+        Get(_metadata, Download.OfMetadata(log, entry), manifest, isLastUse: true);
 
     private Downloaded Get(DownloadCache cache, in Download download, RemoteManifest? manifest, bool isLastUse)
     {

@@ -21,7 +21,7 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
 
     private static readonly TimeSpan WaitWithoutLanes = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long a poll with nothing to return outlasts its wait for an election, memory or a download.</summary>
+    /// <summary>How long an empty poll outlasts its wait for an election, memory or a download.</summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long each further pass waits for records that are being downloaded.</summary>

@@ -26,7 +26,7 @@ public sealed class RemoteReadTests : IDisposable
     {
         (Destination topic, BrokerId entry) = CreateEvicted("events", isQueue: false);
         Bucket.ChangeFaults(faults => faults.Latency = TimeSpan.FromMilliseconds(50));
-        Assert.InRange(Bucket.Objects.Keys.Count(), 40, int.MaxValue);
+        Assert.InRange(Bucket.Objects.Keys.Count, 40, int.MaxValue);
         long started = _world.World.Queue.Now;
 
         Assert.Equal([ValueAt(0)], Values(Read(entry, topic, Now with { MaxRecords = 1 }, new ReadPosition(0, 0))));

@@ -18,6 +18,7 @@ public sealed class TieringTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Without_faults_most_records_are_evicted_and_lookups_are_checked()
     {
         var world = new ClusterWorld(

@@ -14,10 +14,8 @@ namespace Broker.Simulation.Worlds.Clusters;
 /// <summary>The remote storage of a cluster, and each broker's faulty connection to it.</summary>
 internal sealed class SimulatedBucket
 {
-    /// <summary>Backups are off, because they would keep merged objects from being deleted under readers.</summary>
     public const string Settings = """
         "remote.storage.url": "s3://simulated/cluster", "remote.storage.request.timeout.ms": 1000,
-        "backup.enable": false,
         """;
 
     private const long Millisecond = EventQueue.TicksPerMillisecond;
