@@ -26,6 +26,7 @@ internal sealed class BackupSite : IDisposable
     {
         ["backup.interval.ms"] = "400",
         ["backup.retained.points"] = "10000",
+        ["backup.max.pause.ms"] = "10000",
         ["disk.reserve.bytes"] = "0",
         ["log.cleaner.backoff.ms"] = "100",
         ["remote.log.upload.interval.ms"] = "100",

@@ -179,6 +179,7 @@ public sealed class ClusterRestoreTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_restore_fences_a_cluster_that_still_runs()
     {
         using var site = new BackupSite();
