@@ -133,6 +133,13 @@ internal sealed class ClusterRestore
         RestoreRecord? open = begun ?? (last is not null && await IsOpenAsync(last, cancellation) ? last : null);
         bool matches = open is not null && open.Source == Source && (_request.Point ?? open.Point) == open.Point
             && open.Brokers.SequenceEqual(brokers) && open.Voters.SequenceEqual(voters);
+        if (IsComplete && (!matches || await _source.FindPointAsync(open!.Point, cancellation) is null))
+        {
+            throw new BackupException(
+                $"{_root} belongs to the restored cluster {begun!.Cluster}. Start the broker, or change data.dir for "
+                + "another restore.");
+        }
+
         if (begun is not null && !matches)
             throw new BackupException($"{Describe(begun)} To start over, empty {_root} and add --force.");
 

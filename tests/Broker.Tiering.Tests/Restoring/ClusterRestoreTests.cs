@@ -158,6 +158,7 @@ public sealed class ClusterRestoreTests
         await site.Archive.Store.PutAsync(stored.Key, intact, Token);
         await RunAsync(1, 1, new());
         Assert.True((await site.PlanAsync("new", 1, 1, new())).IsComplete);
+        await AssertRefusedAsync("belongs to the restored cluster", () => RunAsync(1, 3, forced));
         await using (TestCluster restored = await site.StartAsync("new", 1))
         await using (BrokerClient client = await restored.ConnectAsync(Token))
         {
