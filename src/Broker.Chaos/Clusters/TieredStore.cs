@@ -24,6 +24,8 @@ internal sealed class TieredStore(string brokers)
         ["remote.log.delete.delay.ms"] = "5000",
         ["remote.log.manager.task.interval.ms"] = "1000",
         ["log.retention.check.interval.ms"] = "500",
+        ["backup.interval.ms"] = "6000",
+        ["backup.retained.points"] = "3",
     };
 
     private string Objects => Path.Combine(_root, "objects");
