@@ -78,6 +78,16 @@ public sealed class RegistryServiceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_schema_that_is_too_large_to_stay_parsed_is_checked_all_the_same()
+    {
+        string[] fields = [.. Enumerable.Range(0, 2000).Select(i => $"field_with_a_long_name_{i}:int")];
+        await _bench.RegisterAsync("s", Record("R", fields));
+
+        await RefusedAsync(Incompatible, () => _bench.RegisterAsync("s", Record("R", [.. fields, "more:int"])));
+        Assert.Equal(2, await _bench.RegisterAsync("s", Record("R", [.. fields, "more:int=0"])));
+    }
+
+    [Fact]
     public async Task Normalization_makes_reordered_schemas_equal()
     {
         var one = new SchemaRequest(SchemaFormat.Json, """{"type":"object","title":"T"}""");

@@ -9,7 +9,7 @@ using static Broker.SchemaRegistry.RegistryException;
 
 namespace Broker.SchemaRegistry.Rest;
 
-/// <summary>Reads one request and writes its response. Disposal returns the body's memory to the budget.</summary>
+/// <summary>Reads one request and writes its response. Disposal returns their memory to the budget.</summary>
 internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposable
 {
     /// <summary>Fits the largest schema with its JSON escapes.</summary>
@@ -19,6 +19,7 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
     public const int BodyCopies = 5;
 
     private const string MediaType = "application/vnd.schemaregistry.v1+json";
+    private const int ResponseCopies = 8;
     private const int FlushBytes = 32 << 10;
 
     private static readonly JsonWriterOptions Writing = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -70,9 +71,7 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
         {
             if (body.Length + count > MaxBodyBytes)
                 throw TooLarge();
-            if (!memory.TryReserve(count * BodyCopies))
-                throw new RegistryException(Overloaded, "Other requests are using all memory. Retry shortly.");
-            _reserved += count * BodyCopies;
+            Reserve(count * BodyCopies);
             body.Write(chunk, 0, count);
         }
 
@@ -91,6 +90,13 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
         }
     }
 
+    /// <summary>Charges a schema that is about to be sent, in place of the body or the previous schema.</summary>
+    public void Hold(SchemaInfo schema)
+    {
+        memory.Release(Interlocked.Exchange(ref _reserved, 0));
+        Reserve((long)schema.Text.Length * ResponseCopies);
+    }
+
     public Task RespondAsync(Action<Utf8JsonWriter> write) => RespondAsync(http, write);
 
     public Task RespondWithTextAsync(string text)
@@ -103,7 +109,9 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
     public async Task RespondAsync<T>(IEnumerable<T> items, Action<Utf8JsonWriter, T> write)
     {
         http.Response.ContentType = MediaType;
-        await using var json = new Utf8JsonWriter(http.Response.Body, Writing);
+
+        // Not disposed, which would flush: until the first flush, a failure can still become an error response.
+        var json = new Utf8JsonWriter(http.Response.Body, Writing);
         json.WriteStartArray();
         foreach (T item in items)
         {
@@ -113,6 +121,7 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
         }
 
         json.WriteEndArray();
+        await json.FlushAsync(http.RequestAborted);
     }
 
     public static async Task RespondAsync(HttpContext http, Action<Utf8JsonWriter> write)
@@ -125,6 +134,13 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
     }
 
     public void Dispose() => memory.Release(_reserved);
+
+    private void Reserve(long bytes)
+    {
+        if (!memory.TryReserve(bytes))
+            throw new RegistryException(Overloaded, "Other requests are using all memory. Retry shortly.");
+        _reserved += bytes;
+    }
 
     private static RegistryException TooLarge() =>
         new(413, $"The request has more than {MaxBodyBytes} bytes. Split the schema, and use references.");

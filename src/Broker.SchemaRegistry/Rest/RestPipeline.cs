@@ -83,7 +83,7 @@ internal sealed partial class RestPipeline(
         }
     }
 
-    // A page must not use a visitor's network position or credentials. Through DNS rebinding it has no credentials.
+    // A page must not use a visitor's network position or credentials. DNS rebinding fails at a login or TLS.
     private void RefuseWebPages(HttpContext http)
     {
         IHeaderDictionary headers = http.Request.Headers;
@@ -92,7 +92,7 @@ internal sealed partial class RestPipeline(
 
         string host = new HostString(headers.Host.ToString()).Host;
         bool needsLogin = security.Options.RequiresAuthentication && headers.Authorization.Count > 0;
-        if (!needsLogin && !Hosts.Contains(host, http.Connection.LocalIpAddress))
+        if (!needsLogin && security.Tls is null && !Hosts.Contains(host, http.Connection.LocalIpAddress))
         {
             throw new RegistryException(
                 403, $"'{host}' is not a known name of this broker. Add it to http.api.allowed.hosts.");

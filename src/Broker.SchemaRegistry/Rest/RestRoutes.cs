@@ -102,7 +102,11 @@ internal sealed class RestRoutes(RestCall call, CallContext caller, RegistryServ
         await registry.ListSchemasAsync(
             caller, call.Deleted, Prefix(), call.Flag("latestOnly"), call.Count("offset") ?? 0,
             Math.Min(call.Count("limit") ?? MaxListedSchemas, MaxListedSchemas)),
-        ResponseJson.WriteVersion);
+        (json, version) =>
+        {
+            call.Hold(version.Schema);
+            ResponseJson.WriteVersion(json, version);
+        });
 
     private async Task GetSchemaAsync(string id, bool isRaw)
     {
@@ -144,10 +148,13 @@ internal sealed class RestRoutes(RestCall call, CallContext caller, RegistryServ
         await call.RespondAsync(json => ResponseJson.WriteConfig(json, config, "compatibility"));
     }
 
-    private Task<SchemaInfo> FormatAsync(SchemaInfo schema) =>
-        call.Text("format").Equals("serialized", StringComparison.OrdinalIgnoreCase)
-            ? registry.SerializeAsync(caller, schema)
-            : Task.FromResult(schema);
+    private async Task<SchemaInfo> FormatAsync(SchemaInfo schema)
+    {
+        call.Hold(schema);
+        return call.Text("format").Equals("serialized", StringComparison.OrdinalIgnoreCase)
+            ? await registry.SerializeAsync(caller, schema)
+            : schema;
+    }
 
     private async Task RespondAsync(VersionInfo version)
     {

@@ -11,7 +11,11 @@ internal sealed class Candidate
 {
     private const int MaxConflicts = 100;
 
-    private readonly ParsedSchema _parsed;
+    /// <summary>A small request can refer to large schemas, and many requests may wait for the log.</summary>
+    private const int MaxRetainedBytes = 128 << 10;
+
+    private readonly ParsedSchema? _parsed;
+    private readonly string _text;
     private readonly bool _isNormalized;
 
     /// <summary>Saves the work when a registration is planned again after another broker's write.</summary>
@@ -27,12 +31,14 @@ internal sealed class Candidate
         if (references.DistinctBy(each => each.Name).Count() != references.Length)
             throw SchemaParser.Invalid("two references have the same name.");
 
-        _parsed = SchemaParser.Parse(state, request.Format, request.Text, references);
-        UInt128 normalized = HashOf(request.Format, _parsed.Normalized, sorted);
+        ParsedSchema parsed = SchemaParser.Parse(state, request.Format, request.Text, references);
+        _parsed = parsed.EstimatedBytes <= MaxRetainedBytes ? parsed : null;
+        _text = _isNormalized ? parsed.Normalized : parsed.Canonical;
+        UInt128 normalized = HashOf(request.Format, parsed.Normalized, sorted);
         Schema = new StoredSchema(0)
         {
             Format = request.Format,
-            Hash = _isNormalized ? normalized : HashOf(request.Format, _parsed.Canonical, references),
+            Hash = _isNormalized ? normalized : HashOf(request.Format, _text, references),
             NormalizedHash = normalized,
             References = _isNormalized ? sorted : references,
             Metadata = request.Metadata,
@@ -46,8 +52,7 @@ internal sealed class Candidate
     /// <summary>Without an id and a text.</summary>
     public StoredSchema Schema { get; }
 
-    public StoredSchema ToStored(int id) =>
-        (Schema with { Id = id }).WithText(_isNormalized ? _parsed.Normalized : _parsed.Canonical);
+    public StoredSchema ToStored(int id) => (Schema with { Id = id }).WithText(_text);
 
     /// <summary>The latest version of the subject that has this schema. Absent metadata matches any.</summary>
     public SubjectVersion? FindIn(RegistryState state, Deleted deleted) => state.Equivalents(Schema)
@@ -73,6 +78,7 @@ internal sealed class Candidate
             : [];
 
         List<Conflict> conflicts = [];
+        ParsedSchema? own = _parsed;
         foreach (SubjectVersion version in earlier.TakeWhile(_ => conflicts.Count < MaxConflicts))
         {
             token.ThrowIfCancellationRequested();
@@ -90,8 +96,8 @@ internal sealed class Candidate
             if (!_checked.TryGetValue((other.Hash, isForward), out IReadOnlyList<Incompatibility>? found))
             {
                 ParsedSchema old = parser.Get(state, other);
-                _checked[(other.Hash, isForward)] = found =
-                    isForward ? old.CheckCanRead(_parsed) : _parsed.CheckCanRead(old);
+                own ??= SchemaParser.Parse(state, Schema.Format, _text, Schema.References);
+                _checked[(other.Hash, isForward)] = found = isForward ? old.CheckCanRead(own) : own.CheckCanRead(old);
             }
 
             conflicts.AddRange(found.Select(each => new Conflict(version.Version, isForward, each.Path, each.Reason)));

@@ -20,6 +20,9 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
     /// <summary>The longest that one batch keeps a decompression loop from other partitions.</summary>
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>The most that one record counts for, so that a paused process does not refuse a valid batch.</summary>
+    private static readonly TimeSpan MaxStepTime = TimeSpan.FromSeconds(1);
+
     /// <summary>Below the request timeouts of producers, which then retry.</summary>
     private static readonly TimeSpan MaxRefreshTime = TimeSpan.FromSeconds(10);
 
@@ -68,7 +71,8 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
         SchemaValidator owner, RegistryState state, string topic, TopicSettings settings, bool isInline, bool isCurrent)
         : ISchemaCheck
     {
-        private readonly long _start = isInline ? 0 : owner.Time.GetTimestamp();
+        private long _lastStep = isInline ? 0 : owner.Time.GetTimestamp();
+        private TimeSpan _spent;
         private Part _key = new("key", settings.KeySchema);
         private Part _value = new("value", settings.ValueSchema);
         private WorkBudget _inlineWork = new(InlineBytes);
@@ -173,7 +177,16 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
         private static string? TypeOf(ParsedSchema schema, ReadOnlySpan<byte> payload) =>
             schema is ProtobufSchema protobuf ? protobuf.MessageNameOf(payload) : schema.Name;
 
-        private bool IsOvertime() => !isInline && owner.Time.GetElapsedTime(_start) > MaxBatchTime;
+        private bool IsOvertime()
+        {
+            if (isInline)
+                return false;
+
+            long now = owner.Time.GetTimestamp();
+            TimeSpan step = owner.Time.GetElapsedTime(_lastStep, now);
+            (_lastStep, _spent) = (now, _spent + (step < MaxStepTime ? step : MaxStepTime));
+            return _spent > MaxBatchTime;
+        }
 
         private string? Defer(IntakeNeed need)
         {

@@ -61,7 +61,7 @@ public sealed class SchemaValidatorTests(OneBroker broker) : IClassFixture<OneBr
         byte[] valid = Frame(id, Convert.FromHexString(good)), invalid = Frame(id, Convert.FromHexString(bad));
 
         // The large batch is too much for an I/O thread, and its records span the chunks of a compressed stream.
-        foreach (int before in new[] { 1, 1, SchemaValidator.InlineBytes / 2 })
+        foreach (int before in new[] { 1, 1, 1 + (SchemaValidator.InlineBytes / (good.Length / 2)) })
         {
             (byte[]?, byte[]?)[] records = [.. Enumerable.Repeat<(byte[]?, byte[]?)>((null, valid), before)];
             Assert.Equal(PartitionFault.None, (await ProduceAsync(Cluster[1], topic, records, codec)).Fault);
