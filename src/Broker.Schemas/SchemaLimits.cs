@@ -21,6 +21,9 @@ public static class SchemaLimits
     /// <summary>Types, fields, enum values, options and subschemas of a schema and its references.</summary>
     public const int MaxDefinitions = 50_000;
 
+    /// <summary>Estimated memory of the definitions of a schema and its references.</summary>
+    public const int MaxModelBytes = 64 << 20;
+
     /// <summary>Characters of a full name or a URL.</summary>
     public const int MaxNameLength = 512;
 

@@ -36,6 +36,25 @@ public sealed class BadInputTests
             SchemaFormat.Avro,
             () => "{'type':'record','name':'R','fields':[{'name':'r','type':'R','default':{}}]}",
             "nested too deeply"),
+        ["repeated optional field"] = (
+            SchemaFormat.Protobuf,
+            () => $"syntax = 'proto3'; message M {{ {Times("optional bool a=1;", 45_000)} }}",
+            "already defined"),
+        ["nested constants"] = (
+            SchemaFormat.Json,
+            () => $"{{'allOf':[{Each(100, i => $"{{'$ref':'#/x{Times("/const", i)}'}}")}],'x':" +
+                Times("{'const':", 100) + $"[{Times("0,", 100_000)}0]" + Times("}", 101),
+            "64 MiB of memory"),
+        ["wide classes"] = (
+            SchemaFormat.Json, () => $"{{'pattern':'(?i){Times("[ -\uFFFD]", 800)}'}}", "classes that ignore case"),
+        ["many quantifiers"] = (
+            SchemaFormat.Json,
+            () => $"{{'pattern':'{Each(2_000, i => $"{(char)(0x100 + i)}?", "")}'}}",
+            "too many quantifiers"),
+        ["many complex patterns"] = (
+            SchemaFormat.Json,
+            () => $"{{'anyOf':[{Each(100, i => $"{{'pattern':'{Times("a?bab", 250)}{i}'}}")}]}}",
+            "too complex together"),
         ["long namespace"] = (
             SchemaFormat.Avro, () => $"{{'type':'fixed','size':1,'name':'{Times("a.", 300)}F'}}", "at most 512"),
     };
@@ -109,6 +128,62 @@ public sealed class BadInputTests
                 Assert.Empty(schema.CheckCanRead(schema));
             });
         }
+    }
+
+    [Fact]
+    public void Nested_resources_share_the_index_of_their_document()
+    {
+        string resources =
+            Each(100, i => $"{{'$id':'{i}','not':{{'$ref':'#{Times("/items", 100 - i)}/x/99'}},'items':", "");
+        string text = resources + $"{{'x':[{Times("{},", 100_000)}{{}}]}}" + Times("}", 100);
+        AssertAllocatesLittle(() => Parse(SchemaFormat.Json, text));
+    }
+
+    [Fact]
+    public void Unknown_features_are_not_copied_for_each_field()
+    {
+        byte[] unknown = Convert.FromHexString(Times("F80700", 50_000));
+        var message = new DescriptorProto { Name = "M" };
+        message.Field.AddRange(Enumerable.Range(1, 2_000).Select(number => new FieldDescriptorProto
+        {
+            Name = $"f{number}",
+            Number = number,
+            Type = FieldDescriptorProto.Types.Type.Bool,
+        }));
+        var file = new FileDescriptorProto
+        {
+            Syntax = "editions",
+            Edition = Edition._2023,
+            Options = new() { Features = FeatureSet.Parser.ParseFrom(unknown) },
+            MessageType = { message },
+        };
+        AssertAllocatesLittle(() => Parse(SchemaFormat.Protobuf, file.ToByteString().ToBase64()));
+    }
+
+    [Fact]
+    public void Padding_earns_Avro_defaults_no_more_work()
+    {
+        string doubling = Each(20, i =>
+            $"{{'type':'record','name':'R{i + 1}','fields':" +
+            $"[{{'name':'a','type':'R{i}','default':{{}}}},{{'name':'b','type':'R{i}','default':{{}}}}]}}");
+        string text = $"[{{'type':'record','name':'R0','fields':[]}},{doubling}]" + Times(" ", 900_000);
+        AssertRefused(() => Parse(SchemaFormat.Avro, text), "too much work");
+    }
+
+    [Theory]
+    [InlineData("$?(?:$+|b*)+?c", "aab", false)]
+    [InlineData("^(ab)+?c(d)??$", "ababcd", true)]
+    [InlineData("^(ab)+?c(d)??$", "c", false)]
+    public void A_lazy_group_that_can_match_nothing_ends(string pattern, string text, bool matches) => Assert.Equal(
+        matches ? null : "expected a string",
+        Parse(SchemaFormat.Json, $"{{'pattern':'{pattern}'}}").Validate(Utf8($"'{text}'"))?.Reason[..17]);
+
+    [Fact]
+    public void A_defect_of_the_pattern_engine_makes_the_payload_invalid()
+    {
+        const string Pattern = @"(?:(?:.{2,}?)$?|\\b*?(?!.|(?=){1,})?){1,}" +
+            "(?!(){0,3}?((.){0,2000000000})??|(?=(?:){0,3}?|){2,}?(?:)*?)+?c";
+        Assert.NotNull(Parse(SchemaFormat.Json, $"{{'pattern':'{Pattern}'}}").Validate(Utf8("'a'")));
     }
 
     [Fact]
@@ -258,6 +333,13 @@ public sealed class BadInputTests
         {
             Assert.StartsWith("$", exception.Error.Path, StringComparison.Ordinal);
         }
+    }
+
+    private static void AssertAllocatesLittle(Action action)
+    {
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        action();
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 128 << 20);
     }
 
     private static void Fuzz(int fullSeeds, Action<Random> run)

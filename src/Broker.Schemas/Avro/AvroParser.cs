@@ -5,6 +5,9 @@ namespace Broker.Schemas;
 /// <summary>Builds the types of an Avro schema and its references, by the Avro 1.12 specification.</summary>
 internal sealed class AvroParser : IDisposable
 {
+    /// <summary>Defaults can expand exponentially, so text beyond this size earns no more work for them.</summary>
+    private const int MaxDefaultsBudgetBytes = 32 << 10;
+
     private static readonly Dictionary<string, AvroType> Primitives = Enumerable
         .Range(0, (int)AvroKind.String + 1)
         .Select(kind => new AvroType((AvroKind)kind, ((AvroKind)kind).ToString().ToLowerInvariant()))
@@ -110,7 +113,7 @@ internal sealed class AvroParser : IDisposable
 
     private void CheckDefaults(long schemaBytes)
     {
-        var encoder = new AvroFromJson(new WorkBudget(schemaBytes));
+        var encoder = new AvroFromJson(new WorkBudget(Math.Min(schemaBytes, MaxDefaultsBudgetBytes)));
         foreach (var (field, json, at) in _defaults)
         {
             try

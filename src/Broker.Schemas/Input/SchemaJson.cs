@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -10,6 +11,10 @@ internal sealed class SchemaJson : IDisposable
     private readonly SchemaSource _source;
     private readonly byte[] _utf8;
     private readonly JsonDocument _document;
+
+    // Indexes of the values that pointers pass through, by offset, since a JsonElement searches linearly.
+    private readonly Dictionary<int, Dictionary<string, JsonElement>> _properties = [];
+    private readonly Dictionary<int, JsonElement[]> _items = [];
 
     public SchemaJson(SchemaSource source)
     {
@@ -37,6 +42,36 @@ internal sealed class SchemaJson : IDisposable
     /// <summary>The byte at which a value of this document starts, which also identifies the value.</summary>
     public int OffsetOf(JsonElement value) =>
         new ReadOnlySpan<byte>(_utf8).Overlaps(JsonMarshal.GetRawUtf8Value(value), out int offset) ? offset : 0;
+
+    /// <summary>Follows one segment of a JSON pointer: the name of a property, or the index of an item.</summary>
+    public bool TryGetMember(JsonElement value, string segment, out JsonElement member)
+    {
+        member = default;
+        if (value.ValueKind == JsonValueKind.Object)
+        {
+            ref var properties = ref CollectionsMarshal.GetValueRefOrAddDefault(_properties, OffsetOf(value), out _);
+            properties ??= value.EnumerateObject().ToDictionary(each => each.Name, each => each.Value);
+            return properties.TryGetValue(segment, out member);
+        }
+
+        if (value.ValueKind != JsonValueKind.Array ||
+            !int.TryParse(segment, NumberStyles.None, CultureInfo.InvariantCulture, out int index) ||
+            index >= value.GetArrayLength())
+        {
+            return false;
+        }
+
+        if (index < 16)
+        {
+            member = value[index];
+            return true;
+        }
+
+        ref var items = ref CollectionsMarshal.GetValueRefOrAddDefault(_items, OffsetOf(value), out _);
+        items ??= [.. value.EnumerateArray()];
+        member = items[index];
+        return true;
+    }
 
     public SchemaException Error(JsonElement at, string message) => Error(OffsetOf(at), message);
 

@@ -90,7 +90,14 @@ internal sealed class Definitions
 {
     private int _count;
 
-    public long Bytes { get; set; }
+    /// <summary>Limited too, because references can make a schema keep many copies of one part of its text.</summary>
+    public long Bytes
+    {
+        get;
+        set => field = value <= SchemaLimits.MaxModelBytes ? value : throw new SchemaException(
+            $"The schema and its references need more than {SchemaLimits.MaxModelBytes >> 20} MiB of memory. " +
+            "Use fewer or smaller constants, defaults and patterns.");
+    }
 
     public void Add(long bytes)
     {

@@ -6,6 +6,7 @@ namespace Broker.Schemas;
 internal sealed class JsonAssertions(Definitions definitions)
 {
     private readonly Dictionary<string, JsonPattern> _patterns = [];
+    private long _patternCost;
 
     public static SchemaException Invalid(SchemaJson json, string keyword, JsonElement value, string expected) =>
         json.Error(value, $"\"{Excerpt.Of(keyword)}\" is {Excerpt.Of(value)}. Make it {expected}.");
@@ -126,6 +127,11 @@ internal sealed class JsonAssertions(Definitions definitions)
             throw json.Error(
                 at,
                 $"the pattern '{Excerpt.Of(source)}' is not usable: {cause}. Write a simpler ECMAScript expression.");
+        }
+
+        if ((_patternCost += pattern.Cost) > JsonPattern.MaxSchemaCost)
+        {
+            throw json.Error(at, "the schema's patterns are too complex together. Use fewer or simpler ones.");
         }
 
         definitions.Add(pattern.EstimatedBytes);

@@ -17,11 +17,12 @@ internal sealed class JsonEquivalence(Findings findings)
             return known;
         }
 
+        // A pair is charged when it is queued, because that is when it takes memory.
+        findings.Spend(8);
         var parents = new Dictionary<(Subschema, Subschema), List<(Subschema, Subschema)>> { [(left, right)] = [] };
         Queue<(Subschema Left, Subschema Right)> pending = new([(left, right)]), different = new();
         while (pending.TryDequeue(out var pair))
         {
-            findings.Spend(8);
             bool visited = _same.TryGetValue(pair, out bool same);
             if (visited ? !same : !SameAssertions(pair.Left, pair.Right))
             {
@@ -34,6 +35,7 @@ internal sealed class JsonEquivalence(Findings findings)
                     findings.Spend();
                     if (parents.TryAdd(child, []))
                     {
+                        findings.Spend(8);
                         pending.Enqueue(child);
                     }
 

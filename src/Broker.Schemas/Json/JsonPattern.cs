@@ -10,14 +10,22 @@ namespace Broker.Schemas;
 /// </summary>
 internal sealed class JsonPattern
 {
+    /// <summary>The limit on the <see cref="Cost"/> of a schema's patterns together: a few seconds.</summary>
+    public const long MaxSchemaCost = 2_000_000_000;
+
     private const long MaxMinimumRepetitions = 10_000;
     private const long MaxStates = 2_000_000;
 
     /// <summary>A Regex keeps its largest stack, so a match that may need more gets a Regex of its own.</summary>
     private const long MaxRetainedStates = 512;
 
+    private const long MaxCost = MaxSchemaCost / 5;
+
+    /// <summary>To ignore case, the engine visits every character of a class's ranges.</summary>
+    private const long CostOfWideClass = 2_000_000;
+
     private readonly string _translated;
-    private readonly Regex _regex;
+    private Regex _regex;
     private long _fixedStates;
     private long _statesPerCharacter;
 
@@ -28,10 +36,18 @@ internal sealed class JsonPattern
             ? source
             : throw new ArgumentException($"it is longer than {SchemaLimits.MaxPatternLength} characters");
         _translated = Translate(source);
-        _regex = Compile();
+        _regex = Cost <= MaxCost
+            ? Compile()
+            : throw new ArgumentException("it has too many quantifiers, alternatives or classes that ignore case");
     }
 
     public string Source { get; }
+
+    /// <summary>
+    /// An estimate of the work to build the Regex, which has no timeout. The engine compares each repetition with every
+    /// choice that can follow it, and searches the pattern for each of those.
+    /// </summary>
+    public long Cost { get; private set; }
 
     public long EstimatedBytes =>
         2_000 + (40L * Source.Length) + (_statesPerCharacter > 0 ? 24 * MaxRetainedStates : 0);
@@ -56,7 +72,16 @@ internal sealed class JsonPattern
             }
             catch (RegexMatchTimeoutException)
             {
-                continue;
+                // Discards the stack that the match has grown.
+                _regex = Compile();
+            }
+            catch (Exception exception) when (exception is IndexOutOfRangeException or ArgumentOutOfRangeException)
+            {
+                // The engine has such defects with repeated lookarounds.
+                _regex = Compile();
+                throw new Fault(
+                    $"the pattern '{Excerpt.Of(Source)}' cannot be matched. Remove the quantifiers of its lookarounds.")
+                    .ToException();
             }
             finally
             {
@@ -115,6 +140,9 @@ internal sealed class JsonPattern
         return at + 1;
     }
 
+    private static bool IsWide(ReadOnlySpan<char> characterClass) =>
+        !Ascii.IsValid(characterClass) || characterClass.Contains(@"\u", StringComparison.Ordinal);
+
     private static int CopyEscape(string source, int at, StringBuilder result)
     {
         if (source.AsSpan(at) is ['\\'] or ['\\', 'c', not (>= 'a' and <= 'z' or >= 'A' and <= 'Z'), ..])
@@ -139,7 +167,9 @@ internal sealed class JsonPattern
         var result = new StringBuilder();
         var outer = new Stack<long>();
         long states = 0, group = 0;
-        bool backreference = false;
+        bool backreference = false, ignoresCase = source.Contains("(?i", StringComparison.Ordinal);
+        long quantifiers = 0;
+        int groupStart = -1;
         for (int at = 0; at < source.Length;)
         {
             var rest = source.AsSpan(at);
@@ -149,7 +179,14 @@ internal sealed class JsonPattern
                 _statesPerCharacter += repeats ? group : 0;
                 states += min > MaxMinimumRepetitions ? MaxStates : 1 + (group * Math.Max(0, min - 1));
                 result.Append(rest[..length]);
+                quantifiers += at == groupStart ? 0 : 1;
                 at += length;
+
+                // The engine can run away in a lazy group that matches nothing. A greedy one has the same result.
+                while (group > 0 && at < source.Length && source[at] == '?')
+                {
+                    at++;
+                }
             }
             else if (rest[0] == '\\')
             {
@@ -159,13 +196,19 @@ internal sealed class JsonPattern
             }
             else if (rest[0] == '[')
             {
-                at = CopyClass(source, at, result);
+                int end = Math.Min(CopyClass(source, at, result), source.Length);
+                Cost += ignoresCase && IsWide(source.AsSpan(at..end)) ? CostOfWideClass : 0;
+                at = end;
             }
             else
             {
                 closed = Structure(rest, outer, ref states);
                 result.Append(rest[0] == '$' ? @"\z" : rest[..1]);
                 at++;
+                groupStart = rest[0] == '(' ? at : groupStart;
+
+                // The engine reads an empty alternative as a quantifier.
+                quantifiers += rest is ['|', ')' or '|', ..] or ['(' or ':', '|', ..] ? 1 : 0;
             }
 
             group = backreference ? Math.Max(closed, 1) : closed;
@@ -176,6 +219,7 @@ internal sealed class JsonPattern
         }
 
         _fixedStates = states;
+        Cost += quantifiers * (quantifiers + source.AsSpan().Count('|')) * (source.Length + 300);
         return result.ToString();
     }
 

@@ -17,9 +17,6 @@ internal sealed class JsonSchemaResource(SchemaJson json, JsonElement root, stri
     /// <summary>The base of documents without an absolute $id. It is only a name, and is never contacted.</summary>
     public const string LocalUrl = "schema://local/";
 
-    /// <summary>An index of the values that pointers pass through, since a JsonElement searches linearly.</summary>
-    private readonly Dictionary<int, Dictionary<string, JsonElement>> _members = [];
-
     public SchemaJson Json { get; } = json;
 
     public JsonElement Root { get; } = root;
@@ -77,29 +74,12 @@ internal sealed class JsonSchemaResource(SchemaJson json, JsonElement root, stri
         var value = Root;
         foreach (string segment in fragment.Split('/').Skip(1))
         {
-            if (!MembersOf(value).TryGetValue(segment.Replace("~1", "/").Replace("~0", "~"), out value))
+            if (!Json.TryGetMember(value, segment.Replace("~1", "/").Replace("~0", "~"), out value))
             {
                 return null;
             }
         }
 
         return value;
-    }
-
-    private Dictionary<string, JsonElement> MembersOf(JsonElement value)
-    {
-        int offset = Json.OffsetOf(value);
-        if (!_members.TryGetValue(offset, out var members))
-        {
-            members = _members[offset] = value.ValueKind switch
-            {
-                JsonValueKind.Object => value.EnumerateObject().ToDictionary(each => each.Name, each => each.Value),
-                JsonValueKind.Array => value.EnumerateArray().Take(SchemaLimits.MaxDefinitions).Index()
-                    .ToDictionary(each => $"{each.Index}", each => each.Item),
-                _ => [],
-            };
-        }
-
-        return members;
     }
 }

@@ -243,14 +243,16 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
             throw file.Error(field, $"field {Excerpt.Of(field.Name)}: {problem}");
         }
 
-        // In editions, a field's features override those of its file.
-        var features = new FeatureSet();
-        features.MergeFrom(file.IsEditions ? file.Descriptor.Options?.Features : null);
-        features.MergeFrom(file.IsEditions ? field.Options?.Features : null);
+        // In editions, a field's features override those of its file. Merging would copy unknown ones for each field.
+        var outer = file.IsEditions ? file.Descriptor.Options?.Features : null;
+        var own = file.IsEditions ? field.Options?.Features : null;
+        var encoding = (own is { HasMessageEncoding: true } ? own : outer)?.MessageEncoding;
+        var presence = (own is { HasFieldPresence: true } ? own : outer)?.FieldPresence;
+        var packing = (own is { HasRepeatedFieldEncoding: true } ? own : outer)?.RepeatedFieldEncoding;
         bool repeated = field.Label == Label.Repeated;
-        bool delimited = features.MessageEncoding == FeatureSet.Types.MessageEncoding.Delimited &&
+        bool delimited = encoding == FeatureSet.Types.MessageEncoding.Delimited &&
             message is { IsMapEntry: false } && owner?.Options?.MapEntry != true;
-        bool implicitPresence = file.IsProto3 || features.FieldPresence == FeatureSet.Types.FieldPresence.Implicit;
+        bool implicitPresence = file.IsProto3 || presence == FeatureSet.Types.FieldPresence.Implicit;
         string name = owner is null ? ProtoSyntax.Join(scope, field.Name) : field.Name;
         return new ProtoField(name, field.Number, delimited ? FieldType.Group : field.Type)
         {
@@ -259,9 +261,9 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
             Enum = values,
             IsRepeated = repeated,
             IsRequired = field.Label == Label.Required ||
-                (!repeated && features.FieldPresence == FeatureSet.Types.FieldPresence.LegacyRequired),
+                (!repeated && presence == FeatureSet.Types.FieldPresence.LegacyRequired),
             IsPacked = field.Options is { HasPacked: true } options ? options.Packed
-                : !file.IsProto2 && features.RepeatedFieldEncoding != FeatureSet.Types.RepeatedFieldEncoding.Expanded,
+                : !file.IsProto2 && packing != FeatureSet.Types.RepeatedFieldEncoding.Expanded,
             HasPresence = !repeated && (message is not null || field.HasOneofIndex || !implicitPresence),
             Oneof = field.HasOneofIndex && !field.Proto3Optional ? owner!.OneofDecl[field.OneofIndex].Name : null,
         };

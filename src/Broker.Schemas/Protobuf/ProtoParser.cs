@@ -184,10 +184,11 @@ internal sealed class ProtoParser
             }
         }
 
-        // A descriptor puts each optional field of proto3 into a oneof of its own.
+        // A descriptor puts each optional field of proto3 into a oneof of its own. A repeated name, which the linker
+        // refuses, gets none: each would search longer than the last.
         HashSet<string> taken =
             [.. message.Field.Select(each => each.Name), .. message.OneofDecl.Select(each => each.Name)];
-        foreach (var field in message.Field.Where(field => field.Proto3Optional))
+        foreach (var field in message.Field.Where(field => field.Proto3Optional).DistinctBy(field => field.Name))
         {
             string name = field.Name.StartsWith('_') ? field.Name : "_" + field.Name;
             while (!taken.Add(name))
