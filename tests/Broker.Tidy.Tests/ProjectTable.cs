@@ -35,7 +35,7 @@ internal static class ProjectTable
         ["Broker.HttpApi"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Protocol",
-            "Broker.Replication", "Broker.Storage",
+            "Broker.Replication", "Broker.Storage", "Broker.SchemaRegistry", "Broker.Schemas",
         ],
         ["Broker.Amqp"] =
         [
@@ -62,7 +62,8 @@ internal static class ProjectTable
         [
             "Broker.Tiering", "Broker.SchemaRegistry",
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
-            "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos", "Broker.Metadata",
+            "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos", "Broker.Metadata", "Broker.Schemas",
+            "Broker.Client.SchemaRegistry",
         ],
 
         // It knows a cluster only from outside.
