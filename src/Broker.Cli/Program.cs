@@ -11,6 +11,7 @@ using Broker.Cli.Commands.Perf;
 using Broker.Cli.Commands.Queues;
 using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
+using Broker.Cli.Commands.Subjects;
 using Broker.Cli.Commands.Topics;
 
 GcVariables.Apply(args);
@@ -51,6 +52,7 @@ RootCommand root = new(
         new ResetGroupCommand(),
     },
     new QueueCommand(),
+    SchemaCommand.Group(),
     new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
     {
         new ClusterStatusCommand(),
