@@ -64,7 +64,7 @@ public sealed class SchemaRecordTests(CliFixture cli) : IDisposable
             WireFormat.Frame(proto, [2, 2, 8, 7]), WireFormat.Frame(proto, [0, 8, 7, 16, 1]),
             WireFormat.Frame(json, "{ \"a\":\n1.10 }"u8), WireFormat.Frame(int.MaxValue, [1]),
         ];
-        await using BrokerClient client = await cli.Cluster.ConnectAsync();
+        await using BrokerClient client = await cli.Cluster.ConnectAsync(Token);
         await using (Producer producer = client.CreateProducer(new ProducerOptions()))
         {
             foreach (byte[]? bytes in payloads)
