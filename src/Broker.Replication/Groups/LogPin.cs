@@ -8,18 +8,39 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class LogPin : IDisposable
 {
+    /// <summary>A broker compacts one log at a time, so a slow upload must not hold up that queue.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
+
+    /// <summary>How soon a waiting compaction notices a full disk.</summary>
+    private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
+
     private readonly Replica _replica;
+    private readonly TimeProvider _time;
+    private readonly long _since;
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Keeps the whole log.</summary>
-    public LogPin(Replica replica)
+    public LogPin(Replica replica, TimeProvider time)
     {
-        _replica = replica;
+        (_replica, _time, _since) = (replica, time, time.GetTimestamp());
         replica.Pin = this;
         KeepFrom(LogIndex.Zero);
     }
 
-    public Task Released => _released.Task;
+    /// <summary>Any thread. Compaction skips the log instead of waiting.</summary>
+    public bool IsOverdue => IsHolding && _time.GetElapsedTime(_since) >= LongestWait;
+
+    private Task Released => _released.Task;
+
+    private bool IsHolding => !Released.IsCompleted && _replica.Log.KeptFrom is not null;
+
+    /// <summary>Any thread. Waits until segments may be replaced. Returns false once the pin is overdue.</summary>
+    public async Task<bool> WaitAsync()
+    {
+        while (IsHolding && !IsOverdue)
+            await Released.WithinAsync(Poll, _time, CancellationToken.None);
+        return !IsHolding;
+    }
 
     public void KeepFrom(LogIndex index) => _replica.Log.KeptFrom = index;
 

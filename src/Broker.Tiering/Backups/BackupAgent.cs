@@ -147,7 +147,7 @@ internal sealed class BackupAgent(
                     return;
                 PartitionBackup? previous = round.Uploader.Previous?.Partitions.GetValueOrDefault(replica.Id);
                 ShareReplica? share = replicas.Queues.Replicas.Find(replica.Id);
-                cuts[i] = await PartitionCut.TakeAsync(replica, partition, share, previous, round.Ending.Token);
+                cuts[i] = await PartitionCut.TakeAsync(replica, partition, share, previous, time, round.Ending.Token);
             }));
         }
         finally

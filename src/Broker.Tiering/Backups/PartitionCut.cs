@@ -10,7 +10,7 @@ namespace Broker.Tiering.Backups;
 /// <summary>A leader's applied state at one moment. It pins the entries to upload until it is disposed.</summary>
 internal sealed class PartitionCut : IDisposable
 {
-    private PartitionCut(Replica replica) => (Replica, Pin) = (replica, new LogPin(replica));
+    private PartitionCut(Replica replica, TimeProvider time) => (Replica, Pin) = (replica, new LogPin(replica, time));
 
     public Replica Replica { get; }
 
@@ -37,9 +37,10 @@ internal sealed class PartitionCut : IDisposable
         Partition partition,
         ShareReplica? share,
         PartitionBackup? previous,
+        TimeProvider time,
         CancellationToken cancellation)
     {
-        var cut = new PartitionCut(replica);
+        var cut = new PartitionCut(replica, time);
         bool isUnchanged = false;
         try
         {
@@ -77,7 +78,9 @@ internal sealed class PartitionCut : IDisposable
     {
         PartitionLog log = Replica.Log;
         Manifest = partition.Remote.Manifest;
-        LogIndex first = Manifest is { Entries.Length: > 0 } tiered
+
+        // Turning tiering off deletes what is not on the disk, which would be all tiered records after a restore.
+        LogIndex first = partition.Settings.IsTiered && Manifest is { Entries.Length: > 0 } tiered
             ? LogIndex.Max(snapshot.LogStartIndex, tiered.LastIndex + 1)
             : snapshot.LogStartIndex;
         if (first > snapshot.Index)
