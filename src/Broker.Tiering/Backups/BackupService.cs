@@ -4,6 +4,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Node;
 using Broker.Server.Partitions.Reading;
+using Broker.Tiering.Restoring;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Backups;
@@ -168,6 +169,8 @@ internal sealed class BackupService : IBackupCluster
                 _latest = latest == 0 ? null : await _archive.FindPointAsync(latest, stopping);
             if (_latest?.Cluster == _host.Control.View.Image.ClusterId)
                 _monitor.Learn(_latest.Time);
+            else if (_latest is not null)
+                await RequireSuccessorAsync(_latest, stopping);
 
             BackupPoint? previous = Volatile.Read(ref _incompleteUpTo) > _rewrittenAt ? null : _latest;
             var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest, Horizon);
@@ -187,6 +190,25 @@ internal sealed class BackupService : IBackupCluster
             _monitor.Failed(failure.Message);
             return null;
         }
+    }
+
+    // The points of a cluster that started empty would soon replace the only backups of a lost one. A restored or
+    // recovered cluster has a new id too, but continues the same data.
+    private async Task RequireSuccessorAsync(BackupPoint latest, CancellationToken stopping)
+    {
+        ClusterImage image = await ((IBackupCluster)this).ReadImageAsync(stopping);
+        if (latest.Partitions.IsEmpty || latest.Partitions.Keys.Any(id => IsKnown(id.Topic))
+            || (await new RestoreLog(_archive.Store).LatestAsync(stopping))?.Cluster == image.ClusterId)
+        {
+            return;
+        }
+
+        throw new BackupException(
+            $"{_archive.Store.Url} holds the backups of cluster {latest.Cluster}, which new points would replace. To "
+            + "get its data back, run 'broker restore' with empty data directories. Otherwise use another "
+            + "remote.storage.url, or delete backup/ there.");
+
+        bool IsKnown(TopicId topic) => image.FindTopic(topic) is not null || image.DeletedTopics.ContainsKey(topic);
     }
 
     private async Task SweepAsync(BackupPoint latest, CancellationToken stopping)

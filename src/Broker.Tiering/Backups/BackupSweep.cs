@@ -23,7 +23,7 @@ internal static class BackupSweep
         await DeleteAsync([.. points.Where(number => number < first).Select(BackupArchive.KeyOf)]);
 
         Dictionary<string, long> sizes = (await store.ListAllAsync(BackupObject.Prefix, cancellation)).OrThrow()
-            .ToDictionary(each => each.Key, each => each.Size, StringComparer.Ordinal);
+            .DistinctBy(each => each.Key).ToDictionary(each => each.Key, each => each.Size, StringComparer.Ordinal);
         string? missing = latest.Objects.Where(each => sizes.GetValueOrDefault(each.Key, -1) != each.Length)
             .Select(each => each.Key).FirstOrDefault();
         BackupPoint? oldest = first == latest.Number ? latest : await archive.FindPointAsync(first, cancellation);

@@ -51,6 +51,31 @@ public sealed class BackupServiceTests
     }
 
     [Fact]
+    public async Task An_empty_cluster_that_claims_the_prefix_keeps_the_backups_of_the_lost_one()
+    {
+        using var site = new BackupSite();
+        await using (TestCluster lost = await site.StartAsync("lost", 1))
+        {
+            await lost.CreateTopicAsync("orders", 1, Token);
+            await site.NextPointAsync();
+        }
+
+        BackupPoint last = await site.Archive.ReadPointAsync(null, Token);
+        await using TestCluster empty = await site.StartAsync("empty", 1);
+        ClusterId id = empty[1].Node.Cluster!.Image.ClusterId;
+        (await StoreOwnership.TransferAsync(site.Archive.Store, id, Token)).ThrowIfFailed();
+        await BackupSite.UntilAsync("the cluster to own the prefix", async () =>
+            (await StoreOwnership.ReadAsync(site.Archive.Store, Token)).OrThrow() is { IsTransfer: false });
+        await BackupSite.UntilAsync("the refusal", () => Task.FromResult(
+            empty[1].Node.Access!.Services.Health.Current().Any(
+                each => each.Kind == "backup_overdue" && each.Message.Contains($"backups of cluster {last.Cluster}"))));
+        Assert.Equal(last.Number, await site.Archive.LatestNumberAsync(Token));
+
+        Directory.Move(site.PathOf(BackupSite.Bucket, "backup"), site.PathOf("moved"));
+        Assert.Equal(id, (await site.NextPointAsync()).Cluster);
+    }
+
+    [Fact]
     public async Task An_idle_partition_hibernates_and_uploads_nothing_and_backups_survive_a_failover()
     {
         using var site = new BackupSite();
