@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
-using Broker.Server.Node;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
@@ -52,8 +51,8 @@ public sealed partial record BrokerEnvironment
     /// <summary>The default thread counts. Those of the loops are in <see cref="Replicas"/>.</summary>
     internal ThreadCounts Threads { get; init; } = ThreadSettings.DefaultsFor(processors: 1, long.MaxValue);
 
-    /// <summary>Starts tiered storage and backups, if a store is configured. Broker.Tiering sets it.</summary>
-    internal Func<TieringHost, ITiering>? StartTiering { get; init; }
+    /// <summary>Starts tiered storage and backups. Its type is in a higher layer: use <c>TieringHook</c>.</summary>
+    internal Delegate? Tiering { get; init; }
 
     /// <summary>Serves AMQP until its token is cancelled. Broker.Amqp sets it.</summary>
     internal Func<AmqpHost, CancellationToken, Task>? ServeAmqp { get; init; }

@@ -173,7 +173,7 @@ public sealed class BrokerNode
 
     private async Task OpenAndServeAsync(CancellationToken stop)
     {
-        if (_options.RemoteStorage.IsEnabled && _environment.StartTiering is null)
+        if (_options.RemoteStorage.IsEnabled && _environment.TieringStarter() is null)
             throw new ConfigurationException(["remote.storage.url: call WithTiering() on the broker's environment."]);
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);
         using NodeSchemas schemas = Schemas = new NodeSchemas(_options, _environment, Security);
@@ -294,7 +294,7 @@ public sealed class BrokerNode
         await parts.Clock.StartAsync(parts.Log, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time);
         if (_options.RemoteStorage.IsEnabled)
-            _tiering = _environment.StartTiering!(new(_options, _environment, parts, control, replicas, work));
+            _tiering = _environment.TieringStarter()!(new(_options, _environment, parts, control, replicas, work));
         work.Add(control.Announcer.RunAsync);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);

@@ -1,4 +1,5 @@
 using Broker.Server;
+using Broker.Server.Node;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering;
@@ -13,13 +14,11 @@ public static class TieringEnvironment
     /// <param name="open">Opens the store at a URL, in place of the real one.</param>
     internal static BrokerEnvironment WithTiering(
         this BrokerEnvironment environment, Func<string, IObjectStore> open) =>
-        environment with { StartTiering = host => new TieringNode(host, open) };
+        environment.WithTieringStarter(host => new TieringNode(host, open));
 
     /// <param name="wrap">Wraps each real store, below the timeouts and retries.</param>
     internal static BrokerEnvironment WithWrappedTiering(
-        this BrokerEnvironment environment, Func<IObjectStore, IObjectStore> wrap) => environment with
-        {
-            StartTiering = host => new TieringNode(
-                host, url => wrap(ObjectStores.OpenPlain(host.Options.RemoteStorage with { Url = url }))),
-        };
+        this BrokerEnvironment environment, Func<IObjectStore, IObjectStore> wrap) =>
+        environment.WithTieringStarter(host => new TieringNode(
+            host, url => wrap(ObjectStores.OpenPlain(host.Options.RemoteStorage with { Url = url }))));
 }

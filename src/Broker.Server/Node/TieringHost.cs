@@ -18,3 +18,14 @@ internal interface ITiering
     /// <summary>Called once the replicas are open and the services exist.</summary>
     void Serve(NodeServices services, IRouter router);
 }
+
+/// <summary>How Broker.Tiering puts itself into an environment.</summary>
+internal static class TieringHook
+{
+    public static BrokerEnvironment WithTieringStarter(
+        this BrokerEnvironment environment, Func<TieringHost, ITiering> start) => environment with { Tiering = start };
+
+    /// <summary>Null in an environment without Broker.Tiering.</summary>
+    public static Func<TieringHost, ITiering>? TieringStarter(this BrokerEnvironment environment) =>
+        (Func<TieringHost, ITiering>?)environment.Tiering;
+}

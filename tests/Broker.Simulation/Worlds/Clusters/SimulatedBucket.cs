@@ -76,15 +76,12 @@ internal sealed class SimulatedBucket
     {
         environment = environment.WithTiering(_ => new FaultyStore(
             new MemoryStore(_objects), _faults[broker], environment.Time, new Random(_queue.Random.Next())));
-        Func<TieringHost, ITiering> start = environment.StartTiering!;
-        return environment with
+        Func<TieringHost, ITiering> start = environment.TieringStarter()!;
+        return environment.WithTieringStarter(host =>
         {
-            StartTiering = host =>
-            {
-                _hosts[broker] = (life, host);
-                return start(host);
-            },
-        };
+            _hosts[broker] = (life, host);
+            return start(host);
+        });
     }
 
     public void BeginFaults()
