@@ -1,7 +1,7 @@
 using Broker.Server.Configuration;
 using Broker.Tiering.Stores;
 
-namespace Broker.Tiering.Tests.Stores;
+namespace Broker.Tiering.Tests.Stores.External;
 
 [Trait("Tier", "Default")]
 public sealed class AzureStoreTests(Azurite azurite) : CloudStoreConformance, IClassFixture<Azurite>

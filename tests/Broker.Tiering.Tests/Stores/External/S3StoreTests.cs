@@ -1,6 +1,6 @@
 using Broker.Server.Configuration;
 
-namespace Broker.Tiering.Tests.Stores;
+namespace Broker.Tiering.Tests.Stores.External;
 
 [Trait("Tier", "Default")]
 public sealed class S3StoreTests(Minio minio) : CloudStoreConformance, IClassFixture<Minio>

@@ -3,7 +3,7 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Broker.Server.Configuration;
 
-namespace Broker.Tiering.Tests.Stores;
+namespace Broker.Tiering.Tests.Stores.External;
 
 public sealed class Minio : StoreServer
 {

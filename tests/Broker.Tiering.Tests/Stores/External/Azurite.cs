@@ -3,7 +3,7 @@ using Azure.Storage.Blobs;
 using Azure.Storage.Sas;
 using Broker.Server.Configuration;
 
-namespace Broker.Tiering.Tests.Stores;
+namespace Broker.Tiering.Tests.Stores.External;
 
 public sealed class Azurite : StoreServer
 {

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Broker.Testing;
 
-namespace Broker.Tiering.Tests.Stores;
+namespace Broker.Tiering.Tests.Stores.External;
 
 /// <summary>A store on a loopback port. Where it is not installed its tests are skipped, except in CI.</summary>
 public abstract class StoreServer : IAsyncLifetime

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Broker.Server.Configuration;
 using Broker.Tiering.Stores;
 
-namespace Broker.Tiering.Tests.Stores;
+namespace Broker.Tiering.Tests.Stores.External;
 
 /// <summary>What a store that is reached over HTTP must do besides.</summary>
 public abstract class CloudStoreConformance : StoreConformance

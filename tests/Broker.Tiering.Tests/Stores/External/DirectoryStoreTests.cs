@@ -1,7 +1,7 @@
 using Broker.Server.Configuration;
 using Broker.Tiering.Stores;
 
-namespace Broker.Tiering.Tests.Stores;
+namespace Broker.Tiering.Tests.Stores.External;
 
 public sealed class DirectoryStoreTests : StoreConformance, IDisposable
 {
