@@ -36,9 +36,16 @@ internal sealed class JsonPattern
             ? source
             : throw new ArgumentException($"it is longer than {SchemaLimits.MaxPatternLength} characters");
         _translated = Translate(source);
-        _regex = Cost <= MaxCost
-            ? Compile()
-            : throw new ArgumentException("it has too many quantifiers, alternatives or classes that ignore case");
+        try
+        {
+            _regex = Cost <= MaxCost
+                ? Compile()
+                : throw new ArgumentException("it has too many quantifiers, alternatives or classes that ignore case");
+        }
+        catch (IndexOutOfRangeException exception)
+        {
+            throw new ArgumentException("the engine fails on its repeated lookarounds", exception);
+        }
     }
 
     public string Source { get; }
@@ -141,7 +148,7 @@ internal sealed class JsonPattern
     }
 
     private static bool IsWide(ReadOnlySpan<char> characterClass) =>
-        !Ascii.IsValid(characterClass) || characterClass.Contains(@"\u", StringComparison.Ordinal);
+        !Ascii.IsValid(characterClass) || characterClass.Contains('\\');
 
     private static int CopyEscape(string source, int at, StringBuilder result)
     {
@@ -192,6 +199,7 @@ internal sealed class JsonPattern
             {
                 backreference |= rest is [_, (>= '1' and <= '9') or 'k' or '<' or '\'', ..];
                 closed = rest is [_, 'b' or 'B' or 'A' or 'Z' or 'z' or 'G', ..] ? 1 : 0;
+                Cost += ignoresCase && rest is [_, 'p' or 'P', ..] ? CostOfWideClass : 0;
                 at = CopyEscape(source, at, result);
             }
             else if (rest[0] == '[')
