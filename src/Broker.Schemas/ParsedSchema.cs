@@ -38,6 +38,12 @@ public abstract class ParsedSchema
     /// <summary>The full name of the Avro type or the first Protobuf message, or a JSON schema's title.</summary>
     public string? Name { get; }
 
+    /// <summary>
+    /// A fault that other registries accept, or null: an Avro default that does not fit its type. The field then
+    /// has no default. Such a schema can be imported and used, but not registered.
+    /// </summary>
+    public string? Warning { get; internal init; }
+
     /// <summary>An estimate of the memory that this object retains, references included.</summary>
     public long EstimatedBytes { get; }
 

@@ -165,6 +165,20 @@ public sealed class RegistryServiceTests : IDisposable
     }
 
     [Fact]
+    public async Task An_invalid_Avro_default_can_be_imported_but_not_registered()
+    {
+        SchemaRequest invalid = Record("R", "a:string=null");
+        await RefusedAsync(InvalidSchema, () => _bench.RegisterAsync("s", invalid));
+
+        await Service.SetModeAsync(Caller, null, RegistryMode.Import, force: false);
+        await _bench.RegisterAsync("s", invalid with { Id = 70 });
+        await Service.SetModeAsync(Caller, null, RegistryMode.ReadWrite, force: false);
+
+        Assert.Equal(70, await _bench.RegisterAsync("s", invalid));
+        Assert.Equal(71, await _bench.RegisterAsync("s", Record("R", "a:string")));
+    }
+
+    [Fact]
     public void Only_so_many_retired_ids_are_kept_and_the_others_cannot_be_imported()
     {
         var draft = new Draft(RegistryState.Empty, new ClusterId(Guid.NewGuid()), 0, 0, long.MaxValue);

@@ -16,6 +16,7 @@ internal sealed class Candidate
 
     private readonly ParsedSchema? _parsed;
     private readonly string _text;
+    private readonly string? _warning;
     private readonly bool _isNormalized;
 
     /// <summary>Saves the work when a registration is planned again after another broker's write.</summary>
@@ -32,6 +33,7 @@ internal sealed class Candidate
             throw SchemaParser.Invalid("two references have the same name.");
 
         ParsedSchema parsed = SchemaParser.Parse(state, request.Format, request.Text, references);
+        _warning = parsed.Warning;
         _parsed = parsed.EstimatedBytes <= MaxRetainedBytes ? parsed : null;
         _text = _isNormalized ? parsed.Normalized : parsed.Canonical;
         UInt128 normalized = HashOf(request.Format, parsed.Normalized, sorted);
@@ -67,6 +69,10 @@ internal sealed class Candidate
     public List<Conflict> FindConflicts(
         RegistryState state, SchemaParser parser, SubjectVersion? only, CancellationToken token)
     {
+        // Imports and lookups do not come here, so they accept what another registry has accepted.
+        if (_warning is not null)
+            throw SchemaParser.Invalid(_warning);
+
         CompatibilityLevel level = state.EffectiveConfig(Subject).Compatibility!.Value;
         bool backward = level is not (CompatibilityLevel.Forward or CompatibilityLevel.ForwardTransitive);
         bool forward = level is not (CompatibilityLevel.Backward or CompatibilityLevel.BackwardTransitive);

@@ -18,6 +18,14 @@ internal sealed class AvroFromJson(WorkBudget budget)
         return Value(type, value, isDefault, 1) is { } fault ? throw fault.ToException() : _output.Written.ToArray();
     }
 
+    /// <summary>Why a default does not fit its type, or null.</summary>
+    /// <exception cref="PayloadException">The default exceeds a limit.</exception>
+    public PayloadError? CheckDefault(AvroType type, JsonElement value)
+    {
+        _output.Length = 0;
+        return Value(type, value, isDefault: true, 1)?.ToException().Error;
+    }
+
     private Fault? Value(AvroType type, JsonElement value, bool isDefault, int depth)
     {
         var kind = value.ValueKind;

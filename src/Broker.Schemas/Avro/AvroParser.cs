@@ -20,6 +20,9 @@ internal sealed class AvroParser : IDisposable
 
     public Definitions Definitions { get; } = new();
 
+    /// <summary>The first default of the main document that does not fit its type.</summary>
+    public string? Warning { get; private set; }
+
     private SchemaJson Json => _documents[^1];
 
     public static bool IsPrimitive(string name) => Primitives.ContainsKey(name);
@@ -118,18 +121,26 @@ internal sealed class AvroParser : IDisposable
         {
             try
             {
-                encoder.Encode(field.Type, at, isDefault: true);
+                if (encoder.CheckDefault(field.Type, at) is not { } error)
+                {
+                    continue;
+                }
+
+                field.Default = null;
+                Warning ??= json == Json ? InvalidDefault(field, json, at, error).Message : null;
             }
             catch (PayloadException exception)
             {
-                var error = exception.Error;
-                throw json.Error(
-                    at,
-                    $"the default of field '{Excerpt.Of(field.Name)}' is not a valid {field.Type}: " +
-                    $"{(error.Path == "$" ? error.Reason : error.ToString())} Change the default or the type.");
+                throw InvalidDefault(field, json, at, exception.Error);
             }
         }
     }
+
+    private static SchemaException InvalidDefault(
+        AvroField field, SchemaJson json, JsonElement at, PayloadError error) => json.Error(
+        at,
+        $"the default of field '{Excerpt.Of(field.Name)}' is not a valid {field.Type}: " +
+        $"{(error.Path == "$" ? error.Reason : error.ToString())} Change the default or the type.");
 
     private AvroType ParseType(JsonElement json, string space, int depth) =>
         !Nesting.Allows(depth, SchemaLimits.MaxSchemaDepth) ? throw Json.TooDeep(json) : json.ValueKind switch

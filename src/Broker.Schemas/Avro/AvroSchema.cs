@@ -23,7 +23,10 @@ internal sealed class AvroSchema : ParsedSchema
     {
         using var parser = new AvroParser();
         var (root, json) = parser.Parse(main, references);
-        return new AvroSchema(root, AvroPrinter.Print(json, sorted: false), parser.Definitions.Bytes);
+        return new AvroSchema(root, AvroPrinter.Print(json, sorted: false), parser.Definitions.Bytes)
+        {
+            Warning = parser.Warning,
+        };
     }
 
     private protected override void Compare(ParsedSchema writer, Findings findings)

@@ -71,7 +71,11 @@ internal sealed class AvroType(AvroKind kind, string fullName)
         : IsNamed ? $"{Kind.ToString().ToLowerInvariant()} {Excerpt.Of(FullName)}" : FullName;
 }
 
-internal sealed record AvroField(string Name, AvroType Type, string[] Aliases, System.Text.Json.JsonElement? Default);
+internal sealed record AvroField(string Name, AvroType Type, string[] Aliases, System.Text.Json.JsonElement? Default)
+{
+    /// <summary>The parser clears a default that does not fit the type.</summary>
+    public System.Text.Json.JsonElement? Default { get; set; } = Default;
+}
 
 /// <summary>A logical type of the specification. Precision and scale are zero except for decimals.</summary>
 internal sealed record AvroLogicalType(string Name, int Precision = 0, int Scale = 0)

@@ -20,11 +20,20 @@ public sealed class AvroSchemaTests
     [InlineData("['int',['long']]", "cannot contain a union")]
     [InlineData("['int',{'type':'int','logicalType':'date'}]", "two branches of type int")]
     [InlineData("[{'type':'fixed','name':'F','size':1},{'type':'fixed','name':'F','size':2}]", "defined twice")]
-    [InlineData(
-        "{'type':'record','name':'R','fields':[{'name':'a','type':'int','default':'1'}]}",
-        "column 74: the default of field 'a' is not a valid int")]
     public void An_invalid_schema_is_refused(string text, string expected) =>
         AssertRefused(() => Parse(SchemaFormat.Avro, text), expected);
+
+    [Fact]
+    public void A_default_that_does_not_fit_is_reported_and_never_used()
+    {
+        var schema = Parse(
+            SchemaFormat.Avro, "{'type':'record','name':'R','fields':[{'name':'a','type':'int','default':'1'}]}");
+        var empty = Parse(SchemaFormat.Avro, "{'type':'record','name':'R','fields':[]}");
+
+        Assert.Contains("column 74: the default of field 'a' is not a valid int", schema.Warning);
+        Assert.Single(schema.CheckCanRead(empty));
+        Assert.Null(empty.Warning);
+    }
 
     [Fact]
     public void Spellings_of_names_and_types_have_one_canonical_form() => Assert.Equal(
