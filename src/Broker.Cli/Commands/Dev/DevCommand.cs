@@ -55,11 +55,11 @@ internal sealed class DevCommand : Command
         using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, LogLevel.Trace));
         string? directory = parsed.GetValue(_data)?.FullName;
         var amqp = new DevAmqp(parsed.GetValue(_amqpPort));
-        var registry = new DevSchemaRegistry(parsed.GetValue(_registryPort));
+        var dev = new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level);
+        var registry = new DevSchemaRegistry(parsed.GetValue(_registryPort), dev.Uses);
         try
         {
-            await new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level)
-                .RunAsync(amqp, registry, (cluster, http) => DevBanner.Show(cluster, http, amqp), stop);
+            await dev.RunAsync(amqp, registry, (cluster, http) => DevBanner.Show(cluster, http, amqp), stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

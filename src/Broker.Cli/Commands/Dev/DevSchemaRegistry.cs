@@ -9,7 +9,8 @@ using Broker.Server.Network;
 namespace Broker.Cli.Commands.Dev;
 
 /// <summary>The schema registry listeners of a development cluster. A busy port is replaced by a free one.</summary>
-internal sealed class DevSchemaRegistry(int firstPort)
+/// <param name="isReserved">Whether another listener of the cluster, which may bind later, needs a port.</param>
+internal sealed class DevSchemaRegistry(int firstPort, Func<int, bool> isReserved)
 {
     private readonly ConcurrentDictionary<int, int> _ports = [];
 
@@ -22,12 +23,8 @@ internal sealed class DevSchemaRegistry(int firstPort)
         int port = _ports.TryGetValue(broker, out int earlier) ? earlier
             : firstPort == 0 ? free.Port
             : Math.Min(firstPort + broker - 1, ushort.MaxValue);
-        Socket socket;
-        try
-        {
-            socket = SchemaRegistryEnvironment.Listen(free with { Port = port });
-        }
-        catch (ListenerException)
+        Socket? socket = isReserved(port) ? null : TryListen(free with { Port = port });
+        if (socket is null)
         {
             socket = SchemaRegistryEnvironment.Listen(free);
             Console.Error.WriteLine(
@@ -36,5 +33,17 @@ internal sealed class DevSchemaRegistry(int firstPort)
 
         _ports[broker] = ((IPEndPoint)socket.LocalEndPoint!).Port;
         return socket;
+    }
+
+    private static Socket? TryListen(HostAndPort address)
+    {
+        try
+        {
+            return SchemaRegistryEnvironment.Listen(address);
+        }
+        catch (ListenerException)
+        {
+            return null;
+        }
     }
 }
