@@ -130,15 +130,18 @@ public sealed class SchemaValidatorTests(OneBroker broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task A_dead_letter_is_stored_although_it_is_invalid()
+    public async Task Dead_letters_do_not_bypass_validation()
     {
         await CreateAsync("dead", Payloads);
         using var builder = new RecordBatchBuilder();
         builder.Append(1, null, "poison"u8.ToArray());
         var router = (Router)Cluster[1].Node.Access!.Router;
 
-        Assert.Null(await router.AppendDeadLettersAsync(
-            Cluster[1].Node.Cluster!.Image.FindTopic("dead")!, 0, builder.Build().ToArray()));
+        string? refusal = await router.AppendDeadLettersAsync(
+            Cluster[1].Node.Cluster!.Image.FindTopic("dead")!, 0, builder.Build().ToArray());
+
+        Assert.StartsWith("validates schemas", refusal);
+        Assert.Equal(0, (await ProduceAsync(Cluster[1], "dead", [(null, null)])).BaseOffset.Value);
     }
 
     /// <summary>Queues the batch at the broker's replica before it returns.</summary>
