@@ -156,9 +156,12 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             return;
 
         using var read = new LogSlices();
-        if ((await ReadAsync(start, 1, read)).Download is null)
+        FetchOutcome outcome = await ReadAsync(start, 1, read);
+        if (outcome.Download is null)
         {
-            _oldest = Oldest.Of(start, read);
+            // After a remote fault the last known age stays. Zero would hide a stuck queue.
+            if (outcome.Message is null)
+                _oldest = Oldest.Of(start, read);
             return;
         }
 
