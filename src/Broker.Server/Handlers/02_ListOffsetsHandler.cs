@@ -15,7 +15,7 @@ namespace Broker.Server.Handlers;
 /// OFFSET_NOT_AVAILABLE until then, LEADER_NOT_AVAILABLE before version 5 (KIP-207).
 /// Version 0 returns a list, here of one offset.
 /// </summary>
-internal sealed class ListOffsetsHandler(PartitionService partitions)
+internal sealed class ListOffsetsHandler(PartitionService partitions, TimeProvider time)
     : MessageHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets)
 {
     private const long Latest = -1;
@@ -25,7 +25,10 @@ internal sealed class ListOffsetsHandler(PartitionService partitions)
     private const long EarliestPendingUpload = -6;
 
     /// <summary>A lookup in remote storage takes several round trips, so those of a request overlap.</summary>
-    private const int MaxConcurrentLookUps = 32;
+    private const int LookUpsPerGroup = 32;
+
+    /// <summary>The next group starts after this time, or the timeouts of a hung store would add up.</summary>
+    private static readonly TimeSpan GroupWait = TimeSpan.FromMilliseconds(250);
 
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
@@ -40,10 +43,10 @@ internal sealed class ListOffsetsHandler(PartitionService partitions)
                 answer.PartitionIndex = part.PartitionIndex;
                 bool readCommitted = exchange.Request.IsolationLevel == 1;
                 running.Add(LookUpAsync(wish.Name, part, readCommitted, context, answer));
-                if (running.Count == MaxConcurrentLookUps)
+                if (running.Count % LookUpsPerGroup == 0)
                 {
-                    await Waiting.AllAsync(running);
-                    running.Clear();
+                    Task group = Waiting.AllAsync(running.GetRange(running.Count - LookUpsPerGroup, LookUpsPerGroup));
+                    await group.WithinAsync(GroupWait, time, CancellationToken.None);
                 }
             }
         }

@@ -84,7 +84,7 @@ internal static class HandlerTable
 
     private static ApiHandler[] OfTopics(NodeServices services) =>
     [
-        new ListOffsetsHandler(services.PartitionService),
+        new ListOffsetsHandler(services.PartitionService, services.Time),
         new MetadataHandler(services.MetadataService, services.Cluster, services.Authorizer),
         new CreateTopicsHandler(services.TopicService, services.ConfigService),
         new DeleteTopicsHandler(services.TopicService),

@@ -1,6 +1,8 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Messages;
 using Broker.Server.Routing;
+using Broker.Simulation.Clients;
 using Broker.Simulation.Worlds.Clusters;
 using Xunit;
 using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
@@ -54,6 +56,39 @@ public sealed class RemoteReadTests : IDisposable
         Assert.Equal(ErrorCode.KafkaStorageError, Read(entry, topic, Now, new ReadPosition(0, 0)).Error?.Code);
         Bucket.Heal();
         Assert.Equal(ValueAt(0), Values(Read(entry, topic, Now, new ReadPosition(0, 0)))[0]);
+    }
+
+    [Fact]
+    public void The_lookups_of_one_request_time_out_together_when_the_store_hangs()
+    {
+        (Destination topic, BrokerId entry) = CreateEvicted("events", isQueue: false);
+        List<IncomingRecord> records = _world.ReadAll(entry, topic);
+
+        // The cache expires meanwhile.
+        _world.World.RunFor(TimeSpan.FromSeconds(32));
+        Bucket.ChangeFaults(faults => faults.IsHung = true);
+        var request = new ListOffsetsRequest();
+        ListOffsetsRequest.ListOffsetsTopic wanted = request.Topics.Add();
+        wanted.Name = topic.Name;
+        IEnumerable<long> timestamps = Enumerable.Range(0, 128).Select(offset => records[offset].Timestamp);
+        foreach (long timestamp in timestamps.Append(EarliestLocal))
+        {
+            ListOffsetsRequest.ListOffsetsPartition part = wanted.Partitions.Add();
+            (part.Timestamp, part.CurrentLeaderEpoch) = (timestamp, -1);
+        }
+
+        // A download fails after 3 to 4 seconds, and each group of 32 lookups needs other objects.
+        BrokerId leader = _world.LeaderOf(topic);
+        var client = new KafkaClient("client", _world.World.ClientNetwork, [leader], _world.World.Findings);
+        ListOffsetsResponse? response = null;
+        Task done = client.Begin(
+            async () => response = await client.TryAskAsync(leader, request, 8, TimeSpan.FromSeconds(8)));
+        _world.Until(() => done.IsCompleted);
+
+        Assert.NotNull(response);
+        Assert.Equal(
+            Enumerable.Repeat(ErrorCode.KafkaStorageError, 128).Append(ErrorCode.None),
+            response.Topics[0].Partitions.Select(part => part.ErrorCode));
     }
 
     [Theory]
