@@ -61,7 +61,7 @@ internal sealed partial class GroupOwner
         {
             await (checkpoint ?? Task.CompletedTask);
         }
-        catch (StorageException)
+        catch (Exception failure) when (failure is StorageException or IOException)
         {
             // Nothing is evicted without the checkpoint, and the caller tries again.
         }
