@@ -257,7 +257,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
         DeletionAnswer answer = await deletion;
         return answer.Outcome == DeletionOutcome.Done
-            ? new DeleteOutcome(PartitionFault.None, answer.LogStart)
+            ? new DeleteOutcome(PartitionFault.None, Offset.Max(answer.LogStart, replica.LogStart))
             : DeleteOutcome.Refused(FaultOf(answer.Outcome));
     }
 
