@@ -16,9 +16,10 @@ internal static class ManifestRecovery
     /// holds the last evicted record.
     /// </summary>
     /// <param name="committed">The high watermark.</param>
+    /// <param name="isInLog">Whether the local log has an object's last entry.</param>
     public static async Task<List<(RemoteEntry Entry, ObjectIndex Index)>> FindAsync(
         IObjectStore store, PartitionId id, Offset deletedBelow, Offset localStart, Offset committed,
-        CancellationToken cancellation)
+        Func<ObjectIndex, bool> isInLog, CancellationToken cancellation)
     {
         List<(RemoteEntry Entry, DateTimeOffset Modified)> listed = [];
         foreach (ObjectInfo info in (await store.ListAllAsync(RemoteKeys.PrefixOf(id), cancellation)).OrThrow())
@@ -34,7 +35,13 @@ internal static class ManifestRecovery
         {
             try
             {
-                return await DescribeAsync(store, id, Chain(listed, deletedBelow, localStart), cancellation);
+                List<(RemoteEntry Entry, ObjectIndex Index)> found =
+                    await DescribeAsync(store, id, Chain(listed, deletedBelow, localStart), cancellation);
+                if (found is not [.., var last] || last.Entry.Next <= localStart || isInLog(last.Index))
+                    return found;
+
+                // It ends in an abandoned history, so the local records at its offsets would be evicted for others.
+                listed.RemoveAll(each => RemoteKeys.Of(id, each.Entry) == RemoteKeys.Of(id, last.Entry));
             }
             catch (CorruptObjectException corrupt)
             {

@@ -1,5 +1,7 @@
 using Broker.Model;
 using Broker.Server.Partitions.Remote;
+using Broker.Server.Partitions.Transactions;
+using Broker.Storage;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Objects;
@@ -36,6 +38,49 @@ internal static class RemoteObjects
             First = indexes[0].First,
             RetainedSince = indexes.Max(index => index.RetainedSince),
             Aborted = [.. indexes.SelectMany(index => index.Aborted).Distinct().OrderBy(aborted => aborted.Last)],
+        });
+    }
+
+    /// <summary>Rebuilds a missing object from listed objects that cover its offsets, in offset order.</summary>
+    public static async Task<SealedObject> ExtractAsync(
+        IObjectStore store, PartitionId id, RemoteEntry missing, IReadOnlyList<RemoteEntry> sources, int objectBytes,
+        CancellationToken cancellation)
+    {
+        using var writer = new ObjectWriter((int)missing.Bytes, objectBytes);
+        List<AbortedTransaction> aborted = [];
+        (Offset next, LogIndex lastIndex, Term lastTerm) = (missing.First, LogIndex.Zero, Term.Zero);
+        foreach (RemoteEntry listed in sources)
+        {
+            (RemoteEntry source, _) = await DescribeAsync(store, id, listed, cancellation);
+            (ObjectIndex index, byte[] bytes) = await DownloadAsync(store, id, source, cancellation);
+            aborted.AddRange(index.Aborted.Where(each => each.First < missing.Next && each.Last >= missing.First));
+            SharedBuffer frames = SharedBuffer.Wrap(bytes);
+            for (int at = 0; at < source.Bytes;)
+            {
+                if (EntryFrame.TryRead(frames, at, (int)source.Bytes - at, out LogEntry frame) != FrameStatus.Ok)
+                    throw new CorruptObjectException(RemoteKeys.Of(id, source), $"the frame at byte {at} is invalid");
+
+                at += frame.Length;
+                if (frame.NextOffset <= next || frame.Offset >= missing.Next)
+                    continue;
+
+                // An old frame can lack its timestamp.
+                writer.BeginEpoch(new RemoteEpoch(frame.Term, frame.Offset));
+                writer.Append(
+                    frame.Frame.Span, frame.Offset, frame.MaxTimestamp > 0 ? frame.MaxTimestamp : missing.MaxTimestamp);
+                (next, lastIndex, lastTerm) = (frame.NextOffset, frame.Index, frame.Term);
+            }
+        }
+
+        return writer.Finish(new ObjectIndex
+        {
+            Partition = id,
+            First = missing.First,
+            Next = missing.Next,
+            LastIndex = lastIndex,
+            LastTerm = lastTerm,
+            RetainedSince = missing.RetainedSince,
+            Aborted = [.. aborted.Distinct().OrderBy(each => each.Last)],
         });
     }
 

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions;
 
@@ -42,10 +43,12 @@ internal static class Eviction
     }
 
     /// <summary>Does not block.</summary>
-    public static void Apply(Replica replica, Partition partition, DiskPressure pressure, long now)
+    public static void Apply(Replica replica, Partition partition, ClusterId cluster, DiskPressure pressure, long now)
     {
+        // The manifest of a lost cluster may list deleted objects, until a leader has repaired it.
         if (partition.Settings is not { IsTiered: true } settings
-            || partition.Remote.Manifest is not { IsRetired: false, Entries.IsEmpty: false } manifest)
+            || partition.Remote.Manifest is not { IsRetired: false, Entries.IsEmpty: false } manifest
+            || manifest.Cluster != cluster)
         {
             return;
         }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions.Remote;
@@ -30,7 +29,7 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
         bool hasLive = await live.MoveNextAsync();
         List<RemoteEntry> referenced = [];
         long count = 0;
-        await foreach (IReadOnlyList<ObjectInfo> listed in ListAsync(RemoteKeys.PrefixOf(id), cancellation))
+        await foreach (IReadOnlyList<ObjectInfo> listed in store.ListPagesAsync(RemoteKeys.PrefixOf(id), cancellation))
         {
             List<string> garbage = [];
             foreach (ObjectInfo info in listed)
@@ -67,7 +66,8 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
             if (RemoteKeys.ParseMarker(marker.Key) is not { } topic || !isDeleted(topic))
                 continue;
 
-            await foreach (IReadOnlyList<ObjectInfo> listed in ListAsync(RemoteKeys.PrefixOf(topic), cancellation))
+            string prefix = RemoteKeys.PrefixOf(topic);
+            await foreach (IReadOnlyList<ObjectInfo> listed in store.ListPagesAsync(prefix, cancellation))
                 await DeleteAsync(listed.Select(info => info.Key), cancellation);
             await DeleteAsync([marker.Key], cancellation);
         }
@@ -78,19 +78,6 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
     private static bool IsCollectable(RemoteEntry found, RemoteManifest manifest) => found.Lineage == manifest.Lineage
         ? found.Version <= manifest.Version
         : found.First >= manifest.Floor && found.Next <= manifest.Start;
-
-    private async IAsyncEnumerable<IReadOnlyList<ObjectInfo>> ListAsync(
-        string prefix, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        string? token = null;
-        do
-        {
-            ObjectPage page = (await store.ListAsync(prefix, token, cancellation)).OrThrow();
-            yield return page.Objects;
-            token = page.NextPageToken;
-        }
-        while (token is not null);
-    }
 
     private async Task DeleteAsync(IEnumerable<string> keys, CancellationToken cancellation)
     {

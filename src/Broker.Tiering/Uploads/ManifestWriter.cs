@@ -55,6 +55,8 @@ internal sealed class ManifestWriter(
         ManifestDraft draft = Draft(basis is { IsRetired: false }
             ? basis
             : (basis ?? new RemoteManifest()) with { IsRetired = false, Start = start, End = start });
+        if (basis is { Entries.IsEmpty: false })
+            await RepairAsync(basis, draft, cancellation);
         await CommitAsync(basis, draft, cancellation);
         UploadLog.Began(shared.Logger, Id, draft.Manifest.End);
     }
@@ -138,7 +140,13 @@ internal sealed class ManifestWriter(
             return;
         }
 
+        // Another replica may have evicted jobs that this one still has.
         RemoteManifest basis = Committed!;
+        var needed = new TaskCompletionSource<Offset?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        replica.Tell(_ => needed.SetResult(shared.KeepFrom(Id)));
+        if (await needed.Task.OrCancelledAsync(cancellation) is { } kept && Offset.Max(kept, start) < basis.End)
+            return;
+
         Offset end = Offset.Max(basis.End, start);
         await CommitAsync(
             basis, Draft(basis with { IsRetired = true, Start = end, End = end, Epochs = [] }), cancellation);
@@ -146,11 +154,52 @@ internal sealed class ManifestWriter(
         UploadLog.Retired(shared.Logger, Id, start);
     }
 
+    /// <summary>Replaces the objects that the cluster which wrote the manifest has deleted since.</summary>
+    private async Task RepairAsync(RemoteManifest basis, ManifestDraft draft, CancellationToken cancellation)
+    {
+        List<(RemoteEntry Missing, List<RemoteEntry> Sources)> repairs;
+        await shared.Sweeps.EnterAsync(cancellation);
+        try
+        {
+            repairs = await ManifestRepair.FindAsync(
+                shared.Store, Id, basis with { Entries = draft.Manifest.Entries }, cancellation);
+        }
+        finally
+        {
+            shared.Sweeps.Leave();
+        }
+
+        foreach ((RemoteEntry missing, List<RemoteEntry> sources) in repairs)
+        {
+            if (await shared.Uploader.StartAsync(draft, () => BuildAsync(missing, sources), cancellation) is { } copy)
+            {
+                await copy.Upload;
+                draft.Replace(copy.Entry);
+            }
+        }
+
+        async Task<SealedObject?> BuildAsync(RemoteEntry missing, List<RemoteEntry> sources)
+        {
+            try
+            {
+                return await RemoteObjects.ExtractAsync(
+                    shared.Store, Id, missing, sources, shared.Options.ObjectBytes, cancellation);
+            }
+            catch (CorruptObjectException corrupt)
+            {
+                // A retry cannot help, and uploads must go on.
+                UploadLog.RepairFailed(shared.Logger, Id, RemoteKeys.Of(Id, missing), corrupt.Message);
+                return null;
+            }
+        }
+    }
+
     private async Task RebuildAsync(RemoteManifest? basis, CancellationToken cancellation)
     {
         (Offset deleted, Offset local) = (replica.Log.DeletedBelow, partition.Replica.LocalStart);
         List<(RemoteEntry Entry, ObjectIndex Index)> found = await ManifestRecovery.FindAsync(
-            shared.Store, Id, deleted, local, partition.HighWatermark, cancellation);
+            shared.Store, Id, deleted, local, partition.HighWatermark,
+            index => replica.Log.TermOf(index.LastIndex) == index.LastTerm, cancellation);
         Offset start = found.Count > 0 ? Offset.Max(found[0].Entry.First, deleted) : local;
         Offset floor = start > deleted ? start : basis?.Floor ?? Offset.Zero;
         var draft = new ManifestDraft(

@@ -43,8 +43,12 @@ internal sealed class TieredLeader : IDisposable
     private (RemoteManifest Manifest, Func<bool> IsDue)? _garbage;
     private TimeSpan _sweepPause;
 
-    public TieredLeader(Replica replica, Partition partition, Term term, UploadResources shared, Random random)
+    /// <param name="aged">A manifest whose grace period passed before this term, if there is one.</param>
+    public TieredLeader(
+        Replica replica, Partition partition, Term term, RemoteManifest? aged, UploadResources shared, Random random)
     {
+        if (aged is not null)
+            _garbage = (aged, static () => true);
         (_replica, _partition, _term, _shared) = (replica, partition, term, shared);
         _writer = new ManifestWriter(replica, partition, term, shared, random);
         _changes = shared.NewTask(replica.Id, "uploading to remote storage");
@@ -70,6 +74,10 @@ internal sealed class TieredLeader : IDisposable
 
     private bool Uploads => _partition.Settings is { IsTiered: true, IsCopyDisabled: false };
 
+    /// <summary>The manifest has a gap or is a lost cluster's, so objects that it omits may be needed.</summary>
+    private bool NeedsRepair => _partition.Settings.IsTiered && (_writer.HasGap
+        || (Manifest is { Entries.IsEmpty: false } manifest && manifest.Cluster != _shared.Cluster.Image.ClusterId));
+
     public bool IsFor(Replica replica, Term term) => replica == _replica && term == _term;
 
     /// <summary>Starts what is due. Does not block.</summary>
@@ -80,7 +88,7 @@ internal sealed class TieredLeader : IDisposable
             StartChange();
         if (_retention.IsReady(_shared.Options.TaskInterval) && _partition.HasEvicted)
             _retention.Start(ExpireAsync, _ended.Token);
-        if (_sweeps.IsReady(_sweepPause) && Manifest is not null)
+        if (_sweeps.IsReady(_sweepPause) && Manifest is not null && !NeedsRepair)
             StartSweep();
     }
 
@@ -111,7 +119,7 @@ internal sealed class TieredLeader : IDisposable
 
         (TopicSettings settings, RemoteManifest? manifest) = (_partition.Settings, Manifest);
         bool isReady = manifest is { IsRetired: false } && manifest.Cluster == _shared.Cluster.Image.ClusterId;
-        if (settings.IsTiered && (_writer.HasGap || (!isReady && _waiting is not null)))
+        if (NeedsRepair || (settings.IsTiered && !isReady && _waiting is not null))
         {
             _changes.Start(_writer.BeginAsync, _ended.Token);
         }

@@ -23,6 +23,14 @@ internal static partial class UploadLog
         "{Partition}: the remote manifest was lost, and has been rebuilt from {Count} objects in the bucket.")]
     public static partial void Rebuilt(ILogger logger, PartitionId partition, int count);
 
+    [LoggerMessage(LogLevel.Error, "{Partition}: the missing object {Key} could not be rebuilt. {Reason}")]
+    public static partial void RepairFailed(ILogger logger, PartitionId partition, string key, string reason);
+
+    [LoggerMessage(LogLevel.Warning,
+        "Remote storage has a topic that a restore or recovery has forgotten. Its objects are kept, since they may be "
+        + "the only copy. To free the space, delete the prefix {Prefix} and then {Marker}, which holds its name.")]
+    public static partial void TopicForgotten(ILogger logger, string prefix, string marker);
+
     [LoggerMessage(LogLevel.Error,
         "{Partition}: offsets {From} up to {Start} are neither on this disk nor reachable in the bucket, so the log "
         + "now starts at {Start}. Objects below that offset are kept.")]

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -37,6 +38,7 @@ internal sealed class UploadService
     private readonly DeletedTopicCleaner _deletedTopics;
     private readonly Random _random;
     private readonly List<Task> _ending = [];
+    private readonly ConditionalWeakTable<Partition, AgedManifest> _aged = [];
     private SortedDictionary<PartitionId, TieredLeader> _leaders = [];
     private (long Versions, long At) _lastChange;
     private volatile UploadStatus _status = UploadStatus.Empty;
@@ -114,6 +116,7 @@ internal sealed class UploadService
     private void Tick(IReadOnlyList<Replica> replicas)
     {
         long now = _shared.Time.ExpiryNow();
+        ClusterId cluster = _shared.Cluster.Image.ClusterId;
         long versions = 0;
         DiskPressure? pressure = null;
         SortedDictionary<PartitionId, TieredLeader> led = [];
@@ -129,7 +132,8 @@ internal sealed class UploadService
             }
 
             versions += partition.Remote.Manifest?.Version ?? 0;
-            Eviction.Apply(replica, partition, pressure ??= PressureOf(replicas), now);
+            Eviction.Apply(replica, partition, cluster, pressure ??= PressureOf(replicas), now);
+            AgedOf(partition).Observe(partition.Remote.Manifest);
             if (partition.Status is not { IsLeaderReady: true } leading)
                 continue;
 
@@ -148,10 +152,24 @@ internal sealed class UploadService
     private TieredLeader TakeLeader(Replica replica, Partition partition, Term term)
     {
         if (!_leaders.TryGetValue(replica.Id, out TieredLeader? leader) || !leader.IsFor(replica, term))
-            return new TieredLeader(replica, partition, term, _shared, new Random(_random.Next()));
+        {
+            return new TieredLeader(
+                replica, partition, term, AgedOf(partition).Take(), _shared, new Random(_random.Next()));
+        }
 
         _leaders.Remove(replica.Id);
         return leader;
+    }
+
+    private AgedManifest AgedOf(Partition partition)
+    {
+        if (!_aged.TryGetValue(partition, out AgedManifest? aged))
+        {
+            aged = new AgedManifest(_shared.Grace);
+            _aged.Add(partition, aged);
+        }
+
+        return aged;
     }
 
     // Without a reserve, the free space is not tracked, and reading it could block.

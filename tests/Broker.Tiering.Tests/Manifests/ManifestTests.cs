@@ -125,7 +125,23 @@ public sealed class ManifestTests
         Assert.Equal(_archive.Manifest.Entries.Skip(2), found.Select(each => each.Entry));
     }
 
-    private Task<List<(RemoteEntry Entry, ObjectIndex Index)>> RecoverAsync(long deletedBelow, long localStart) =>
-        ManifestRecovery.FindAsync(
-            _archive.Store, Id, new Offset(deletedBelow), new Offset(localStart), _archive.Manifest.End, Token);
+    [Fact]
+    public async Task A_rebuild_refuses_an_object_that_overlaps_the_log_with_other_records()
+    {
+        await _archive.AppendAsync(2);
+        await _archive.AppendAsync(1, term: 2);
+        RemoteEntry[] sources = [.. _archive.Manifest.Entries];
+        await _archive.MergeAsync(sources);
+        foreach (RemoteEntry source in sources)
+            _archive.Bucket.Remove(RemoteKeys.Of(Id, source));
+
+        Assert.Equal(_archive.Manifest.Entries[0], Assert.Single(await RecoverAsync(0, 15, lastTerm: 2)).Entry);
+        Assert.Empty(await RecoverAsync(0, 15, lastTerm: 1));
+    }
+
+    /// <param name="lastTerm">The local log has no entry of a later term.</param>
+    private Task<List<(RemoteEntry Entry, ObjectIndex Index)>> RecoverAsync(
+        long deletedBelow, long localStart, int lastTerm = int.MaxValue) => ManifestRecovery.FindAsync(
+        _archive.Store, Id, new Offset(deletedBelow), new Offset(localStart), _archive.Manifest.End,
+        index => index.LastTerm.Value <= lastTerm, Token);
 }

@@ -113,6 +113,18 @@ public sealed class GarbageCollectorTests
         Assert.True(isOver());
     }
 
+    [Fact]
+    public void A_new_leader_gets_the_manifest_whose_grace_period_passed_while_it_followed()
+    {
+        var time = new ManualTime();
+        var aged = new AgedManifest(new GracePeriod(TimeSpan.FromMilliseconds(500), time));
+        for (int version = 1; version <= 12; version++, time.Ms += 100)
+        {
+            aged.Observe(new RemoteManifest { Version = version });
+            Assert.Equal(version switch { 6 => 1, 11 => 6, _ => 0 }, aged.Take()?.Version ?? 0);
+        }
+    }
+
     private sealed class ManualTime : TimeProvider
     {
         public long Ms { get; set; }

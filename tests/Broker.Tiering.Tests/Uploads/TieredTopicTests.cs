@@ -159,6 +159,25 @@ public sealed class TieredTopicTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_queue_keeps_its_objects_for_the_unfinished_jobs_that_another_replica_may_have_evicted()
+    {
+        await using TieredTopic topic = await StartAsync(1, "remote.storage.enable=true broker.queue=true");
+        await topic.WriteAsync(4);
+        await topic.VerifyAsync(0, 4);
+
+        await topic.ConfigureAsync("remote.storage.enable=false remote.log.delete.on.disable=true");
+        await UntilAsync("the new configs", () => topic.Leader?.Settings.IsTiered == false);
+
+        // The leader tries once a second.
+        await Task.Delay(2500, Token);
+        Assert.False(topic.On(topic.Cluster[1])!.Remote.Manifest!.IsRetired);
+
+        await topic.Client.Admin.DeleteRecordsAsync(Only, new Offset(4), Token);
+        await UntilAsync("tiering to end", () => topic.Leader?.Remote.Manifest?.IsRetired == true);
+    }
+
+    [Fact]
     public async Task A_lost_checkpoint_loses_no_evicted_record()
     {
         // In a segment that never fills, the manifest's entry is evicted with the records.
