@@ -49,6 +49,9 @@ internal sealed record PartitionBackup
 
     public required Offset EndOffset { get; init; }
 
+    /// <summary>Local entries were left out because they are tiered, so the topic must be restored as tiered.</summary>
+    public bool OmitsTiered { get; init; }
+
     /// <summary>The producers with an open transaction, which a restore aborts.</summary>
     public ImmutableArray<ProducerId> OpenProducers { get; init; } = [];
 

@@ -113,6 +113,14 @@ internal sealed class BackupRound(
             partitions.RemoveRange([.. partitions.Keys.Where(id => id.Topic == topic)]);
         }
 
+        // The cuts used each broker's metadata, which can be older than the image. A restored cluster would delete the
+        // omitted records, although this one keeps them.
+        foreach (PartitionBackup backup in partitions.Values)
+        {
+            if (backup.OmitsTiered && image.FindTopic(backup.Id.Topic) is { Settings.IsTiered: false } untiered)
+                throw new BackupException($"Tiered storage was turned off for '{untiered.Name}' during the cut.");
+        }
+
         return new BackupPoint(
             request.Number, cutAt, image.ClusterId, ImageCodec.Encode(image), partitions.ToImmutable());
     }

@@ -64,7 +64,8 @@ internal sealed class PartitionCut : IDisposable
 
             PartitionLog log = replica.Log;
             isUnchanged = previous is not null && previous.Last == owner.Log.Applied
-                && previous.LastTerm == log.TermOf(previous.Last) && previous.First >= log.SendableIndex;
+                && previous.LastTerm == log.TermOf(previous.Last) && previous.First >= log.SendableIndex
+                && (!previous.OmitsTiered || partition.Settings.IsTiered);
             return isUnchanged || owner.LeaderSnapshot() is not { } whole
                 ? null
                 : cut.Describe(whole, partition, share);
@@ -83,6 +84,7 @@ internal sealed class PartitionCut : IDisposable
         LogIndex first = partition.Settings.IsTiered && Manifest is { Entries.Length: > 0 } tiered
             ? LogIndex.Max(snapshot.LogStartIndex, tiered.LastIndex + 1)
             : snapshot.LogStartIndex;
+        bool omitsTiered = first > snapshot.LogStartIndex;
         if (first > snapshot.Index)
         {
             if (log.TermOf(first - 1) is not { } term)
@@ -107,6 +109,7 @@ internal sealed class PartitionCut : IDisposable
             Last = snapshot.Checkpoint.Index,
             LastTerm = snapshot.Checkpoint.Term,
             EndOffset = Replica.HighWatermark,
+            OmitsTiered = omitsTiered,
             OpenProducers = [.. open.Union(share?.HoldingProducers() ?? [])],
         };
         return snapshot;

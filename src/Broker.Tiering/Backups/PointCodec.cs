@@ -35,6 +35,7 @@ internal static class PointCodec
         writer.WriteIndex(partition.Last);
         writer.Write(partition.LastTerm.Value);
         writer.Write(partition.EndOffset.Value);
+        writer.Write(partition.OmitsTiered);
         writer.WriteList(partition.OpenProducers, producer => writer.Write(producer.Value));
         writer.WriteBlob(partition.Snapshot);
         writer.Write(partition.SnapshotObject is not null);
@@ -64,6 +65,7 @@ internal static class PointCodec
         Last = reader.ReadIndex(),
         LastTerm = new Term(reader.ReadInt32()),
         EndOffset = new Offset(reader.ReadInt64()),
+        OmitsTiered = reader.ReadBoolean(),
         OpenProducers = reader.ReadList(() => new ProducerId(reader.ReadInt64())),
         Snapshot = reader.ReadBlob(),
         SnapshotObject = reader.ReadBoolean() ? ReadObject(reader) : null,

@@ -14,6 +14,7 @@ public sealed class BackupRoundTests : IBackupCluster
 
     private readonly List<(int Broker, string Step)> _calls = [];
     private Func<int, BackupRequest, BackupResponse?> _override = (_, _) => null;
+    private bool _omitsTiered;
 
     private ClusterImage _image = ClusterImage.Empty.Apply(
         [
@@ -80,6 +81,31 @@ public sealed class BackupRoundTests : IBackupCluster
         Assert.Empty(point.DecodeImage().Topics);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_point_never_omits_the_tiered_records_of_a_topic_that_it_lists_as_untiered(bool isUnchanged)
+    {
+        var untiered = ImmutableSortedDictionary<string, string>.Empty;
+        _image = _image.Apply(
+            [new TopicConfigsChanged(Orders.Topic, untiered.Add("remote.storage.enable", "true"))], 2);
+        _omitsTiered = true;
+        BackupPoint previous = await RunAsync();
+
+        _override = (broker, request) =>
+        {
+            if (broker == 1 && request.Step == BackupStep.Resume)
+                _image = _image.Apply([new TopicConfigsChanged(Orders.Topic, untiered)], 3);
+            return isUnchanged && request.Step == BackupStep.Upload ? new() { Unchanged = [Orders] } : null;
+        };
+        BackupException refused = await Assert.ThrowsAsync<BackupException>(() => RunAfterAsync(previous));
+        Assert.Contains("turned off for 'orders'", refused.Message);
+
+        _override = (_, _) => null;
+        _omitsTiered = false;
+        Assert.False((await RunAfterAsync(previous)).Partitions[Orders].OmitsTiered);
+    }
+
     Task<ClusterImage> IBackupCluster.ReadImageAsync(CancellationToken cancellation) => Task.FromResult(_image);
 
     Task<BackupResponse> IBackupCluster.CallAsync(
@@ -95,6 +121,7 @@ public sealed class BackupRoundTests : IBackupCluster
             Last = new(0),
             LastTerm = Term.Zero,
             EndOffset = Offset.Zero,
+            OmitsTiered = _omitsTiered,
         };
         BackupResponse response = _override(broker.Value, request) ?? (broker.Value, request.Step, request.Stage) switch
         {
@@ -106,7 +133,9 @@ public sealed class BackupRoundTests : IBackupCluster
         return Task.FromResult(BackupResponse.Decode(response.Encode(), broker));
     }
 
-    private Task<BackupPoint> RunAsync() =>
-        new BackupRound(this, new BackupRequest(Guid.Empty, 1, 0, default, 0), null, TimeProvider.System)
+    private Task<BackupPoint> RunAsync() => RunAfterAsync(null);
+
+    private Task<BackupPoint> RunAfterAsync(BackupPoint? previous) =>
+        new BackupRound(this, new BackupRequest(Guid.Empty, 1, 0, default, 0), previous, TimeProvider.System)
             .RunAsync(TestContext.Current.CancellationToken);
 }

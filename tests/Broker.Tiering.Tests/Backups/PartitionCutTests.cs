@@ -23,8 +23,7 @@ public sealed class PartitionCutTests
         await using TestCluster cluster = await site.StartAsync("old", 1);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using var producer = client.CreateProducer<string, string>();
-        var replicas = (NodeReplicas)typeof(BrokerNode)
-            .GetField("_replicas", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(cluster[1].Node)!;
+        NodeReplicas replicas = ReplicasOf(cluster);
         Replica pinned = await CreateAsync("pinned"), other = await CreateAsync("other");
         var time = new FakeTimeProvider();
 
@@ -62,4 +61,48 @@ public sealed class PartitionCutTests
                 await producer.SendAsync(topic, "k", random.GetHexString(2000), Token);
         }
     }
+
+    [Fact]
+    public async Task Once_tiering_is_off_a_cut_holds_the_local_records_that_the_previous_one_omitted()
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        await using TestCluster cluster = await site.StartAsync("old", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>();
+        Dictionary<string, string?> configs = new() { ["remote.storage.enable"] = "true" };
+        await cluster.CreateTopicAsync("orders", new TopicSettings { Partitions = 1, Configs = configs }, Token);
+        await producer.SendAsync("orders", "k", "v", Token);
+        var id = new PartitionId(cluster[1].Node.Cluster!.Image.FindTopic("orders")!.Id, 0);
+        NodeReplicas replicas = ReplicasOf(cluster);
+        var partition = replicas.Partitions.Find(id)!;
+        await BackupSite.UntilAsync("the upload", () => Task.FromResult(partition.Remote.Manifest?.End.Value == 1));
+        PartitionBackup tiered = (await CutAsync(null))!;
+        Assert.True(tiered.OmitsTiered);
+        Assert.Null(await CutAsync(tiered));
+
+        configs["remote.storage.enable"] = "false";
+        configs["remote.log.delete.on.disable"] = "true";
+        await client.Admin.AlterTopicConfigsAsync("orders", configs, [], Token);
+        await BackupSite.UntilAsync("the change", () => Task.FromResult(partition.Remote.Manifest!.IsRetired));
+
+        // As if the leader had not appended anything since the previous cut.
+        PartitionBackup now = (await CutAsync(null))!;
+        PartitionBackup? next = await CutAsync(tiered with { Last = now.Last, LastTerm = now.LastTerm });
+        Assert.NotNull(next);
+        Assert.False(next.OmitsTiered);
+        Assert.True(next.First < tiered.First);
+
+        // Null if the partition is unchanged.
+        async Task<PartitionBackup?> CutAsync(PartitionBackup? previous)
+        {
+            using PartitionCut? cut = await PartitionCut.TakeAsync(
+                replicas.Host.Find(id)!, partition, null, previous, TimeProvider.System, Token);
+            Assert.NotNull(cut);
+            return cut.Snapshot is null ? null : cut.Outline;
+        }
+    }
+
+    private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)
+        .GetField("_replicas", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(cluster[1].Node)!;
 }
