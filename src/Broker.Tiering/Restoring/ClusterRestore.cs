@@ -28,7 +28,7 @@ internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas,
 // The steps, each durable before the next. A repeated command continues from the marker.
 //   1. create or join the record in the bucket
 //   2. store the record as a marker in the data directory, which keeps the broker from starting
-//   3. transfer the prefix to the new cluster, which fences the old one
+//   3. transfer the prefix to the new cluster, which fences the old one, and mark that in the bucket
 //   4. write the replicas, then the metadata log and the cluster id
 //   5. mark this broker as finished in the bucket, and delete the marker
 
@@ -130,6 +130,9 @@ internal sealed class ClusterRestore
         StoreClaim? claim = (await StoreOwnership.ReadAsync(_store, cancellation)).OrThrow();
         RestoreRecord? last = await _restores.LatestAsync(cancellation);
         RestoreRecord? begun = FindBegun(last);
+        if (begun is not null && !IsComplete && await _restores.IsAbandonedAsync(begun, cancellation))
+            throw Abandoned();
+
         RestoreRecord? open = begun ?? (last is not null && await IsOpenAsync(last, cancellation) ? last : null);
         bool matches = open is not null && open.Source == Source && (_request.Point ?? open.Point) == open.Point
             && open.Brokers.SequenceEqual(brokers) && open.Voters.SequenceEqual(voters);
@@ -148,6 +151,8 @@ internal sealed class ClusterRestore
         if (matches)
         {
             Plan = new RestorePlan(open!, point);
+            if (!IsComplete && claim is not null && claim.Cluster != Plan.Record.Cluster && MayBeRunning(claim))
+                Objection = DescribeRunning(claim);
             return;
         }
 
@@ -162,7 +167,7 @@ internal sealed class ClusterRestore
         {
             Objection = $"{Describe(open)} To abandon it, add --force.";
         }
-        else if (claim is { } owner && now - owner.Renewed < SilenceOfLostCluster)
+        else if (claim is { } owner && MayBeRunning(owner))
         {
             // The --force that a late broker shares with the others must not replace the cluster that they run.
             if (owner.Cluster == last?.Cluster && last.Brokers.Contains(_options.Id)
@@ -173,11 +178,20 @@ internal sealed class ClusterRestore
                     + "broker with an empty data directory.");
             }
 
-            Objection = $"Cluster {owner.Cluster} used {_store.Url} in the last 3 minutes and may still be running. To "
-                + "replace one of its brokers, start that with an empty data directory. For a drill, use --from with "
-                + "another remote.storage.url. If the cluster is lost, add --force.";
+            Objection = DescribeRunning(owner);
         }
     }
+
+    private bool MayBeRunning(StoreClaim owner) => _environment.Time.GetUtcNow() - owner.Renewed < SilenceOfLostCluster;
+
+    private string DescribeRunning(StoreClaim owner) =>
+        $"Cluster {owner.Cluster} used {_store.Url} in the last 3 minutes and may still be running. To replace one of "
+        + "its brokers, start that with an empty data directory. For a drill, use --from with another "
+        + "remote.storage.url. If the cluster is lost, add --force.";
+
+    private BackupException Abandoned() => new(
+        $"This restore was abandoned: another cluster or restore has used {_store.Url} since it began. To start over, "
+        + $"empty {_root} and the data directories of the other new brokers.");
 
     /// <summary>The restore that has written this data directory; null if the directory is unused.</summary>
     private RestoreRecord? FindBegun(RestoreRecord? last)
@@ -204,6 +218,9 @@ internal sealed class ClusterRestore
     // A broker that has finished may have voted since, and must not get the restore's state a second time.
     private async Task<bool> IsOpenAsync(RestoreRecord record, CancellationToken cancellation)
     {
+        if (await _restores.IsAbandonedAsync(record, cancellation))
+            return false;
+
         var archive = new BackupArchive(_store);
         long latest = await archive.LatestNumberAsync(cancellation);
         if (latest > 0 && (await archive.FindPointAsync(latest, cancellation))?.Cluster == record.Cluster)
@@ -254,11 +271,23 @@ internal sealed class ClusterRestore
         if (!directory.Cluster.IsEmpty && !_files.Exists(RecoveryFiles.Restoring))
             throw new BackupException($"{_root} has joined cluster {directory.Cluster} meanwhile.");
 
+        // The prefix may have changed hands since the plan. Only the current restore may fence its owner.
+        StoreClaim? claim = (await StoreOwnership.ReadAsync(_store, cancellation)).OrThrow();
+        if ((await _restores.LatestAsync(cancellation))?.Cluster != record.Cluster
+            || await _restores.IsAbandonedAsync(record, cancellation))
+        {
+            throw Abandoned();
+        }
+
+        if (claim is not null && claim.Cluster != record.Cluster && MayBeRunning(claim) && !_request.Force)
+            throw new BackupException(DescribeRunning(claim));
+
         _files.Write(RecoveryFiles.Restoring, record.Encode());
         if (record.Source.Length > 0)
             (await StoreOwnership.SetOriginAsync(_store, record.Source, cancellation)).ThrowIfFailed();
-        if ((await StoreOwnership.ReadAsync(_store, cancellation)).OrThrow()?.Cluster != record.Cluster)
+        if (claim?.Cluster != record.Cluster)
             (await StoreOwnership.TransferAsync(_store, record.Cluster, cancellation)).ThrowIfFailed();
+        await _restores.MarkTransferredAsync(record, cancellation);
 
         await RestoreReplicasAsync(directory, report, cancellation);
         IMetadataStore metadata = _environment.RequireMetadataStore();

@@ -8,6 +8,7 @@ using Broker.Storage;
 using Broker.Testing;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
+using Broker.Tiering.Stores;
 using Broker.Tiering.Tests.Backups;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
@@ -177,6 +178,56 @@ public sealed class ClusterRestoreTests
 
         async Task RunAsync(int broker, int brokers, RestoreRequest request) =>
             await (await site.PlanAsync("new", broker, brokers, request)).RunAsync(_ => { }, Token);
+    }
+
+    [Fact]
+    public async Task An_abandoned_restore_neither_fences_the_owner_of_the_prefix_nor_chooses_the_point()
+    {
+        using var site = new BackupSite();
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        {
+            // Each of the three new brokers gets a partition, from either of the last two points.
+            await old.CreateTopicAsync("orders", 3, Token);
+            await site.NextPointAsync();
+            await site.NextPointAsync();
+        }
+
+        IObjectStore store = site.Archive.Store;
+        BackupPoint latest = await site.Archive.ReadPointAsync(null, Token);
+        var forced = new RestoreRequest { Point = latest.Number - 1, Force = true };
+
+        // The first attempt ends between its record and the transfer.
+        Assert.True(await new RestoreLog(store).TryCreateAsync((await PlanAsync(1, forced)).Plan.Record, Token));
+        await ClaimAsync();
+        Assert.NotNull((await PlanAsync(2, new())).Objection);
+        await AssertRefusedAsync("may still be running", () => RunAsync(2, new()));
+        File.SetLastWriteTimeUtc(
+            site.PathOf(Bucket, "backup", "restores", "000001", "record"), latest.Time.UtcDateTime.AddHours(-1));
+        await AssertStartsOverAsync();
+
+        // In the second, broker 1 finishes, broker 2 is interrupted and broker 3 has only planned.
+        await RunAsync(1, forced);
+        ClusterRestore interrupted = await PlanAsync(2, new()), planned = await PlanAsync(3, new());
+        await Assert.ThrowsAsync<TimeoutException>(
+            () => interrupted.RunAsync(_ => throw new TimeoutException(), Token));
+        await ClaimAsync();
+        await AssertRefusedAsync("was abandoned", () => RunAsync(2, new()));
+        await AssertRefusedAsync("was abandoned", () => planned.RunAsync(_ => { }, Token));
+        await AssertStartsOverAsync();
+
+        async Task AssertStartsOverAsync()
+        {
+            await AssertRefusedAsync("may still be running", () => RunAsync(3, new()));
+            Assert.Equal(latest.Cluster, (await StoreOwnership.ReadAsync(store, Token)).OrThrow()?.Cluster);
+            Assert.Equal(latest.Number, (await PlanAsync(3, new() { Force = true })).Plan.Point.Number);
+        }
+
+        async Task ClaimAsync() => (await StoreOwnership.TransferAsync(store, latest.Cluster, Token)).ThrowIfFailed();
+
+        Task<ClusterRestore> PlanAsync(int broker, RestoreRequest request) => site.PlanAsync("new", broker, 3, request);
+
+        async Task RunAsync(int broker, RestoreRequest request) =>
+            await (await PlanAsync(broker, request)).RunAsync(_ => { }, Token);
     }
 
     [Fact]
