@@ -31,7 +31,7 @@ internal sealed class TieringNode : ITiering
         host.Work.Add(RunStoreAsync);
         Backups = new BackupService(host, Store);
 
-        Uploads = new UploadService(host, Store) { BackupHorizon = () => Backups.Horizon };
+        Uploads = new UploadService(host, Store) { BackupHorizon = Backups.Horizon };
         host.Work.Add(Uploads.RunAsync);
 
         RemoteReads.Start(host, Store);

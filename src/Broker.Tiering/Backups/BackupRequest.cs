@@ -33,8 +33,7 @@ internal enum BackupStep : byte
 /// <param name="Number">The point that is being written.</param>
 /// <param name="Previous">The point whose objects can be reused; 0 for none.</param>
 /// <param name="Latest">The time of the latest point.</param>
-/// <param name="Horizon">See <see cref="BackupService.Horizon"/>.</param>
-internal sealed record BackupRequest(Guid Round, long Number, long Previous, DateTimeOffset Latest, long Horizon)
+internal sealed record BackupRequest(Guid Round, long Number, long Previous, DateTimeOffset Latest)
 {
     public BackupStep Step { get; init; }
 
@@ -43,7 +42,7 @@ internal sealed record BackupRequest(Guid Round, long Number, long Previous, Dat
     public static BackupRequest Decode(ReadOnlyMemory<byte> bytes)
     {
         using BinaryReader reader = BinaryFields.Reader(bytes);
-        return new(reader.ReadGuid(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadTime(), reader.ReadInt64())
+        return new(reader.ReadGuid(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadTime())
         {
             Step = (BackupStep)reader.ReadByte(),
             Stage = (CutStage)reader.ReadByte(),
@@ -56,7 +55,6 @@ internal sealed record BackupRequest(Guid Round, long Number, long Previous, Dat
         writer.Write(Number);
         writer.Write(Previous);
         writer.WriteTime(Latest);
-        writer.Write(Horizon);
         writer.Write((byte)Step);
         writer.Write((byte)Stage);
     });

@@ -21,12 +21,12 @@ internal sealed class BackupService : IBackupCluster
     private readonly BackupOptions _options;
     private readonly TimeProvider _time;
     private readonly BackupArchive _archive;
+    private readonly BackupHorizon _horizon;
     private readonly BackupMonitor _monitor;
     private readonly Random _random;
     private BackupAgent _agent = null!;
     private CancellationToken _stopping;
     private BackupPoint? _latest;
-    private long _horizon = long.MinValue;
 
     // Points up to this one refer to an object that the store has lost, so the next one reuses nothing.
     private long _incompleteUpTo;
@@ -36,15 +36,14 @@ internal sealed class BackupService : IBackupCluster
     {
         (_host, _options, _time) = (host, host.Options.Backup, host.Environment.Time);
         _archive = new BackupArchive(store);
+        _horizon = new BackupHorizon(_archive);
         _random = new Random(_options.IsEnabled ? host.Environment.Random.Next() : 0);
         _monitor = new BackupMonitor(
             _options, () => IsLeader, _time, host.Environment.Loggers.CreateLogger("Broker.Backup"));
     }
 
-    /// <summary>
-    /// In Unix milliseconds. No retained backup point needs a tiered object that was unreferenced before this time.
-    /// </summary>
-    public long Horizon => _options.IsEnabled ? Volatile.Read(ref _horizon) : long.MaxValue;
+    /// <summary>Null if backups are off.</summary>
+    public BackupHorizon? Horizon => _options.IsEnabled ? _horizon : null;
 
     private bool IsLeader => _host.Control.Watch.Leadership.Leader == _host.Options.Id;
 
@@ -57,6 +56,7 @@ internal sealed class BackupService : IBackupCluster
         _monitor.Register(_host.Parts.Health, _host.Parts.Metrics.Meter);
         _host.Work.Add(ServeAsync);
         _host.Work.Add(LeadAsync);
+        _host.Work.Add(TrackHorizonAsync);
     }
 
     async Task<ClusterImage> IBackupCluster.ReadImageAsync(CancellationToken cancellation) =>
@@ -108,7 +108,6 @@ internal sealed class BackupService : IBackupCluster
     {
         var request = BackupRequest.Decode(body);
         _monitor.Learn(request.Latest);
-        Volatile.Write(ref _horizon, Math.Max(Volatile.Read(ref _horizon), request.Horizon));
         try
         {
             return (await _agent.HandleAsync(request, _stopping)).Encode();
@@ -116,6 +115,15 @@ internal sealed class BackupService : IBackupCluster
         catch (OperationCanceledException)
         {
             return new BackupResponse { Error = "It is shutting down." }.Encode();
+        }
+    }
+
+    private async Task TrackHorizonAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(_options.Interval / 2, _time, stopping);
+            await _horizon.RefreshAsync(stopping);
         }
     }
 
@@ -173,7 +181,7 @@ internal sealed class BackupService : IBackupCluster
                 await RequireSuccessorAsync(_latest, stopping);
 
             BackupPoint? previous = Volatile.Read(ref _incompleteUpTo) > _rewrittenAt ? null : _latest;
-            var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest, Horizon);
+            var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest);
             BackupPoint point = await new BackupRound(this, request, previous, _time).RunAsync(stopping);
 
             // The conditional write alone would let a stalled former leader reuse the number of a deleted point.
@@ -215,10 +223,7 @@ internal sealed class BackupService : IBackupCluster
     {
         try
         {
-            BackupSweep.Result swept = await BackupSweep.RunAsync(_archive, latest, _options.RetainedPoints, stopping);
-            if (swept.OldestTime is { } oldest)
-                Volatile.Write(ref _horizon, oldest.ToUnixTimeMilliseconds());
-            if (swept.Missing is { } key)
+            if (await BackupSweep.RunAsync(_archive, latest, _options.RetainedPoints, stopping) is { } key)
             {
                 _monitor.LogMissing(_archive.NameOf(key));
                 Volatile.Write(ref _incompleteUpTo, latest.Number);

@@ -10,11 +10,8 @@ internal static class BackupSweep
 {
     private const int Width = 8;
 
-    /// <param name="OldestTime">Of the oldest retained point; null if it is unreadable.</param>
-    /// <param name="Missing">The key of an object that the latest point needs and the store lacks.</param>
-    public readonly record struct Result(DateTimeOffset? OldestTime, string? Missing);
-
-    public static async Task<Result> RunAsync(
+    /// <returns>The key of an object that the latest point needs and the store lacks, if there is one.</returns>
+    public static async Task<string?> RunAsync(
         BackupArchive archive, BackupPoint latest, int retained, CancellationToken cancellation)
     {
         IObjectStore store = archive.Store;
@@ -34,7 +31,7 @@ internal static class BackupSweep
                 [.. sizes.Keys.Where(key => BackupObject.PointOf(key) <= first && !needed.Contains(key))]);
         }
 
-        return new Result(oldest?.Time, missing);
+        return missing;
 
         Task DeleteAsync(string[] keys) => Concurrently.ForEachAsync(
             keys, Width, async key => (await store.DeleteAsync(key, cancellation)).ThrowIfFailed());

@@ -8,6 +8,7 @@ using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Timing;
 using Broker.Storage;
+using Broker.Tiering.Backups;
 using Broker.Tiering.Manifests;
 using Broker.Tiering.Stores;
 
@@ -75,7 +76,7 @@ internal sealed class UploadService
     }
 
     /// <inheritdoc cref="GracePeriod.BackupHorizon"/>
-    public Func<long> BackupHorizon
+    public BackupHorizon? BackupHorizon
     {
         get => _shared.Grace.BackupHorizon;
         set => _shared.Grace.BackupHorizon = value;

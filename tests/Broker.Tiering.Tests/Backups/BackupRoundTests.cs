@@ -136,6 +136,6 @@ public sealed class BackupRoundTests : IBackupCluster
     private Task<BackupPoint> RunAsync() => RunAfterAsync(null);
 
     private Task<BackupPoint> RunAfterAsync(BackupPoint? previous) =>
-        new BackupRound(this, new BackupRequest(Guid.Empty, 1, 0, default, 0), previous, TimeProvider.System)
+        new BackupRound(this, new BackupRequest(Guid.Empty, 1, 0, default), previous, TimeProvider.System)
             .RunAsync(TestContext.Current.CancellationToken);
 }

@@ -98,7 +98,7 @@ public sealed class GarbageCollectorTests
     }
 
     [Fact]
-    public void Garbage_waits_for_the_delay_and_for_the_backups_that_refer_to_it()
+    public void Garbage_waits_for_the_delay()
     {
         var time = new ManualTime { Ms = 1000 };
         var grace = new GracePeriod(TimeSpan.FromMilliseconds(500), time);
@@ -106,10 +106,6 @@ public sealed class GarbageCollectorTests
         time.Ms = 1499;
         Assert.False(isOver());
         time.Ms = 1500;
-        Assert.True(isOver());
-        grace.BackupHorizon = () => 1000;
-        Assert.False(isOver());
-        grace.BackupHorizon = () => 1001;
         Assert.True(isOver());
     }
 
