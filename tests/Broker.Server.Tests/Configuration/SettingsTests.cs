@@ -25,7 +25,7 @@ public sealed class SettingsTests
                 .Concat(MonitoringSettings.All).Concat(ShareSettings.All).Concat(HttpApiSettings.All)
                 .Concat(RemoteStorageSettings.All)
                 .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
-                .Concat(RemoteLogSettings.All)
+                .Concat(RemoteLogSettings.All).Concat(BackupSettings.All)
                 .Concat(BalancerSettings.All).Concat(ThreadSettings.All).Concat(AmqpSettings.All)
                 .Concat(SchemaRegistrySettings.All)
                 .Concat(SecuritySettings.All).Concat(BudgetSettings.All)
