@@ -47,8 +47,8 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
                 await Task.Delay(RetryPause, time, either.Token);
             }
 
-            if (end > 0 && Interlocked.Exchange(ref _isFollowing, 1) == 0)
-                _ = Task.Run(FollowAsync, CancellationToken.None);
+            if (end > 0)
+                StartFollowing();
             while (Volatile.Read(ref _published).Task is var next && _state.Offset < end)
                 await next.WaitAsync(either.Token);
             return _state;
@@ -59,6 +59,13 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
                 ? RegistryException.Unavailable()
                 : TimedOut("read", error?.Message ?? _failure?.Reason);
         }
+    }
+
+    /// <summary>Call it only once the log has records. Repeated calls do nothing.</summary>
+    public void StartFollowing()
+    {
+        if (Interlocked.Exchange(ref _isFollowing, 1) == 0)
+            _ = Task.Run(FollowAsync, CancellationToken.None);
     }
 
     /// <summary>Reports whether the batch with this token arrives. It replaces the previous watch.</summary>

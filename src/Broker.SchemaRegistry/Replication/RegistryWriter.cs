@@ -129,7 +129,12 @@ internal sealed class RegistryWriter(
         {
             RouteError? error = await log.AppendAsync(offset, records).WaitAsync(stop);
             if (error is null)
+            {
+                // Before the cluster's first change, the sync found an empty log and did not start to follow it.
+                view.StartFollowing();
                 return true;
+            }
+
             if (error.Code == ErrorCode.UnsupportedVersion)
                 throw new RegistryException(RegistryException.NotPermitted, error.Message);
 
