@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions;
@@ -27,6 +28,9 @@ internal sealed class PartitionCut : IDisposable
 
     /// <summary>The backup without its objects; only with a <see cref="Snapshot"/>.</summary>
     public PartitionBackup Outline { get; private set; } = null!;
+
+    /// <summary>Null unless entries that are evicted after the cut can be read from remote storage.</summary>
+    public EvictableRange? Evictable { get; private set; }
 
     /// <summary><see cref="PartitionLog.Truncations"/> at the cut.</summary>
     public int Truncations { get; private set; }
@@ -85,6 +89,8 @@ internal sealed class PartitionCut : IDisposable
             ? LogIndex.Max(snapshot.LogStartIndex, tiered.LastIndex + 1)
             : snapshot.LogStartIndex;
         bool omitsTiered = first > snapshot.LogStartIndex;
+        if (partition.Settings.IsTiered && snapshot.Segments.IsEmpty && OffsetOf(first, snapshot) is { } offset)
+            Evictable = new EvictableRange(partition.Remote, offset, TermsOf(first, snapshot.Checkpoint.Index));
         if (first > snapshot.Index)
         {
             if (log.TermOf(first - 1) is not { } term)
@@ -113,5 +119,23 @@ internal sealed class PartitionCut : IDisposable
             OpenProducers = [.. open.Union(share?.HoldingProducers() ?? [])],
         };
         return snapshot;
+    }
+
+    // Null if records were deleted beyond the uploaded ones, up to the middle of a segment.
+    private Offset? OffsetOf(LogIndex first, LogBase snapshot) =>
+        first == snapshot.Index + 1 ? snapshot.NextOffset
+        : Manifest is { Entries.Length: > 0 } tiered && snapshot.LogStartOffset <= tiered.End ? tiered.End
+        : null;
+
+    private ImmutableArray<(LogIndex First, Term Term)> TermsOf(LogIndex first, LogIndex last)
+    {
+        List<(LogIndex First, Term Term)> terms = [];
+        while (last >= first && Replica.Log.TermOf(last) is { } term)
+        {
+            terms.Add((LogIndex.Min(last, Replica.Log.FirstIndexOfTermAt(last)), term));
+            last = terms[^1].First - 1;
+        }
+
+        return [.. terms];
     }
 }

@@ -33,7 +33,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
 
     public int Width => resources.Width;
 
-    /// <exception cref="StorageException">The log no longer has the entries of the cut.</exception>
+    /// <exception cref="StorageException">Neither tier has the entries of the cut any more.</exception>
     public async Task<PartitionBackup> UploadAsync(PartitionCut cut, LogBase snapshot, CancellationToken cancellation)
     {
         PartitionBackup outline = cut.Outline;
@@ -42,8 +42,9 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf);
         foreach (BaseSegment segment in snapshot.Segments.Except([.. known.Segments.Select(copy => copy.Segment)]))
             known.Segments.Add(await CopyAsync(cut.Replica.Log, segment, cancellation));
+        EvictedEntries? evicted = cut.Evictable is { } range ? new(resources.Archive.Store, cut, range) : null;
         foreach ((LogIndex first, LogIndex last) in ChunkPlan.Gaps([.. known.Chunks], outline.First, outline.Last))
-            await UploadEntriesAsync(cut, first, last, known, cancellation);
+            await UploadEntriesAsync(cut, evicted, first, last, known, cancellation);
         cut.Dispose();
 
         byte[] state = new PartitionSnapshot(snapshot, cut.Manifest).Encode();
@@ -94,7 +95,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
     {
         SortedDictionary<long, BackupObject> parts = [];
         long position = 0;
-        await PipelineAsync(() => position < segment.Length, ReadNext, cancellation);
+        await PipelineAsync(() => position < segment.Length, () => resources.Disk.RunAsync(ReadNext), cancellation);
         return new SegmentCopy(segment, [.. parts.Values]);
 
         (ReadOnlyMemory<byte>, Action<BackupObject>) ReadNext()
@@ -107,32 +108,46 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
     }
 
     private async Task UploadEntriesAsync(
-        PartitionCut cut, LogIndex next, LogIndex last, Uploaded known, CancellationToken cancellation)
+        PartitionCut cut, EvictedEntries? evicted, LogIndex next, LogIndex last, Uploaded known,
+        CancellationToken cancellation)
     {
         try
         {
-            await PipelineAsync(() => next <= last, ReadNext, cancellation);
+            await PipelineAsync(() => next <= last, ReadNextAsync, cancellation);
         }
         finally
         {
             known.Chunks.Sort((one, other) => one.First.CompareTo(other.First));
         }
 
-        (ReadOnlyMemory<byte>, Action<BackupObject>) ReadNext()
+        async Task<(ReadOnlyMemory<byte>, Action<BackupObject>)> ReadNextAsync()
         {
             LogIndex first = next;
-            (byte[] frames, LogIndex end, Term term) = ReadFrames(cut, first, last);
+            (byte[] frames, LogIndex end, Term term) = await ReadEitherTierAsync(first);
             next = end + 1;
             cut.Pin.KeepFrom(next);
             return (frames, stored => known.Chunks.Add(new LogChunk(first, end, term, stored)));
         }
+
+        async Task<(byte[], LogIndex, Term)> ReadEitherTierAsync(LogIndex first)
+        {
+            try
+            {
+                return await resources.Disk.RunAsync(() => ReadFrames(cut, first, last));
+            }
+            catch (StorageException) when (evicted is not null && first < cut.Replica.Log.SendableIndex)
+            {
+                // Under disk pressure, eviction ignores the pin.
+                return await evicted.ReadAsync(first, last, cancellation);
+            }
+        }
     }
 
     /// <summary>Reads objects in order and uploads them concurrently.</summary>
-    /// <param name="readNext">Runs on the disk loop. The actions that it returns run one at a time.</param>
+    /// <param name="readNext">Its calls run one at a time, and so do the actions that it returns.</param>
     private async Task PipelineAsync(
         Func<bool> hasMore,
-        Func<(ReadOnlyMemory<byte> Bytes, Action<BackupObject> Stored)> readNext,
+        Func<Task<(ReadOnlyMemory<byte> Bytes, Action<BackupObject> Stored)>> readNext,
         CancellationToken cancellation)
     {
         List<Task> puts = [];
@@ -155,7 +170,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
             {
                 await _turns.EnterAsync(cancellation);
                 hasTurn = true;
-                (ReadOnlyMemory<byte> bytes, Action<BackupObject> stored) = await resources.Disk.RunAsync(readNext);
+                (ReadOnlyMemory<byte> bytes, Action<BackupObject> stored) = await readNext();
                 read.SetResult(true);
                 BackupObject uploaded = await PutAsync(bytes, cancellation);
                 lock (gate)

@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using System.Reflection;
 using Broker.Client;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server;
 using Broker.Server.Node;
+using Broker.Server.Partitions.Reading;
 using Broker.Testing;
 using Broker.Tiering.Backups;
 using Microsoft.Extensions.Time.Testing;
@@ -101,6 +103,84 @@ public sealed class PartitionCutTests
             Assert.NotNull(cut);
             return cut.Snapshot is null ? null : cut.Outline;
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cut_that_is_evicted_before_its_upload_is_restored_as_it_was(bool isAllEvicted)
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        List<BackupSite.Stored> expected = [];
+        var random = new Random(1);
+        await using (TestCluster cluster = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await cluster.ConnectAsync(Token))
+        {
+            Dictionary<string, string?> configs =
+                new() { ["remote.storage.enable"] = "true", ["segment.bytes"] = "4096" };
+            await cluster.CreateTopicAsync("orders", new TopicSettings { Partitions = 1, Configs = configs }, Token);
+            await using var producer = client.CreateProducer<string, string>();
+            ProducerOptions slow = new() { TransactionTimeout = TimeSpan.FromMinutes(10) };
+            await using var one = client.CreateProducer<string, string>(slow with { TransactionalId = "one" });
+            await using var two = client.CreateProducer<string, string>(slow with { TransactionalId = "two" });
+            long next = 0;
+            await FillAsync();
+            var id = new PartitionId(cluster[1].Node.Cluster!.Image.FindTopic("orders")!.Id, 0);
+            NodeReplicas replicas = ReplicasOf(cluster);
+            Replica replica = replicas.Host.Find(id)!;
+            var partition = replicas.Partitions.Find(id)!;
+            await BackupSite.UntilAsync(
+                "the upload", () => Task.FromResult(partition.Remote.Manifest?.End.Value == next));
+
+            // An open transaction stops tiering at its first record. Both are open at the cut.
+            await using var first = await one.BeginTransactionAsync(Token);
+            await one.SendAsync("orders", "k", "open", Token);
+            next++;
+            await FillAsync();
+            await using var second = await two.BeginTransactionAsync(Token);
+            await two.SendAsync("orders", "k", "open", Token);
+            next++;
+            await FillAsync();
+            using PartitionCut? cut =
+                await PartitionCut.TakeAsync(replica, partition, null, null, TimeProvider.System, Token);
+            Assert.NotNull(cut?.Snapshot);
+            Assert.Equal(next, cut.Outline.EndOffset.Value);
+
+            // As on a full disk.
+            replica.Log.KeptFrom = null;
+            await first.CommitAsync(Token);
+            if (isAllEvicted)
+                await second.CommitAsync(Token);
+            for (int i = 0; i < 5; i++)
+                await producer.SendAsync("orders", "late", random.GetHexString(3000), Token);
+            configs["local.retention.bytes"] = "0";
+            await client.Admin.AlterTopicConfigsAsync("orders", configs, [], Token);
+            LogIndex evicted = isAllEvicted ? cut.Outline.Last : cut.Outline.First + 2;
+            await BackupSite.UntilAsync("the eviction", () => Task.FromResult(replica.Log.SendableIndex > evicted));
+
+            using var disk = new DiskReads(new ThreadScheduler(), 1);
+            var uploader = new PointUploader(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 1, null);
+            PartitionBackup backup = await uploader.UploadAsync(cut, cut.Snapshot, Token);
+            var image = cluster[1].Node.Cluster!.Image;
+            var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty.Add(id, backup);
+            await site.Archive.WritePointAsync(
+                new(1, TimeProvider.System.GetUtcNow(), image.ClusterId, Metadata.ImageCodec.Encode(image), partitions),
+                Token);
+
+            async Task FillAsync()
+            {
+                for (int i = 0; i < 8; i++)
+                {
+                    expected.Add(new BackupSite.Stored(0, next++, "k", random.GetHexString(3000)));
+                    await producer.SendAsync("orders", "k", expected[^1].Value!, Token);
+                }
+            }
+        }
+
+        await using TestCluster restored = await site.RestoreAsync("new", 1);
+        await using BrokerClient reader = await restored.ConnectAsync(Token);
+        Assert.Equal(expected, await BackupSite.ReadAsync(reader, "orders"));
     }
 
     private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)
