@@ -40,6 +40,10 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         Uploaded known = _uploaded.GetOrAdd(outline.Id, id => new Uploaded(previous?.Partitions.GetValueOrDefault(id)));
         known.Segments.RemoveAll(copy => !snapshot.Segments.Contains(copy.Segment));
         known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf);
+
+        // An idle partition would keep tiered records in its first chunk for good, for the sake of a manifest entry.
+        if (outline.OmitsTiered && cut.Manifest?.End == outline.EndOffset)
+            known.Chunks.RemoveAll(chunk => chunk.First < outline.First);
         foreach (BaseSegment segment in snapshot.Segments.Except([.. known.Segments.Select(copy => copy.Segment)]))
             known.Segments.Add(await CopyAsync(cut.Replica.Log, segment, cancellation));
         EvictedEntries? evicted = cut.Evictable is { } range ? new(resources.Archive.Store, cut, range) : null;

@@ -105,6 +105,39 @@ public sealed class PartitionCutTests
         }
     }
 
+    [Fact]
+    public async Task A_fully_tiered_partition_does_not_reuse_a_chunk_with_records()
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        await using TestCluster cluster = await site.StartAsync("old", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>();
+        Dictionary<string, string?> configs = new() { ["remote.storage.enable"] = "true" };
+        await cluster.CreateTopicAsync("orders", new TopicSettings { Partitions = 1, Configs = configs }, Token);
+        await producer.SendAsync("orders", "k", "v", Token);
+        var id = new PartitionId(cluster[1].Node.Cluster!.Image.FindTopic("orders")!.Id, 0);
+        NodeReplicas replicas = ReplicasOf(cluster);
+        var partition = replicas.Partitions.Find(id)!;
+        await BackupSite.UntilAsync("the upload", () => Task.FromResult(partition.Remote.Manifest?.End.Value == 1));
+        using PartitionCut? cut =
+            await PartitionCut.TakeAsync(replicas.Host.Find(id)!, partition, null, null, TimeProvider.System, Token);
+        Assert.NotNull(cut?.Snapshot);
+
+        // It holds the record, and the manifest entry after it.
+        var whole = new LogChunk(new LogIndex(1), cut.Outline.Last, cut.Outline.LastTerm, new(1, Guid.Empty, 999, 0));
+        var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty
+            .Add(id, cut.Outline with { Chunks = [whole] });
+        var previous = new BackupPoint(1, default, default, [], partitions);
+        using var disk = new DiskReads(new ThreadScheduler(), 1);
+        var uploader = new PointUploader(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 2, previous);
+
+        PartitionBackup backup = await uploader.UploadAsync(cut, cut.Snapshot, Token);
+
+        LogChunk chunk = Assert.Single(backup.Chunks);
+        Assert.Equal((backup.First, backup.Last), (chunk.First, chunk.Last));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
