@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Broker.Chaos.Network;
 using Broker.Client;
 using Broker.Model;
@@ -62,7 +63,12 @@ internal sealed class NodeCluster : IAsyncDisposable
     public IReadOnlyList<HostAndPort> EnableAmqp()
     {
         foreach (Node node in Nodes)
-            node.AddSettings([new("amqp.bind", $"{node.Addresses.Amqp}")]);
+        {
+            JsonNode settings = JsonNode.Parse(File.ReadAllText(node.ConfigurationFile))!;
+            settings["amqp.bind"] = $"{node.Addresses.Amqp}";
+            File.WriteAllText(node.ConfigurationFile, settings.ToString());
+        }
+
         return [.. Nodes.Select(node => node.Addresses.Amqp)];
     }
 

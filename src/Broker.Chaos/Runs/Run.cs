@@ -72,15 +72,11 @@ internal sealed class Run(
         await using ProgramTest? running = program;
         IClientLibrary chosen = library(cluster.Connection);
         MortalLibrary clients = new(OverAmqp?.Invoke(chosen, cluster.EnableAmqp()) ?? chosen);
-        TieredStore? store = options.IsTiered ? new(brokers) : null;
-        store?.Attach(cluster);
-        Rig rig = new(cluster, network, clients) { Program = program?.Program, Store = store };
+        Rig rig = new(cluster, network, clients) { Program = program?.Program };
         await _plan.PrepareAsync(rig);
 
         IWorkload workload = program?.Feed ?? Choices.Workload(options.Workload);
         Stage stage = new(clients, _monitor, options.Seed, options.Pause) { Keys = _keys };
-        if (store is not null)
-            stage = stage.WithTopicConfigs(TieredStore.TopicConfigs);
         if (workload.ReasonAgainst(stage.Library) is { } reason)
             throw new ClusterException($"cannot run workload '{workload.Name}': {reason}");
 
@@ -98,11 +94,6 @@ internal sealed class Run(
         });
         await CompareAsync(cluster);
         await rig.Disks.ReleaseAsync();
-        if (store is not null)
-        {
-            progress.Say($"the store holds {store.TopicObjects} objects of tiered topics");
-            _checks.Add(store.Check);
-        }
     }
 
     private async Task InjectAsync(

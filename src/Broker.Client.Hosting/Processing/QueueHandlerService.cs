@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Broker.Client.Producing;
 using Broker.Client.Queues;
-using Broker.Client.Queues.Consuming;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -51,7 +50,6 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
 
         consumer.Subscribe(status.Topics);
         status.IsQueueMember = () => consumer.IsMember;
-        status.SerdeOutage = () => (consumer as QueueConsumer<TKey, TValue>)?.SerdeOutage;
         await base.StartAsync(token).ConfigureAwait(false);
     }
 
@@ -159,10 +157,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 () => status.Stuck[record] = $"{NameOf(record)} is still running after its lock ended");
             while (await AttemptAsync(record, cancel.Token).ConfigureAwait(false) is { } kept)
             {
-                string reason = SerdeUnavailableException.IsCauseOf(kept)
-                    ? "a serde is unavailable"
-                    : "its group has no dead-letter topic";
-                status.Failures[record] = $"{NameOf(record)} is retried in place, because {reason}: {kept.Message}";
+                status.Failures[record] =
+                    $"{NameOf(record)} is retried in place, because its group has no dead-letter topic: {kept.Message}";
                 record.Lock.Acknowledge(AckType.Renew);
                 await Task.Delay(InPlaceRetryPause, _clock, stopping).ConfigureAwait(Quietly);
                 if (stopping.IsCancellationRequested || cancel.IsCancellationRequested)
@@ -185,7 +181,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
 
     private static string NameOf(QueueRecord<TKey, TValue> record) => $"{record.Partition} offset {record.Offset}";
 
-    /// <summary>Returns the error if the record stays locked: the group would discard it, or it is blameless.</summary>
+    /// <summary>Returns the error if the record stays locked, because the group would discard it.</summary>
     private async Task<Exception?> AttemptAsync(QueueRecord<TKey, TValue> record, CancellationToken token)
     {
         long started = _clock.GetTimestamp();
@@ -200,11 +196,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 span.SetTag("error.type", error.GetType().FullName).SetStatus(ActivityStatusCode.Error, error.Message);
             if (_abort.IsCancellationRequested)
                 return null; // closing the consumer releases the record without a backoff
-            bool isOutage = SerdeUnavailableException.IsCauseOf(error);
-            bool retries =
-                isOutage || (record.Error is null && (token.IsCancellationRequested || ShouldRetry(ref error)));
-            bool keeps = (isOutage || MustKeepFailures) && (retries || record.Error is not null)
-                && !record.Lock.IsAcknowledged;
+            bool retries = record.Error is null && (token.IsCancellationRequested || ShouldRetry(ref error));
+            bool keeps = MustKeepFailures && (retries || record.Error is not null) && !record.Lock.IsAcknowledged;
             outcome = retries ? AckType.Release : AckType.Reject;
             if (retries || keeps)
                 _log.DeliveryFailed(error, Group, record.DeliveryCount, record.Partition, record.Offset);

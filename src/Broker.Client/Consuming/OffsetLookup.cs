@@ -48,8 +48,7 @@ internal sealed class OffsetLookup(
             : await AskAsync(partition, StartPosition.LatestTimestamp, token).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the leader's response as it is: -1 if there is no such offset.</summary>
-    public async Task<Offset> AskAsync(TopicPartition partition, long timestamp, CancellationToken token)
+    private async Task<Offset> AskAsync(TopicPartition partition, long timestamp, CancellationToken token)
     {
         Backoff backoff = new(options);
         long giveUp = Deadlines.After(options, options.OperationTimeout);

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using Broker.Model;
 using Broker.Protocol;
@@ -16,7 +17,7 @@ internal static class TlsHandshake
     /// <exception cref="RequestException">A certificate or a file was rejected.</exception>
     /// <exception cref="IOException">The connection was closed.</exception>
     public static async Task<Stream> RunAsync(
-        Stream transport, HostAndPort address, TlsOptions options, CancellationToken token)
+        Socket socket, HostAndPort address, TlsOptions options, CancellationToken token)
     {
         string? problem = null;
         SslPolicyErrors ignored = options.VerifyHostName ? 0 : SslPolicyErrors.RemoteCertificateNameMismatch;
@@ -24,7 +25,7 @@ internal static class TlsHandshake
         settings.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             (problem = Certificates.Explain(errors & ~ignored, certificate, chain, address.Host)) is null;
         options.Configure?.Invoke(settings);
-        SslStream stream = new(transport);
+        SslStream stream = new(new NetworkStream(socket));
         try
         {
             await stream.AuthenticateAsClientAsync(settings, token).ConfigureAwait(false);

@@ -103,8 +103,7 @@ public static class TopicConfigTable
     public static readonly ImmutableArray<TopicConfigDefinition> All =
     [
         .. Basic.Concat(ExtendedTopicConfigs.Definitions).Concat(IgnoredTopicConfigs.All)
-            .Concat(QueueConfigs.Definitions).Concat(TieringConfigs.Definitions)
-            .Concat(SchemaConfigs.Definitions)
+            .Concat(QueueConfigs.Definitions)
             .OrderBy(definition => definition.Name, StringComparer.Ordinal),
     ];
 

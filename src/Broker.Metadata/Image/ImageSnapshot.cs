@@ -21,7 +21,4 @@ public sealed record ImageSnapshot(
 {
     [Key(11)]
     public bool BalancesByDefault { get; init; }
-
-    [Key(12)]
-    public RemoteStorageClaimed? RemoteStorageClaim { get; init; }
 }

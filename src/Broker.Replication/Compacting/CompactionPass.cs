@@ -56,9 +56,7 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
     {
         try
         {
-            if (replica.Pin is { } pin && !await pin.WaitAsync())
-                _refused = new StorageException("a slow backup is still reading the log");
-            else if (!await replica.Owner.Lane.RunAsync(() => replica.Log.Adopt(ready)))
+            if (!await replica.Owner.Lane.RunAsync(() => replica.Log.Adopt(ready)))
                 _refused = new StorageException("the log changed during compaction");
         }
         catch (Exception failure)

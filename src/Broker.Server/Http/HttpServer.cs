@@ -118,8 +118,7 @@ public sealed class HttpServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen(
-                (IPEndPoint)socket.LocalEndPoint!, listen => KestrelTls.Configure(listen, node?.Security.HttpSecurity));
+            kestrel.Listen((IPEndPoint)socket.LocalEndPoint!, listen => KestrelTls.Configure(listen, node?.Security));
         });
 
         // Kestrel owns the socket once it has started.

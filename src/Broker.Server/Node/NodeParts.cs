@@ -14,7 +14,4 @@ internal sealed record NodeParts(
     IMetadataLog Log,
     NodeMetrics Metrics,
     HealthConditions Health,
-    ClockSync Clock)
-{
-    public required NodeSchemas Schemas { get; init; }
-}
+    ClockSync Clock);

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Server.Partitions.Reading;
 
 namespace Broker.Server.Partitions;
 
@@ -24,10 +23,7 @@ internal sealed class HostedPartitions(
     /// <summary>In the order of their ids.</summary>
     public IReadOnlyList<Partition> All() => [.. _partitions.Values.OrderBy(partition => partition.Id)];
 
-    public Partition Make(PartitionId id, TopicSettings settings, string topic = "") =>
-        new(id, settings, resources, leadershipChanged) { Topic = topic };
-
-    public void ReadRemotelyWith(IRemoteReads reads) => resources.RemoteReads = reads;
+    public Partition Make(PartitionId id, TopicSettings settings) => new(id, settings, resources, leadershipChanged);
 
     public void Add(Partition partition)
     {

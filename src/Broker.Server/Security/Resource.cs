@@ -7,9 +7,6 @@ namespace Broker.Server.Security;
 /// <summary>A resource that ACLs protect.</summary>
 internal readonly record struct Resource(AclResourceType Type, string Name)
 {
-    /// <summary>Never stored or sent: see <see cref="AclBinding.SubjectPrefix"/>.</summary>
-    public const AclResourceType SubjectType = (AclResourceType)(-1);
-
     public static Resource Cluster => new(AclResourceType.Cluster, AclBinding.ClusterName);
 
     public ErrorCode DenialCode => Type switch
@@ -35,7 +32,5 @@ internal readonly record struct Resource(AclResourceType Type, string Name)
 
     public static Resource TransactionalId(string id) => new(AclResourceType.TransactionalId, id);
 
-    public static Resource Subject(string name) => new(SubjectType, name);
-
-    public override string ToString() => Type == SubjectType ? $"Subject:{Name}" : $"{Type}:{Name}";
+    public override string ToString() => $"{Type}:{Name}";
 }

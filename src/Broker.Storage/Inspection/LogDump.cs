@@ -32,8 +32,5 @@ public static class LogDump
         WriterFlushed = walk.Entry.Mark.Flushed.Value,
         File = walk.File,
         Position = walk.Position,
-        Detail = walk.Entry.Kind == EntryKind.RemoteManifest && ManifestHeader.Read(walk.Entry.Payload.Span) is { } one
-            ? FormattableString.Invariant($"version {one.Version}, remote offsets [{one.Start}, {one.End})")
-            : null,
     };
 }

@@ -23,7 +23,7 @@ public sealed partial class PartitionLog
             return new LogBase(
                 behind, _state.TermOf(behind)!.Value, _state.SendableOffset,
                 LogIndex.Max(_state.LogStartIndex, _state.FirstIndex),
-                _state.LogStartOffset,
+                Offset.Max(_state.LogStartOffset, _state.FirstOffset),
                 checkpoint)
             {
                 Segments = [.. _state.Segments.Where(segment => !segment.IsEmpty && segment.LastIndex <= behind)

@@ -54,8 +54,10 @@ spec:
     {{- if (.Values.external).enabled }}
     - "*.{{ .Values.external.domain }}"
     {{- end }}
-    {{- range include "broker.httpHosts" . | fromJsonArray }}
+    {{- if (.Values.console).enabled }}
+    {{- range include "broker.consoleHosts" . | fromJsonArray }}
     - {{ quote . }}
+    {{- end }}
     {{- end }}
   usages: [digital signature, server auth, client auth]
   duration: {{ .Values.security.certManager.duration | default "2160h" | quote }}

@@ -46,9 +46,8 @@ internal sealed class FetchPart(MemoryBudget budget)
     public bool IsDecided => Error != ErrorCode.None
         || Outcome.Diverging is not null
         || IsSentAway
-        || (Outcome.IsRemote && Slices.Bytes > 0)
-        || Outcome.Fault is not (PartitionFault.None or PartitionFault.LeaderNotReady
-            or PartitionFault.OffsetNotAvailable or PartitionFault.RemoteUnavailable);
+        || Outcome.Fault is not (
+            PartitionFault.None or PartitionFault.LeaderNotReady or PartitionFault.OffsetNotAvailable);
 
     /// <summary>Whether the client is told to read on elsewhere; not where something else has to be told.</summary>
     public bool IsSentAway =>

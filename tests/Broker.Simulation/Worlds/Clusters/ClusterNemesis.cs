@@ -22,7 +22,6 @@ internal sealed class ClusterNemesis(ClusterWorld world)
     {
         _faults.IsRunning = true;
         Next();
-        world.Bucket?.BeginFaults();
         if (world.HasLosses)
             LoseNext();
         if (world.HasFullDisks)
@@ -43,7 +42,6 @@ internal sealed class ClusterNemesis(ClusterWorld world)
     {
         _watching = 0;
         world.Losses.End();
-        world.Bucket?.Heal();
         world.Metadata.Mend();
         world.ClientNetwork.MendAll();
         _faults.Heal();

@@ -73,17 +73,14 @@ export function restartReads() {
     reads = new AbortController();
 }
 
-/**
- * @param {string} route @param {AbortSignal} signal @param {(text: string) => any} parse
- * @returns {Promise<any>}
- */
-export async function get(route, signal, parse = JSON.parse) {
+/** @param {string} route @param {AbortSignal} signal @returns {Promise<any>} */
+export async function get(route, signal) {
     const restarted = reads.signal;
     try {
         const limit = AbortSignal.any([signal, restarted, AbortSignal.timeout(TIMEOUT_MS)]);
-        return parse(await (await request(route, { signal: limit })).text());
+        return await (await request(route, { signal: limit })).json();
     } catch (error) {
-        if (restarted.aborted) return get(route, signal, parse);
+        if (restarted.aborted) return get(route, signal);
         throw error;
     }
 }
@@ -115,10 +112,9 @@ async function* chunks(response) {
 
 /**
  * The data of server-sent events. EventSource cannot send an Authorization header.
- * @param {string} route @param {AbortSignal} signal @param {(text: string) => any} parse
- * @returns {AsyncGenerator<any>}
+ * @param {string} route @param {AbortSignal} signal @returns {AsyncGenerator<any>}
  */
-export async function* events(route, signal, parse = JSON.parse) {
+export async function* events(route, signal) {
     let pending = "";
     for await (const value of chunks(await request(route, { signal: AbortSignal.any([signal, reads.signal]) }))) {
         const blocks = (pending + value).split("\n\n");
@@ -126,7 +122,7 @@ export async function* events(route, signal, parse = JSON.parse) {
         for (const lines of blocks.map(block => block.split("\n"))) {
             const data = lines.filter(line => line.startsWith("data:")).map(line => line.slice(5)).join("\n");
             if (lines.includes("event: problem")) throw new ApiError(JSON.parse(data));
-            if (data) yield parse(data);
+            if (data) yield JSON.parse(data);
         }
     }
 }

@@ -14,10 +14,10 @@ export function isJson(text) {
 }
 
 /**
- * Indents valid JSON token by token. Parsing it would round 64-bit numbers and drop duplicate keys.
- * @template T @param {string} text @param {(token: string, kind: string) => T} leaf
+ * Indents and colors valid JSON token by token. Parsing it would round 64-bit numbers and drop duplicate keys.
+ * @param {string} text
  */
-function layOut(text, leaf) {
+export function highlightJson(text) {
     let depth = 0;
     const newline = () => `\n${"  ".repeat(Math.min(depth, MAX_INDENT))}`;
     return [...text.match(TOKEN) ?? []].map((token, index, tokens) => {
@@ -27,12 +27,7 @@ function layOut(text, leaf) {
             case ",": return token + newline();
             case ":": return ": ";
         }
-        return leaf(token, tokens[index + 1] === ":" ? "name" : token.startsWith('"') ? "string" : "literal");
+        const kind = tokens[index + 1] === ":" ? "name" : token.startsWith('"') ? "string" : "literal";
+        return h("span", { class: `json-${kind}` }, token);
     });
 }
-
-/** @param {string} text */
-export const indentJson = text => layOut(text, token => token).join("");
-
-/** @param {string} text */
-export const highlightJson = text => layOut(text, (token, kind) => h("span", { class: `json-${kind}` }, token));
