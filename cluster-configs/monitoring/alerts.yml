@@ -137,6 +137,62 @@ groups:
           summary: "Broker {{ $labels.broker }} lost a checkpoint and has not found another copy"
           description: Start the other replicas. See state_lost in docs/runbooks.md.
 
+      - alert: RemoteStorageUnavailable
+        expr: broker_health_condition{condition="remote_storage_unavailable"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Requests of broker {{ $labels.broker }} to remote storage fail"
+          description: Tiered records cannot be read, and the disks fill. See Outages in docs/tiered-storage.md.
+
+      - alert: RemoteStorageSlow
+        expr: broker_health_condition{condition="remote_storage_slow"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Remote storage responds slowly to broker {{ $labels.broker }}"
+          description: Check the store and the network. See Outages in docs/tiered-storage.md.
+
+      - alert: RemoteStorageNotOwned
+        expr: broker_remote_storage_owner == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.broker }} may not write to remote storage"
+          description: Run broker cluster health. See Ownership in docs/tiered-storage.md.
+
+      - alert: RemoteUploadsStuck
+        expr: broker_health_condition{condition=~"remote_upload_stuck|remote_storage_missing"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} does not upload tiered topics"
+          description: Its disk may fill. See remote_upload_stuck in docs/runbooks.md.
+
+      - alert: RemoteDataUnreadable
+        expr: broker_health_condition{condition=~"remote_object_corrupt|remote_manifest_incomplete"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.broker }} found corrupt or missing objects"
+          description: Run broker cluster health for their names. See docs/tiered-storage.md.
+
+      - alert: BackupOverdue
+        expr: broker_health_condition{condition="backup_overdue"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The latest backup is older than backup.interval.ms"
+          description: Run broker cluster health for the cause. See backup_overdue in docs/runbooks.md.
+
+      - alert: BackupCleanupFailing
+        expr: broker_health_condition{condition="backup_cleanup_failing"} == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Old backups cannot be deleted"
+          description: Check the permission to delete objects.
+
       - alert: SlowDiskFlush
         expr: histogram_quantile(0.99, rate(broker_replication_flush_seconds_bucket[5m])) > 0.5
         for: 10m

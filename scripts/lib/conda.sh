@@ -7,7 +7,7 @@ need_conda() {
     if command -v micromamba >/dev/null && ! grep -qsFx "$*" "$prefix/installed"; then
         echo "installing $*" >&2
         rm -rf "$prefix"
-        micromamba create -q -y -p "$prefix" -c conda-forge "$@" >&2
+        micromamba create -q -y -p "$prefix" -c conda-forge "$@" >&2 || return
         echo "$*" >"$prefix/installed"
     fi
     PATH="$prefix/bin:$PATH"

@@ -55,6 +55,14 @@ need_postgresql() {
     ) || [ -z "${CI:-}" ]
 }
 
+# The object stores. Where they cannot be installed, their tests are skipped, except in CI.
+need_object_stores() {
+    . "$ROOT/scripts/lib/conda.sh"
+    (need_conda "$STATE/minio" minio-server=2025.01.20.14.49.07 && command -v minio >/dev/null) || [ -z "${CI:-}" ] \
+        || die "the tests need minio: install micromamba, or put minio on the PATH"
+    (need_npm "$ROOT/tests/azurite") || [ -z "${CI:-}" ]
+}
+
 # What breaks networks, clocks and disks.
 need_chaos_tools() {
     command -v ip >/dev/null && command -v nft >/dev/null && command -v mkfs.ext4 >/dev/null \
@@ -72,4 +80,5 @@ install_test_tools() {
     need_postgresql
     need_node
     need_npm "$ROOT/tests/Broker.Interop.Tests/node"
+    need_object_stores
 }

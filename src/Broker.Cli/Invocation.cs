@@ -1,6 +1,9 @@
 using System.CommandLine;
+using System.Net;
 using Broker.Cli.Commands.Chaos;
 using Broker.Client;
+using Broker.Client.SchemaRegistry;
+using Broker.Schemas;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
@@ -44,6 +47,13 @@ internal static class Invocation
         catch (Exception e) when (ChaosCommand.Includes(parsed) && ChaosCommand.CouldNotRun(e))
         {
             return Report(e, Misused);
+        }
+        catch (Exception e) when (e is SchemaRegistryException or SchemaException)
+        {
+            Report(e, Failed);
+            if (e is SchemaRegistryException { StatusCode: HttpStatusCode.Unauthorized })
+                Console.Error.WriteLine("Set basic.auth.user.info=USER:PASSWORD in the profile.");
+            return Failed;
         }
         catch (Exception e) when (e is UsageException or FormatException or ArgumentException or ConfigurationException)
         {

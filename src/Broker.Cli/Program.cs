@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Broker.Cli;
 using Broker.Cli.Commands.Access;
+using Broker.Cli.Commands.Backups;
 using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Commands.Dev;
@@ -10,6 +11,7 @@ using Broker.Cli.Commands.Perf;
 using Broker.Cli.Commands.Queues;
 using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
+using Broker.Cli.Commands.Subjects;
 using Broker.Cli.Commands.Topics;
 
 GcVariables.Apply(args);
@@ -20,7 +22,14 @@ RootCommand root = new(
     new ServeCommand(),
     new DevCommand(),
     new RecoverCommand(),
+    new RestoreCommand(),
+    new Command("backup", "List and verify the backup points in a bucket")
+    {
+        new ListBackupsCommand(),
+        new VerifyBackupCommand(),
+    },
     new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
+    new Command("remote-storage", "Manage the ownership of the object store") { new ClaimRemoteStorageCommand() },
     new Command("topic", "Create, list, describe, alter and delete topics, and delete their oldest records")
     {
         new CreateTopicCommand(),
@@ -43,6 +52,7 @@ RootCommand root = new(
         new ResetGroupCommand(),
     },
     new QueueCommand(),
+    SchemaCommand.Group(),
     new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
     {
         new ClusterStatusCommand(),

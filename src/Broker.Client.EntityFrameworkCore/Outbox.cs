@@ -24,6 +24,25 @@ internal sealed class Outbox(
 
     public void Add<TKey, TValue>(DbContext context, ProducerRecord<TKey, TValue> record)
     {
+        OutboxState outbox = Check(context, record);
+        byte[]? key = Serialize(record.Key, record.Topic);
+        Store(outbox, context, record, key, record.AsTombstone ? null : Serialize(record.Value, record.Topic));
+    }
+
+    public async ValueTask AddAsync<TKey, TValue>(
+        DbContext context, ProducerRecord<TKey, TValue> record, CancellationToken token = default)
+    {
+        OutboxState outbox = Check(context, record);
+        SerdeContext field = new(record.Topic, IsKey: true) { Headers = record.Headers ?? [] };
+        byte[]? key = await SerializeAsync(record.Key, field, token).ConfigureAwait(false);
+        byte[]? value = record.AsTombstone
+            ? null
+            : await SerializeAsync(record.Value, field with { IsKey = false }, token).ConfigureAwait(false);
+        Store(outbox, context, record, key, value);
+    }
+
+    private OutboxState Check<TKey, TValue>(DbContext context, ProducerRecord<TKey, TValue> record)
+    {
         ArgumentNullException.ThrowIfNull(context);
         OutboxState outbox = outboxes.FirstOrDefault(each => each.ContextType.IsInstanceOfType(context))
             ?? throw new InvalidOperationException(
@@ -36,8 +55,12 @@ internal sealed class Outbox(
         ArgumentOutOfRangeException.ThrowIfNegative(record.Partition ?? 0, nameof(record.Partition));
         long? timestamp = record.Timestamp?.ToUnixTimeMilliseconds();
         ArgumentOutOfRangeException.ThrowIfNegative(timestamp ?? 0, nameof(record.Timestamp));
-        byte[]? key = Serialize(record.Key, record.Topic);
-        byte[]? value = record.AsTombstone ? null : Serialize(record.Value, record.Topic);
+        return outbox;
+    }
+
+    private void Store<TKey, TValue>(
+        OutboxState outbox, DbContext context, ProducerRecord<TKey, TValue> record, byte[]? key, byte[]? value)
+    {
         byte[] headers = HeaderCodec.Encode(HeadersOf(record));
         long size = headers.LongLength + (key?.Length ?? 0) + (value?.Length ?? 0);
         if (size > outbox.Options.MaxRecordBytes)
@@ -54,7 +77,7 @@ internal sealed class Outbox(
             Key = key,
             Value = value,
             Headers = headers,
-            Timestamp = timestamp,
+            Timestamp = record.Timestamp?.ToUnixTimeMilliseconds(),
             OrderingKey = OrderingKey(record.Topic, key, record.Partition),
             Size = (int)size,
             CreatedAt = clock.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -107,8 +130,19 @@ internal sealed class Outbox(
         ISerde<T> serde = BrokerBuilder.SerdeOf<T>(serdes);
         if (serde.IsNull(item))
             return item is ReadOnlyMemory<byte> { IsEmpty: true } ? ResolveEmptyMemory(topic) : null;
+        if (serde is IAsyncSerde<T>)
+            throw new InvalidOperationException($"the serde for {typeof(T).Name} is asynchronous; call AddAsync");
         ArrayBufferWriter<byte> bytes = new();
         serde.Serialize(item, bytes);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    private async ValueTask<byte[]?> SerializeAsync<T>(T? item, SerdeContext field, CancellationToken token)
+    {
+        if (item is null || BrokerBuilder.SerdeOf<T>(serdes) is not IAsyncSerde<T> serde || serde.IsNull(item))
+            return Serialize(item, field.Topic);
+        ArrayBufferWriter<byte> bytes = new();
+        await serde.SerializeAsync(item, bytes, field, token).ConfigureAwait(false);
         return bytes.WrittenSpan.ToArray();
     }
 

@@ -22,6 +22,9 @@ internal sealed class HandlerStatus(string group, string[] topics)
     /// <summary>Set instead of <see cref="Consumer"/> by a queue handler.</summary>
     public Func<bool>? IsQueueMember { get; set; }
 
+    /// <summary>Set by a queue handler: why a record can't be deserialized yet, or null.</summary>
+    public Func<string?>? SerdeOutage { get; set; }
+
     /// <summary>Descriptions of current failures, by the record or service that has them.</summary>
     public ConcurrentDictionary<object, string> Failures { get; } = [];
 
@@ -38,7 +41,7 @@ internal sealed class HandlerStatus(string group, string[] topics)
 
         if ((Consumer?.IsMember ?? IsQueueMember?.Invoke()) != true)
             yield return "not a member of its group";
-        if (Failures.Values.FirstOrDefault() is { } failure)
+        if ((Failures.Values.FirstOrDefault() ?? SerdeOutage?.Invoke()) is { } failure)
             yield return failure;
     }
 

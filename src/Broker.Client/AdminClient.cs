@@ -1,3 +1,4 @@
+using Broker.Client.Administration;
 using Broker.Client.Configs;
 using Broker.Client.Connections;
 using Broker.Client.Consuming;
@@ -175,6 +176,16 @@ public sealed class AdminClient : IAdminClient
                 ErrorCode.UnknownTopicOrPartition,
                 $"{asked.Topic}/{asked.Partition} can't be described",
                 $"the partitions of {asked.Topic} are 0 to {topic.Partitions.Count - 1}");
+    }
+
+    /// <summary>
+    /// Returns the schema registry URLs of the reachable brokers. Empty if no broker has the listener. Needs no ACL.
+    /// </summary>
+    /// <exception cref="UnreachableException">No URL was found, and a broker could not be asked.</exception>
+    public async Task<IReadOnlyList<Uri>> FindSchemaRegistriesAsync(CancellationToken token = default)
+    {
+        ClusterDescription cluster = await DescribeClusterAsync(token).ConfigureAwait(false);
+        return await SchemaRegistryDiscovery.FindAsync(_pool, cluster.Brokers, token).ConfigureAwait(false);
     }
 
     public async Task<ClusterDescription> DescribeClusterAsync(CancellationToken token = default)

@@ -36,6 +36,10 @@ public interface IAdminClient
     /// <inheritdoc cref="AdminClient.DescribeClusterAsync"/>
     Task<ClusterDescription> DescribeClusterAsync(CancellationToken token = default);
 
+    /// <inheritdoc cref="AdminClient.FindSchemaRegistriesAsync"/>
+    Task<IReadOnlyList<Uri>> FindSchemaRegistriesAsync(CancellationToken token = default) =>
+        Task.FromResult<IReadOnlyList<Uri>>([]);
+
     /// <inheritdoc cref="AdminClient.DescribeTopicConfigsAsync"/>
     Task<IReadOnlyDictionary<string, string?>> DescribeTopicConfigsAsync(
         string name, CancellationToken token = default);

@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Records;
 
 namespace Broker.Client;
 
@@ -13,7 +14,7 @@ public sealed class RequestException : Exception
         : base($"{what}: {detail ?? ErrorText.MessageFor(code)} ({ErrorText.NameOf(code)})", inner) => Code = code;
 
     private RequestException(string message, RequestException cause)
-        : base(message, cause.InnerException) => Code = cause.Code;
+        : base(message, cause.InnerException) => (Code, RecordErrors) = (cause.Code, cause.RecordErrors);
 
     /// <summary>The protocol's error code.</summary>
     public ErrorCode Code { get; }
@@ -29,6 +30,21 @@ public sealed class RequestException : Exception
 
     /// <summary>After log truncation: the first offset at which the log differs from what was consumed.</summary>
     public Offset? TruncatedAt { get; init; }
+
+    /// <summary>
+    /// The records that the broker found invalid, and why. From <c>SendBatchAsync</c>, an index is the record's
+    /// position in the call; otherwise it is its position in the batch that the broker rejected.
+    /// </summary>
+    public IReadOnlyList<RecordError> RecordErrors { get; init; } = [];
+
+    /// <summary>This error as the result of a call with these invalid records, at least one.</summary>
+    internal RequestException ForCall(RecordError[] invalid) =>
+        new($"{Message}; invalid records: {invalid.Length}, the first at index {invalid[0].Index} of the call", this)
+        {
+            Partition = Partition,
+            MayHaveBeenWritten = MayHaveBeenWritten,
+            RecordErrors = invalid,
+        };
 
     /// <summary>This error as the result of a write to a partition.</summary>
     internal RequestException ForWrite(TopicPartition partition, bool mayBeWritten) =>

@@ -7,6 +7,7 @@ public readonly record struct StartPosition
 {
     internal const long EarliestTimestamp = -2;
     internal const long LatestTimestamp = -1;
+    private const long EarliestLocalTimestamp = -4;
 
     private StartPosition(Offset? offset, long timestamp)
     {
@@ -16,6 +17,9 @@ public readonly record struct StartPosition
 
     /// <summary>The first record that is still there.</summary>
     public static StartPosition Earliest => new(null, EarliestTimestamp);
+
+    /// <summary>The first record on the leader's disk. Older ones may be in remote storage.</summary>
+    public static StartPosition EarliestLocal => new(null, EarliestLocalTimestamp);
 
     /// <summary>Behind the last record: only what is written from now on.</summary>
     public static StartPosition Latest => new(null, LatestTimestamp);

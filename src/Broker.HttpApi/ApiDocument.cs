@@ -1,5 +1,6 @@
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.Records;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 
@@ -19,7 +20,11 @@ internal static class ApiDocument
         ["time"] = "Start at the first record at or after this time: Unix milliseconds or ISO 8601.",
         ["cursor"] = "The previous response's `cursor`. Replaces partition, from and time.",
         ["waitMs"] = "How long to wait for the first record, up to 60000. Default: 0.",
-        ["encoding"] = "`text` (default), `json` or `base64`. Bytes that do not fit fall back to text or base64.",
+        ["encoding"] = "`text` (default), `json`, `base64`, or `schema` to decode with the schema registry. "
+            + "Bytes that do not fit fall back to text or base64.",
+        ["original"] = "With the schema encoding: adds the stored bytes to every decoded key and value.",
+        ["deleted"] = "Includes soft-deleted subjects.",
+        ["version"] = "A number, or `latest`.",
         ["isolation"] = "`read_committed` (default) or `read_uncommitted`.",
     };
 
@@ -31,6 +36,12 @@ internal static class ApiDocument
         {
             foreach (IOpenApiParameter parameter in operation.Parameters ?? [])
                 parameter.Description ??= Parameters.GetValueOrDefault(parameter.Name ?? "");
+            if (operation.RequestBody?.Content is { } bodies)
+            {
+                foreach (string lines in JsonBody.LineTypes.Where(bodies.ContainsKey))
+                    bodies[lines] = new() { Schema = new OpenApiSchemaReference(nameof(NewRecord), context.Document) };
+            }
+
             var problem = new OpenApiSchemaReference(nameof(Problem), context.Document);
             (operation.Responses ??= [])["default"] = new OpenApiResponse
             {

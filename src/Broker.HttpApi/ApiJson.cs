@@ -7,6 +7,7 @@ using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Queues;
 using Broker.HttpApi.Records;
 using Broker.HttpApi.SignIn;
+using Broker.HttpApi.Subjects;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -63,6 +64,10 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(AcknowledgeRequest))]
 [JsonSerializable(typeof(RedriveRequest))]
 [JsonSerializable(typeof(RedriveResult))]
+[JsonSerializable(typeof(Page<SubjectSummary>))]
+[JsonSerializable(typeof(Page<VersionSummary>))]
+[JsonSerializable(typeof(VersionDetail))]
+[JsonSerializable(typeof(SchemaUses))]
 [JsonSerializable(typeof(SignInMethods))]
 [JsonSerializable(typeof(SignInRequest))]
 [JsonSerializable(typeof(SignInStart))]

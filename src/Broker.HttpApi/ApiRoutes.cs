@@ -5,6 +5,7 @@ using Broker.HttpApi.RaftState;
 using Broker.HttpApi.Records;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Statistics;
+using Broker.HttpApi.Subjects;
 using Broker.HttpApi.WebConsole;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -41,6 +42,7 @@ internal static class ApiRoutes
         ConfigEndpoints.Map(api);
         GroupEndpoints.Map(api);
         QueueEndpoints.Map(api);
+        SubjectEndpoints.Map(api);
         ReassignmentEndpoints.Map(api);
         BalancerEndpoints.Map(api);
         UserEndpoints.Map(api);

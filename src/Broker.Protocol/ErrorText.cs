@@ -56,7 +56,8 @@ public static class ErrorText
             "This user is not authorized for the operation on the cluster. Check the ACLs.",
         ErrorCode.TransactionalIdAuthorizationFailed =>
             "This user is not authorized for the operation on the transactional id. Check the ACLs.",
-        ErrorCode.KafkaStorageError => "The broker is out of disk space or had a disk error; nothing was written.",
+        ErrorCode.KafkaStorageError =>
+            "The broker is out of disk space, had a disk error or cannot read remote storage; nothing was written.",
         ErrorCode.UnknownProducerId => "The producer id is unknown.",
         ErrorCode.FencedLeaderEpoch => "The leader epoch in the request is older than the partition's.",
         ErrorCode.UnknownLeaderEpoch => "The leader epoch in the request is newer than the broker's.",

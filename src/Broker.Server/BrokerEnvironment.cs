@@ -4,6 +4,8 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Schemas;
+using Broker.Server.Security;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -49,8 +51,14 @@ public sealed partial record BrokerEnvironment
     /// <summary>The default thread counts. Those of the loops are in <see cref="Replicas"/>.</summary>
     internal ThreadCounts Threads { get; init; } = ThreadSettings.DefaultsFor(processors: 1, long.MaxValue);
 
+    /// <summary>Starts tiered storage and backups. Its type is in a higher layer: use <c>TieringHook</c>.</summary>
+    internal Delegate? Tiering { get; init; }
+
     /// <summary>Serves AMQP until its token is cancelled. Broker.Amqp sets it.</summary>
     internal Func<AmqpHost, CancellationToken, Task>? ServeAmqp { get; init; }
+
+    /// <summary>Creates the schema registry. Broker.SchemaRegistry sets it.</summary>
+    internal Func<BrokerOptions, HttpSecurity, ILoggerFactory, ISchemaRegistry>? OpenSchemaRegistry { get; init; }
 
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }

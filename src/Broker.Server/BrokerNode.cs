@@ -44,6 +44,7 @@ public sealed class BrokerNode
     private volatile NodeControl? _control;
     private volatile NodeReplicas? _replicas;
     private volatile bool _isReady;
+    private ITiering? _tiering;
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
@@ -85,6 +86,12 @@ public sealed class BrokerNode
 
     /// <summary>Set before the broker is ready.</summary>
     internal NodeAccess? Access { get; private set; }
+
+    /// <summary>Set when the broker binds its addresses.</summary>
+    internal NodeSchemas? Schemas { get; private set; }
+
+    /// <summary>Where clients reach the schema registry. Null without its listener, and until that is bound.</summary>
+    public Uri? SchemaRegistryUrl => Schemas?.Registry?.Url;
 
     /// <summary>Completes when clients are served and every partition that this broker leads can answer.</summary>
     public Task Ready => _ready.Task;
@@ -166,7 +173,10 @@ public sealed class BrokerNode
 
     private async Task OpenAndServeAsync(CancellationToken stop)
     {
+        if (_options.RemoteStorage.IsEnabled && _environment.TieringStarter() is null)
+            throw new ConfigurationException(["remote.storage.url: call WithTiering() on the broker's environment."]);
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);
+        using NodeSchemas schemas = Schemas = new NodeSchemas(_options, _environment, Security);
 
         // The monitor can end a start on a hung disk only if that does not block its caller.
         if (Disk.IsEnabled)
@@ -206,7 +216,11 @@ public sealed class BrokerNode
         try
         {
             await ServeAsync(
-                new NodeParts(identity, directory, storage, peers, listeners, log, metrics, health, clock), stop);
+                new NodeParts(identity, directory, storage, peers, listeners, log, metrics, health, clock)
+                {
+                    Schemas = schemas,
+                },
+                stop);
         }
         finally
         {
@@ -279,6 +293,8 @@ public sealed class BrokerNode
 
         await parts.Clock.StartAsync(parts.Log, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time);
+        if (_options.RemoteStorage.IsEnabled)
+            _tiering = _environment.TieringStarter()!(new(_options, _environment, parts, control, replicas, work));
         work.Add(control.Announcer.RunAsync);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);
@@ -321,6 +337,7 @@ public sealed class BrokerNode
             Partitions = replicas.Partitions,
             DiskSpace = () => new(parts.Storage.Usage.LogCapacity, parts.Storage.Resources.Reserve.RoomForRecords),
             Health = parts.Health,
+            SchemaRegistryUrl = SchemaRegistryUrl,
             Groups = replicas.Groups,
             ShareReplicas = replicas.Queues.Replicas,
             ShareStates = replicas.Queues.States,
@@ -339,7 +356,9 @@ public sealed class BrokerNode
         parts.Listeners.Serve(handlers, Security, work, _shutdown.Options.RequestTimeout);
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
-        IRouter router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
+        Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
+        _tiering?.Serve(services, router);
+        parts.Schemas.Start(services, router, parts);
         parts.Listeners.ServeAmqp(router, control.View, parts, work);
         Access = new NodeAccess(
             services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas));
@@ -351,6 +370,7 @@ public sealed class BrokerNode
     {
         NodeLog.Stopping(_logger, _options.Id);
         await parts.Listeners.StopAmqpAsync();
+        await parts.Schemas.StopListeningAsync();
         _shutdown.Begin();
         await replicas.DrainAwakeAsync(_shutdown.Options.TransferTimeout);
         _shutdown.CompleteTransfer();

@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Broker.Model;
+using Broker.SchemaRegistry;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Testing.Faults;
+using Broker.Tiering;
+using Broker.Tiering.Stores;
 
 namespace Broker.Testing;
 
@@ -40,6 +43,12 @@ internal sealed class BrokerRun
                 inner, faults, cluster.LostResponses, () => Node!.Cluster!.Image),
             NewMeter = NewMeter,
         };
+        environment = environment.WithWrappedTiering(store =>
+        {
+            _resources.Enqueue(store);
+            return new FaultyStore(store, cluster.RemoteStorage.Faults, TimeProvider.System, new Random());
+        });
+        environment = environment.WithSchemaRegistry();
         Node = new BrokerNode(
             options, cluster.Options.ConfigureEnvironment?.Invoke(options.Id.Value, environment) ?? environment);
         Exited = Task.Run(RunAsync);

@@ -27,13 +27,31 @@ internal static class ClusterConfigs
             settings["broker.id"] = $"{id}";
             settings["data.dir"] = Path.Combine(root, $"broker-{id}");
             settings["listeners.client.bind"] = Address(id - 1);
+            settings["schema.registry.bind"] = $"127.0.0.1:{RegistryPort(options.FirstPort, ports)}";
             settings["peer.bind"] = peers[id];
             settings["metadata.voters"] = string.Join(',', peers.Select(peer => $"{peer.Key}@{peer.Value}"));
+            if (options.RemoteStorage)
+                settings["remote.storage.url"] = FileUrl(Path.Combine(root, "remote-storage"));
             IEnumerable<KeyValuePair<string, string>>? own = options.BrokerSettings?.Invoke(id);
             return settings.Concat(security?.CreateSettings(id) ?? [])
                 .Concat(options.Settings).Concat(own ?? []).ToArray();
         })];
     }
+
+    // Fixed ports are not reserved, and may lie in the range of the free ones.
+    private static int RegistryPort(int? firstPort, PortReservation ports)
+    {
+        while (true)
+        {
+            int port = ports.Next();
+            if (port - firstPort is not (>= 0 and <= 2 * TestClusterOptions.PeerPortOffset))
+                return port;
+        }
+    }
+
+    // Not new Uri(path), which would read a percent sign in the path as an escape.
+    private static string FileUrl(string path) => "file:///" + string.Join(
+        '/', path.TrimStart('/').Split(Path.DirectorySeparatorChar).Select(Uri.EscapeDataString)).Replace("%3A", ":");
 
     private static Dictionary<string, string> Defaults(int brokers)
     {

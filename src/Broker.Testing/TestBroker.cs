@@ -17,6 +17,7 @@ public sealed class TestBroker
     private readonly Lock _gate = new();
     private volatile BrokerRun _run;
     private KeyValuePair<string, string>[] _settings;
+    private volatile Uri? _formerRegistryUrl;
     private bool _closed;
     private bool _hasLostPower;
 
@@ -33,6 +34,11 @@ public sealed class TestBroker
 
     /// <summary>The address for Kafka clients.</summary>
     public HostAndPort Address => Options.Listeners.First(listener => listener.Name == "client").Advertised;
+
+    /// <summary>The URL of the broker's schema registry. Of all faults, only stops and kills affect its port.</summary>
+    /// <exception cref="InvalidOperationException">The setting <c>schema.registry.bind</c> is empty.</exception>
+    public Uri SchemaRegistryUrl => Node.SchemaRegistryUrl ?? _formerRegistryUrl
+        ?? throw new InvalidOperationException($"Broker {Id} has no schema registry listener.");
 
     /// <summary>The effective configuration, including the data directory.</summary>
     public BrokerOptions Options { get; private set; }
@@ -96,6 +102,7 @@ public sealed class TestBroker
             CompletePowerLoss();
             Faults.Clear(FaultKinds.Pause);
             Options = ClusterConfigs.Load(_settings);
+            _formerRegistryUrl = Node.SchemaRegistryUrl ?? _formerRegistryUrl;
             _run = new BrokerRun(Options, _cluster, Faults);
         }
     }

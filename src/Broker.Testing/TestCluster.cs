@@ -38,12 +38,19 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The value for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', _brokers.Select(broker => broker.Address));
 
+    /// <summary>The value for a client's <c>schema.registry.url</c>: the URLs of all brokers.</summary>
+    public string SchemaRegistryUrl =>
+        string.Join(',', _brokers.Select(broker => broker.SchemaRegistryUrl.AbsoluteUri.TrimEnd('/')));
+
     /// <summary>Null unless the cluster was started with <see cref="StartSecureAsync"/>.</summary>
     public TestSecurity? Security { get; }
 
     /// <summary>SDK options that connect to this cluster, as its super user if it is secure.</summary>
     public ClientOptions ClientOptions =>
         ClientOptions.For(BootstrapServers) with { Tls = Security?.Tls, Sasl = Security?.Admin };
+
+    /// <summary>Injects faults into the object store, if the brokers have one.</summary>
+    public TestRemoteStorage RemoteStorage { get; } = new();
 
     internal string Root => _root.FullName;
 
@@ -215,6 +222,7 @@ public sealed class TestCluster : IAsyncDisposable
     public Task HealAsync(CancellationToken token = default)
     {
         LostResponses.Clear();
+        RemoteStorage.Clear();
         _brokers.ForEach(broker => broker.Faults.Clear(FaultKinds.All));
         _brokers.ForEach(broker => broker.Reconnect());
         _brokers.ForEach(broker => broker.Start());

@@ -31,6 +31,12 @@ public sealed record TestClusterOptions
     /// </summary>
     public int? FirstPort { get; init; }
 
+    /// <summary>
+    /// Gives the brokers a store for tiered topics and backups: the directory <c>remote-storage</c> beside their data.
+    /// Default: none, unless <see cref="Settings"/> has a <c>remote.storage.url</c>.
+    /// </summary>
+    public bool RemoteStorage { get; init; }
+
     /// <summary>Receives the brokers' logs. Default: none.</summary>
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 using Broker.Client.EntityFrameworkCore.Tables;
@@ -51,6 +52,26 @@ public sealed class OutboxTests(Servers servers)
         Assert.Equal(time, read[1].Timestamp);
         Assert.Equal(headers, read[1].Headers.Take(3));
         Assert.Equal(request.Id, Encoding.UTF8.GetString(read[0].Headers.Single(h => h.Key == "traceparent").Value!));
+    }
+
+    [Fact]
+    public async Task An_asynchronous_serde_needs_AddAsync_and_its_failure_adds_nothing()
+    {
+        await using Scenario app = await CreateAsync(servers, Engine.Sqlite);
+        await using ServiceProvider services = new ServiceCollection().AddBroker(servers.Cluster.BootstrapServers)
+            .AddSerde(new ContextSerde()).AddOutbox<NotesContext>().Services.BuildServiceProvider();
+        IOutbox outbox = services.GetRequiredService<IOutbox>();
+        await using NotesContext db = app.Open();
+
+        var error = Assert.Throws<InvalidOperationException>(() => outbox.Add(db, "t", "k", new Note("a")));
+        await Assert.ThrowsAsync<SerdeUnavailableException>(
+            async () => await outbox.AddAsync(db, "t", "k", new Note("down"), Token));
+        await outbox.AddAsync<Note, Note>(db, new("t", new("a"), new("b")) { Headers = [new("h", null)] }, Token);
+
+        Assert.Contains("AddAsync", error.Message, StringComparison.Ordinal);
+        OutboxRecord row = Assert.Single(db.Set<OutboxRecord>().Local);
+        Assert.Equal("a t True 1", Encoding.UTF8.GetString(row.Key!));
+        Assert.Equal("b t False 1", Encoding.UTF8.GetString(row.Value!));
     }
 
     [Theory, InlineData(null, true), InlineData("true", true), InlineData("false", false)]
@@ -128,5 +149,21 @@ public sealed class OutboxTests(Servers servers)
         using IHost host = builder.Build();
 
         Assert.Contains(expected, (await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync(Token))).Message);
+    }
+
+    private sealed class ContextSerde : IAsyncSerde<Note>
+    {
+        public async ValueTask SerializeAsync(
+            Note value, IBufferWriter<byte> output, SerdeContext context, CancellationToken token)
+        {
+            await Task.Yield();
+            if (value.Text == "down")
+                throw new SerdeUnavailableException("down");
+            Encoding.UTF8.GetBytes($"{value.Text} {context.Topic} {context.IsKey} {context.Headers.Count}", output);
+        }
+
+        public ValueTask<Note> DeserializeAsync(
+            ReadOnlyMemory<byte> data, SerdeContext context, CancellationToken token) =>
+            new(new Note(Encoding.UTF8.GetString(data.Span)));
     }
 }

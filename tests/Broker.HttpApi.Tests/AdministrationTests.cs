@@ -80,7 +80,9 @@ public sealed class AdministrationTests(ApiCluster cluster)
         Reply reply = await Api.SendAsync("GET openapi.json");
         JsonNode schemas = reply.Json["components"]!["schemas"]!;
 
-        Assert.Equal("[\"value\"]", schemas["NewRecord"]!["required"]!.ToJsonString());
+        Assert.Equal("[\"key\"]", schemas["NewHeader"]!["required"]!.ToJsonString());
+        Assert.NotNull(schemas["NewRecord"]!["properties"]!["valueSchemaId"]);
+        Assert.NotNull(schemas["QueueRecord"]!["properties"]!["valueError"]);
         Assert.All(
             Regex.Matches(reply.Text, @"#/components/schemas/([^""]+)"),
             reference => Assert.NotNull(schemas[reference.Groups[1].Value]));

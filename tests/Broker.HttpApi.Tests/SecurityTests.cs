@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Broker.Client.SchemaRegistry;
 using Broker.Model.Quotas;
 
 namespace Broker.HttpApi.Tests;
@@ -60,10 +61,11 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
     {
         await cluster.Admin.CreateAsync("walk", 3);
         await cluster.Admin.ProduceAsync("walk", ToEachLeader);
+        int schemaId = await RegisterAsync("walk", "\"int\"");
         await cluster.Sdk.Groups.ResetAsync("walk", [new(new("walk", 0), null, new(0))], Token);
         ApiClient viewer = await UserAsync(
             "viewer", "Read Topic *", "DescribeConfigs Topic *", "Describe Group *", "DescribeConfigs Group *",
-            "Describe Cluster kafka-cluster", "DescribeConfigs Cluster kafka-cluster");
+            "Describe Cluster kafka-cluster", "DescribeConfigs Cluster kafka-cluster", "Read Topic subject:walk");
 
         foreach ((string line, string? body) in await RoutesAsync())
         {
@@ -74,7 +76,8 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
             }
 
             // "walk" is a consumer group, so there is no such queue.
-            using HttpResponseMessage response = await viewer.OpenAsync(line);
+            using HttpResponseMessage response =
+                await viewer.OpenAsync(line.Replace("schemas/2", $"schemas/{schemaId}"));
             Assert.Equal((line, line == "GET /api/v1/queues/walk" ? 404 : 200), (line, (int)response.StatusCode));
         }
 
@@ -85,9 +88,30 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
     }
 
     [Fact]
+    public async Task Records_are_decoded_and_encoded_only_with_schemas_that_the_caller_may_read()
+    {
+        const string Read = "GET topics/guarded/records?encoding=schema";
+        const string Record = "{'value':1.5,'valueEncoding':'schema'}";
+        await cluster.Admin.CreateAsync("guarded");
+        await RegisterAsync("guarded-value", "\"double\"");
+        await cluster.Admin.ProduceAsync("guarded", Record);
+        ApiClient user = await UserAsync("decoder", "Read Topic guarded", "Write Topic guarded");
+
+        JsonNode denied = (await user.OkAsync(Read))["records"]![0]!;
+        Assert.Equal("base64", $"{denied["valueEncoding"]}");
+        Assert.Contains("is not available", $"{denied["valueError"]}");
+        (await user.SendAsync("POST topics/guarded/records", $"{{'records':[{Record}]}}"))
+            .Problem(403, "SUBJECT_AUTHORIZATION_FAILED");
+
+        await GrantAsync("decoder", "Read Topic subject:guarded-value");
+        Assert.Equal(["1.5"], Column((await user.OkAsync(Read))["records"], "value"));
+    }
+
+    [Fact]
     public async Task A_user_without_ACLs_sees_no_topic_or_group()
     {
         await cluster.Admin.CreateAsync("secret");
+        await RegisterAsync("secret", """{"type":"enum","name":"secret","symbols":["A"]}""");
         await cluster.Sdk.Groups.ResetAsync("secret", [new(new("secret", 0), null, new(0))], Token);
         ApiClient nobody = await UserAsync("nobody", "Read Topic unrelated");
 
@@ -173,6 +197,17 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         rule, "(.+) (.+) (.+)",
         $"{{'principal':'User:{user}','operation':'$1','resourceType':'$2','resourceName':'$3'}}");
 
+    private async Task<int> RegisterAsync(string subject, string schema)
+    {
+        using SchemaRegistryClient registry = new(new SchemaRegistryOptions
+        {
+            Urls = [cluster.Cluster[1].SchemaRegistryUrl],
+            Sasl = cluster.Cluster.Security!.Admin,
+            Tls = new() { CaFile = cluster.Cluster.Security.Authority.CertificateFile },
+        });
+        return await registry.RegisterAsync(subject, new(SchemaType.Avro, schema), token: Token);
+    }
+
     private async Task<ApiClient> UserAsync(string name, params string[] rules)
     {
         await cluster.Admin.OkAsync($"PUT users/{name}", "{'password':'pä:ss'}");
@@ -196,7 +231,8 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         [
             .. from path in paths
                from operation in path.Value!.AsObject()
-               let url = Regex.Replace(Regex.Replace(path.Key, "{(id|partition)}", "2"), "{.+?}", "walk")
+               let url = Regex.Replace(
+                   Regex.Replace(path.Key, "{(id|partition)}", "2").Replace("{version}", "latest"), "{.+?}", "walk")
                let body = operation.Value!["requestBody"] is null ? null : Bodies[$"{operation.Value["operationId"]}"]
                select ($"{operation.Key.ToUpperInvariant()} {url}", body),
         ];

@@ -30,23 +30,40 @@ internal static class ProjectTable
         ["Broker.Testing"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
-            "Broker.Protocol",
+            "Broker.Protocol", "Broker.Tiering", "Broker.SchemaRegistry",
         ],
         ["Broker.HttpApi"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Protocol",
-            "Broker.Replication", "Broker.Storage",
+            "Broker.Replication", "Broker.Storage", "Broker.SchemaRegistry", "Broker.Schemas",
         ],
         ["Broker.Amqp"] =
         [
             "Broker.Server", "Broker.Model", "Broker.Metadata", "Broker.Protocol", "Broker.Replication",
             "Broker.Storage",
         ],
+        ["Broker.Tiering"] =
+        [
+            "Broker.Metadata", "Broker.Model", "Broker.Protocol", "Broker.Raft", "Broker.Replication",
+            "Broker.Server", "Broker.Storage",
+        ],
+        ["Broker.Schemas"] = [],
+        ["Broker.SchemaRegistry"] =
+        [
+            "Broker.Metadata", "Broker.Model", "Broker.Protocol", "Broker.Replication", "Broker.Schemas",
+            "Broker.Server", "Broker.Storage",
+        ],
+        ["Broker.Client.SchemaRegistry"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
+        ["Broker.Client.SchemaRegistry.Avro"] = ["Broker.Client", "Broker.Client.SchemaRegistry"],
+        ["Broker.Client.SchemaRegistry.Json"] = ["Broker.Client", "Broker.Client.SchemaRegistry", "Broker.Schemas"],
+        ["Broker.Client.SchemaRegistry.Protobuf"] = ["Broker.Client", "Broker.Client.SchemaRegistry", "Broker.Schemas"],
         ["Broker.Streams"] = ["Broker.Client", "Broker.Model"],
         ["Broker.Cli"] =
         [
+            "Broker.Tiering", "Broker.SchemaRegistry",
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Testing",
-            "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos",
+            "Broker.HttpApi", "Broker.Amqp", "Broker.Chaos", "Broker.Metadata", "Broker.Schemas",
+            "Broker.Client.SchemaRegistry",
         ],
 
         // It knows a cluster only from outside.
@@ -79,6 +96,13 @@ internal static class ProjectTable
         ["Broker.Testing"] = [],
         ["Broker.HttpApi"] = ["Microsoft.AspNetCore.OpenApi"],
         ["Broker.Amqp"] = ["Microsoft.Azure.Amqp"],
+        ["Broker.Tiering"] = ["AWSSDK.S3", "AWSSDK.SecurityToken", "Azure.Storage.Blobs"],
+        ["Broker.Schemas"] = ["Google.Protobuf"],
+        ["Broker.SchemaRegistry"] = [],
+        ["Broker.Client.SchemaRegistry"] = [],
+        ["Broker.Client.SchemaRegistry.Avro"] = ["Apache.Avro"],
+        ["Broker.Client.SchemaRegistry.Json"] = [],
+        ["Broker.Client.SchemaRegistry.Protobuf"] = ["Google.Protobuf"],
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
         [
@@ -94,6 +118,6 @@ internal static class ProjectTable
     public static IReadOnlySet<string> ServerSide { get; } = new HashSet<string>
     {
         "Broker.Storage", "Broker.Raft", "Broker.Replication", "Broker.Metadata", "Broker.MetadataQuorum",
-        "Broker.Server",
+        "Broker.Server", "Broker.Tiering",
     };
 }

@@ -30,6 +30,15 @@ security:
 # Broker settings, such as log.retention.hours: 72. They override the chart's. Keys may be dotted or nested.
 config: {}
 
+# Credentials for the object store that config's remote.storage.url names.
+remoteStorage:
+  # A secret whose keys become environment variables, such as BROKER__REMOTE_STORAGE_S3_SECRET_KEY.
+  secret: ""
+  # Instead of a secret: binds the pods' service account to a cloud role, such as eks.amazonaws.com/role-arn: ARN.
+  serviceAccountAnnotations: {}
+  # Azure workload identity needs azure.workload.identity/use: "true".
+  podLabels: {}
+
 # Where broker.rack comes from.
 rack:
   # pod: a label that Kubernetes 1.35 and later copy from the node; without it, there is no rack.
@@ -59,6 +68,10 @@ console:
   # Further host names by which browsers reach it, such as that of an Ingress.
   hosts: []
   annotations: {}
+
+# The schema registry's REST API, behind the Service RELEASE-schemas. Topics validate schemas without it too.
+schemaRegistry:
+  enabled: false
 
 # Objects for the Prometheus Operator.
 monitoring:

@@ -116,6 +116,7 @@ public sealed class ScenarioFileTests : IDisposable
 
     [Theory]
     [InlineData("local.yaml", false, "kill isolate")]
+    [InlineData("tiered.yaml", false, "store-outage kill wipe")]
     [InlineData("systemd.yaml", true, "crash freeze stop")]
     [InlineData("kubernetes.yaml", true, "delete-pod kill-pod")]
     public void The_samples_are_valid(string name, bool isDeployed, string faults)

@@ -26,11 +26,12 @@ internal abstract class Feed
 
     public virtual int FailuresOf(IncomingRecord record) => record.DeliveryCount;
 
-    /// <summary>A link outlasts a cluster without leaders, and memory that is full.</summary>
+    /// <summary>A link outlasts a cluster without leaders, full memory and an outage of remote storage.</summary>
     protected static async Task<FetchResult> CallAsync(Func<Task<FetchResult>> call)
     {
         FetchResult result = await Serial.Outside(call);
         return result.Error?.Code is null or ErrorCode.LeaderNotAvailable or ErrorCode.ThrottlingQuotaExceeded
+            or ErrorCode.KafkaStorageError
             ? result
             : throw AmqpFault.Of(result.Error);
     }

@@ -18,6 +18,7 @@ internal static class BrokerSettings
         "peer", "http", "metadata.voters", "controller", "process.roles", "inter.broker", "ssl", "sasl", "security",
         "authorizer", "super.users", "allow.everyone", "metrics.otlp", "connections.max.reauth.ms",
         "amqp.bind", "amqp.security",
+        "remote.storage.url", "remote.storage.endpoint", "remote.storage.s3", "remote.storage.azure",
     ];
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Text.Json.Nodes;
 using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Clusters;
@@ -49,6 +50,15 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
 
     /// <summary>The exit code of a broker that ended without being told to; null where none did.</summary>
     public int? EndedByItself => _process is { IsRunning: false } ended && !_isEndedByUs ? ended.Exited.Result : null;
+
+    /// <summary>Adds the settings that its configuration file lacks, from the next start on.</summary>
+    public void AddSettings(IEnumerable<KeyValuePair<string, string>> added)
+    {
+        JsonNode settings = JsonNode.Parse(File.ReadAllText(ConfigurationFile))!;
+        foreach ((string key, string value) in added)
+            settings[key] ??= value;
+        File.WriteAllText(ConfigurationFile, settings.ToString());
+    }
 
     public Task StartAsync() => InTurnAsync(() =>
     {

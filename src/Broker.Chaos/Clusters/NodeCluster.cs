@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json.Nodes;
 using Broker.Chaos.Network;
 using Broker.Client;
 using Broker.Model;
@@ -63,12 +62,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     public IReadOnlyList<HostAndPort> EnableAmqp()
     {
         foreach (Node node in Nodes)
-        {
-            JsonNode settings = JsonNode.Parse(File.ReadAllText(node.ConfigurationFile))!;
-            settings["amqp.bind"] = $"{node.Addresses.Amqp}";
-            File.WriteAllText(node.ConfigurationFile, settings.ToString());
-        }
-
+            node.AddSettings([new("amqp.bind", $"{node.Addresses.Amqp}")]);
         return [.. Nodes.Select(node => node.Addresses.Amqp)];
     }
 

@@ -41,6 +41,11 @@ internal sealed class RunFlags
 
     private readonly Option<bool> _secure = new("--secure") { Description = "Run with TLS, SASL and ACLs" };
 
+    private readonly Option<bool> _tiered = new("--tiered")
+    {
+        Description = "Tier the topics to a temporary store, and evict their records at once",
+    };
+
     private readonly Option<bool> _overlap = new("--overlap")
     {
         Description = "Inject the faults in random order and often two at once, instead of one after another",
@@ -62,7 +67,7 @@ internal sealed class RunFlags
         _replicas.AcceptOnlyFromAmong("3", "5");
         Load = new LoadFlags(command, use, defaults, time);
         Option[] options =
-            [_faults, _aims, _longestFault, _throughout, _nodes, _replicas, _network, _secure, _recovery];
+            [_faults, _aims, _longestFault, _throughout, _nodes, _replicas, _network, _secure, _tiered, _recovery];
         Array.ForEach(defaults.IsSequential ? [.. options, _overlap] : options, command.Options.Add);
     }
 
@@ -105,6 +110,7 @@ internal sealed class RunFlags
             Replicas = parsed.GetValue(_replicas) ?? defaults.Replicas,
             Network = network,
             IsSecure = parsed.GetValue(_secure),
+            IsTiered = parsed.GetValue(_tiered) || needs.HasFlag(Needs.Store),
             Objectives = options.Objectives with
             {
                 MaxRecovery = parsed.GetValue(_recovery) ?? options.Objectives.MaxRecovery

@@ -23,7 +23,7 @@ internal static class FaultCatalogue
         () => new HungDisk("hung-flush", DiskCalls.Flush, "flushes block, while reads and writes succeed"),
         () => new HungDisk("hung-read", DiskCalls.Read, "disk reads block"),
         () => new Wipe(), () => new FlipBit(), () => new CutOff(),
-        () => new CorruptTail(), () => new CorruptMetadata(),
+        () => new CorruptTail(), () => new CorruptMetadata(), () => new StoreOutage(),
     ];
 
     private static readonly ImmutableArray<Func<Fault>> ForProgram =

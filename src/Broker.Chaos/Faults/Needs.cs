@@ -11,4 +11,7 @@ internal enum Needs
     Compiler = 8,
     FakeTime = 16,
     Proxy = 32,
+
+    /// <summary>The run must be tiered.</summary>
+    Store = 64,
 }

@@ -43,7 +43,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     /// <returns>The stage for the rest of the run.</returns>
     public async Task<Stage> StartAsync(Stage stage, RunMonitor monitor, string folder, CancellationToken token)
     {
-        _stage = stage = stage with { Names = new("chaos-"), Topics = new() };
+        // Only a tiered run keeps the tiny segments, without which nothing would be evicted.
+        bool isTiered = stage.Topics.Configs.ContainsKey(TieredStore.EnableConfig);
+        _stage = stage = stage with { Names = new("chaos-"), Topics = isTiered ? stage.Topics : new() };
         ClientOptions connection = stage.Library.Connection;
         if (options.Pipeline is not null)
             await stage.CreateTopicAsync(options.Pipeline.Input, options.Partitions, token);

@@ -72,11 +72,15 @@ internal sealed class Run(
         await using ProgramTest? running = program;
         IClientLibrary chosen = library(cluster.Connection);
         MortalLibrary clients = new(OverAmqp?.Invoke(chosen, cluster.EnableAmqp()) ?? chosen);
-        Rig rig = new(cluster, network, clients) { Program = program?.Program };
+        TieredStore? store = options.IsTiered ? new(brokers) : null;
+        store?.Attach(cluster);
+        Rig rig = new(cluster, network, clients) { Program = program?.Program, Store = store };
         await _plan.PrepareAsync(rig);
 
         IWorkload workload = program?.Feed ?? Choices.Workload(options.Workload);
         Stage stage = new(clients, _monitor, options.Seed, options.Pause) { Keys = _keys };
+        if (store is not null)
+            stage = stage.WithTopicConfigs(TieredStore.TopicConfigs);
         if (workload.ReasonAgainst(stage.Library) is { } reason)
             throw new ClusterException($"cannot run workload '{workload.Name}': {reason}");
 
@@ -94,6 +98,11 @@ internal sealed class Run(
         });
         await CompareAsync(cluster);
         await rig.Disks.ReleaseAsync();
+        if (store is not null)
+        {
+            progress.Say($"the store holds {store.TopicObjects} objects of tiered topics");
+            _checks.Add(store.Check);
+        }
     }
 
     private async Task InjectAsync(

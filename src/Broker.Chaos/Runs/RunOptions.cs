@@ -25,6 +25,9 @@ internal sealed record RunOptions : LoadOptions
     /// <summary>Whether the cluster uses TLS, SASL and ACLs.</summary>
     public bool IsSecure { get; init; }
 
+    /// <summary>Whether the topics are tiered, with a tiny local retention.</summary>
+    public bool IsTiered { get; init; }
+
     public int Nodes { get; init; } = 3;
 
     public int Replicas { get; init; } = NodeCluster.DefaultReplicas;

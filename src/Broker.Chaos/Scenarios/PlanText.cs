@@ -23,7 +23,7 @@ internal static class PlanText
         Line("max-delay", Time(limits.MaxDelay));
         if (options is RunOptions local)
         {
-            Line("brokers", $"{local.Nodes}, network {local.Network}");
+            Line("brokers", $"{local.Nodes}, network {local.Network}{(local.IsTiered ? ", tiered" : "")}");
             Line("built-in faults", local.AllFaults.IsEmpty ? "none" : string.Join(", ", local.AllFaults));
             foreach (KeyValuePair<string, string> setting in local.Settings?.ToArray() ?? [])
                 Line("setting", $"{setting.Key}={setting.Value}");

@@ -29,6 +29,9 @@ internal sealed record Stage(IClientLibrary Library, IRecorder Recorder, int See
 
     public TopicSettings TopicWith(int partitions) => Topics with { Partitions = partitions };
 
+    public Stage WithTopicConfigs(IReadOnlyDictionary<string, string?> added) =>
+        this with { Topics = Topics with { Configs = Topics.Configs.Concat(added).ToDictionary() } };
+
     /// <summary>A client as the history sees it.</summary>
     public ClientProcess NewProcess() => new(Recorder, Processes);
 

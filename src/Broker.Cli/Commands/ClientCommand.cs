@@ -22,6 +22,9 @@ internal abstract class ClientCommand : Command
             + "~/.config/broker/NAME.properties (or set BROKER_PROFILE)",
     };
 
+    private ConnectionProfile? _openProfile;
+    private ClientOptions? _connection;
+
     protected ClientCommand(string name, string description)
         : base(name, description)
     {
@@ -51,14 +54,18 @@ internal abstract class ClientCommand : Command
             };
         }
 
-        ConnectionProfile profile = ConnectionProfile.Open(name);
+        ConnectionProfile profile = _openProfile = ConnectionProfile.Open(name);
         bool isExplicit = parsed.GetResult(_bootstrap) is { Implicit: false };
         return profile.Connect(isExplicit ? bootstrap : profile.BootstrapServers ?? bootstrap);
     }
 
+    /// <param name="urls">The value of <see cref="RegistryConnection.Option"/>.</param>
+    protected RegistryConnection RegistryOf(BrokerClient client, string? urls) =>
+        new(urls, _openProfile, _connection!, client);
+
     private async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
     {
-        ClientOptions options = ConnectionOf(parsed);
+        ClientOptions options = _connection = ConnectionOf(parsed);
         await using BrokerClient client = BrokerClient.Create(options);
         await RunAsync(client, parsed, token);
         return ExitCode;

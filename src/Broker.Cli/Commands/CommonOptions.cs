@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Globalization;
 using Broker.Cli.Output;
+using Broker.Model;
 
 namespace Broker.Cli.Commands;
 
@@ -16,6 +18,15 @@ internal static class CommonOptions
     public static Argument<string> Topic() => new("topic") { Description = "The topic name" };
 
     public static Argument<string> Group() => new("group") { Description = "The group id" };
+
+    /// <summary>Reads <c>1,2,3</c>; the result is sorted and has no duplicates.</summary>
+    public static BrokerId[] BrokerIds(string text, string option) =>
+        [.. text.Split(',', StringSplitOptions.TrimEntries)
+            .Select(part => int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out int id)
+                ? new BrokerId(id)
+                : throw new UsageException($"{option} '{text}': expected broker ids separated by commas, such as 1,2"))
+            .Distinct()
+            .Order()];
 
     /// <summary>Reads <c>name=value</c> pairs.</summary>
     public static Dictionary<string, string?> Pairs(IEnumerable<string> texts, string option)

@@ -9,19 +9,21 @@ using Broker.Server.Configuration;
 namespace Broker.Cli.Input;
 
 /// <summary>A Kafka client's properties file, with Java's or librdkafka's keys. Errors never quote a value.</summary>
-internal sealed partial class ConnectionProfile(string path)
+internal sealed partial class ConnectionProfile(string path, Dictionary<string, string>? values = null)
 {
     private static readonly string[] InlineCa = ["ssl.truststore.certificates", "ssl.ca.pem"];
     private static readonly string[] InlineChain = ["ssl.keystore.certificate.chain", "ssl.certificate.pem"];
     private static readonly string[] InlineKey = ["ssl.keystore.key", "ssl.key.pem"];
 
-    private readonly Dictionary<string, string> _values = File.Exists(path)
+    private readonly Dictionary<string, string> _values = values ?? (File.Exists(path)
         ? JavaProperties.Parse(path, ConfigText.Read(path))
-        : throw new UsageException($"the connection profile {path} does not exist");
+        : throw new UsageException($"the connection profile {path} does not exist"));
 
     private readonly HashSet<string> _known = ["ssl.keystore.type", "ssl.truststore.type"];
 
     public string? BootstrapServers => Get("bootstrap.servers");
+
+    public string? RegistryUrls => Get("schema.registry.url");
 
     /// <summary>Opens a file, or a profile by name if the text has neither a directory nor an extension.</summary>
     public static ConnectionProfile Open(string nameOrPath)
@@ -57,6 +59,23 @@ internal sealed partial class ConnectionProfile(string path)
             "SASL_SSL" => options with { Tls = WithInlinePem(tls), Sasl = sasl },
             _ => throw Error("set security.protocol to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"),
         };
+    }
+
+    /// <summary>The <c>schema.registry.ssl.*</c> settings; null if there are none.</summary>
+    public TlsOptions? RegistryTls()
+    {
+        const string Prefix = "schema.registry.";
+        Dictionary<string, string> own = _values.Where(e => e.Key.StartsWith(Prefix + "ssl.", StringComparison.Ordinal))
+            .ToDictionary(entry => entry.Key[Prefix.Length..], entry => entry.Value);
+        ConnectionProfile section = new(path, own);
+        return own.Count == 0 ? null : section.WithInlinePem(section.ReadTls());
+    }
+
+    /// <summary>The first of these keys that has a value.</summary>
+    public string? Get(params string[] keys)
+    {
+        _known.UnionWith(keys);
+        return keys.Select(key => _values.GetValueOrDefault(key)).FirstOrDefault(value => value is { Length: > 0 });
     }
 
     private TlsOptions ReadTls()
@@ -171,12 +190,6 @@ internal sealed partial class ConnectionProfile(string path)
         string? file = Get(keys);
         string beside = Path.Combine(Path.GetDirectoryName(path) ?? "", file ?? "");
         return File.Exists(beside) ? beside : file;
-    }
-
-    private string? Get(params string[] keys)
-    {
-        _known.UnionWith(keys);
-        return keys.Select(key => _values.GetValueOrDefault(key)).FirstOrDefault(value => value is { Length: > 0 });
     }
 
     private UsageException Error(string problem) => new($"{path}: {problem}");

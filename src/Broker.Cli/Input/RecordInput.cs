@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using Broker.Client;
 
 namespace Broker.Cli.Input;
@@ -10,7 +11,8 @@ internal readonly record struct InputPosition(string Source, long Line)
 }
 
 /// <summary>Turns files or standard input into records that are otherwise like <paramref name="template"/>.</summary>
-internal sealed class RecordInput(IReadOnlyList<string> files, InputFormat format, ProducerRecord template)
+internal sealed class RecordInput(
+    IReadOnlyList<string> files, InputFormat format, InputRecord template, RecordConverter converter)
 {
     public const string StandardInput = "-";
 
@@ -39,40 +41,62 @@ internal sealed class RecordInput(IReadOnlyList<string> files, InputFormat forma
             {
                 using var whole = new MemoryStream();
                 await input.CopyToAsync(whole, token).WaitAsync(token);
-                yield return Parse(whole.GetBuffer().AsMemory(0, (int)whole.Length));
+                yield return await FinishAsync(Split(ContentOf(whole)), token);
                 continue;
             }
 
             await foreach (ReadOnlyMemory<byte> line in LineReader.ReadAsync(input, format == InputFormat.Raw, token))
             {
-                if (format != InputFormat.Json || line.Span.ContainsAnyExcept(" \t\r"u8))
-                    yield return Parse(line);
+                foreach (InputRecord record in Parse(line))
+                    yield return await FinishAsync(record, token);
                 Position = Position with { Line = Position.Line + 1 };
             }
         }
     }
 
-    private ProducerRecord Parse(ReadOnlyMemory<byte> line)
+    private InputRecord[] Parse(ReadOnlyMemory<byte> line)
     {
-        ProducerRecord record = format == InputFormat.Json ? JsonRecord.Parse(line, template) : Split(line);
+        bool needsJson = format == InputFormat.Json
+            || (template.Value is not null && !EmptyValueIsNull && NullMarker is not []);
+        return needsJson && !line.Span.ContainsAnyExcept(" \t\r"u8) ? []
+            : format == InputFormat.Json ? JsonRecord.Parse(line, template)
+            : [Split(line)];
+    }
+
+    /// <summary>A file of JSON is text, which may have a byte order mark.</summary>
+    private ReadOnlyMemory<byte> ContentOf(MemoryStream file)
+    {
+        ReadOnlyMemory<byte> bytes = file.GetBuffer().AsMemory(0, (int)file.Length);
+        if (template.Value is null || bytes.Span is not ([0xEF, 0xBB, ..] or [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]))
+            return bytes;
+        file.Position = 0;
+        using var text = new StreamReader(file, leaveOpen: true);
+        return Encoding.UTF8.GetBytes(text.ReadToEnd());
+    }
+
+    private ValueTask<ProducerRecord> FinishAsync(InputRecord input, CancellationToken token)
+    {
+        ProducerRecord record = input.Record;
         bool isTombstone = IsNullMarker(record.Value) || (EmptyValueIsNull && record.Value is { IsEmpty: true });
-        return record with
+        record = record with
         {
             Key = IsNullMarker(record.Key) ? null : record.Key,
             Value = isTombstone ? null : record.Value,
-            Partition = Repartition ? template.Partition : record.Partition,
+            Partition = Repartition ? template.Record.Partition : record.Partition,
         };
+        return converter.EncodeAsync(input with { Record = record }, token);
     }
 
-    private ProducerRecord Split(ReadOnlyMemory<byte> line)
+    private InputRecord Split(ReadOnlyMemory<byte> line)
     {
         if (KeySeparator.Length == 0)
-            return template with { Value = line };
+            return template with { Record = template.Record with { Value = line } };
 
         int cut = line.Span.IndexOf(KeySeparator);
-        return cut >= 0
-            ? template with { Key = line[..cut], Value = line[(cut + KeySeparator.Length)..] }
+        ProducerRecord record = cut >= 0
+            ? template.Record with { Key = line[..cut], Value = line[(cut + KeySeparator.Length)..] }
             : throw new FormatException("the line has no key separator; fix the line, or check --key-separator");
+        return template with { Record = record };
     }
 
     private bool IsNullMarker(ReadOnlyMemory<byte>? bytes) =>

@@ -1,3 +1,4 @@
+using Broker.Client.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Broker.Client.Hosting.Processing;
@@ -9,27 +10,21 @@ internal interface IHandlerBinding
     void Resolve(IServiceProvider scope);
 
     /// <summary>Deserializes a record and returns the call that handles it.</summary>
-    Func<IServiceProvider, CancellationToken, Task> Bind(ConsumedRecord<byte[], byte[]> raw);
+    ValueTask<Func<IServiceProvider, CancellationToken, Task>> BindAsync(
+        ConsumedRecord<byte[], byte[]> raw, CancellationToken token);
 }
 
 internal sealed class HandlerBinding<TKey, TValue, THandler>(ISerde<TKey> keys, ISerde<TValue> values) : IHandlerBinding
     where THandler : IRecordHandler<TKey, TValue>
 {
+    private readonly RecordDeserializer<TKey, TValue> _deserializer = new(keys, values);
+
     public void Resolve(IServiceProvider scope) => scope.GetRequiredService<THandler>();
 
-    public Func<IServiceProvider, CancellationToken, Task> Bind(ConsumedRecord<byte[], byte[]> raw)
+    public async ValueTask<Func<IServiceProvider, CancellationToken, Task>> BindAsync(
+        ConsumedRecord<byte[], byte[]> raw, CancellationToken token)
     {
-        ConsumedRecord<TKey, TValue> record = new()
-        {
-            Partition = raw.Partition,
-            Offset = raw.Offset,
-            Timestamp = raw.Timestamp,
-            Key = raw.HasKey ? keys.Deserialize(raw.Key) : default!,
-            Value = raw.IsTombstone ? default! : values.Deserialize(raw.Value),
-            HasKey = raw.HasKey,
-            IsTombstone = raw.IsTombstone,
-            Headers = raw.Headers,
-        };
-        return (scope, token) => scope.GetRequiredService<THandler>().HandleAsync(record, token);
+        ConsumedRecord<TKey, TValue> record = await _deserializer.DeserializeAsync(raw, token).ConfigureAwait(false);
+        return (scope, cancel) => scope.GetRequiredService<THandler>().HandleAsync(record, cancel);
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Broker.Client.Producing;
 using Broker.Client.Queues;
+using Broker.Client.Queues.Consuming;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -50,6 +51,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
 
         consumer.Subscribe(status.Topics);
         status.IsQueueMember = () => consumer.IsMember;
+        status.SerdeOutage = () => (consumer as QueueConsumer<TKey, TValue>)?.SerdeOutage;
         await base.StartAsync(token).ConfigureAwait(false);
     }
 
@@ -157,8 +159,10 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 () => status.Stuck[record] = $"{NameOf(record)} is still running after its lock ended");
             while (await AttemptAsync(record, cancel.Token).ConfigureAwait(false) is { } kept)
             {
-                status.Failures[record] =
-                    $"{NameOf(record)} is retried in place, because its group has no dead-letter topic: {kept.Message}";
+                string reason = SerdeUnavailableException.IsCauseOf(kept)
+                    ? "a serde is unavailable"
+                    : "its group has no dead-letter topic";
+                status.Failures[record] = $"{NameOf(record)} is retried in place, because {reason}: {kept.Message}";
                 record.Lock.Acknowledge(AckType.Renew);
                 await Task.Delay(InPlaceRetryPause, _clock, stopping).ConfigureAwait(Quietly);
                 if (stopping.IsCancellationRequested || cancel.IsCancellationRequested)
@@ -181,7 +185,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
 
     private static string NameOf(QueueRecord<TKey, TValue> record) => $"{record.Partition} offset {record.Offset}";
 
-    /// <summary>Returns the error if the record stays locked, because the group would discard it.</summary>
+    /// <summary>Returns the error if the record stays locked: the group would discard it, or it is blameless.</summary>
     private async Task<Exception?> AttemptAsync(QueueRecord<TKey, TValue> record, CancellationToken token)
     {
         long started = _clock.GetTimestamp();
@@ -196,8 +200,11 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 span.SetTag("error.type", error.GetType().FullName).SetStatus(ActivityStatusCode.Error, error.Message);
             if (_abort.IsCancellationRequested)
                 return null; // closing the consumer releases the record without a backoff
-            bool retries = record.Error is null && (token.IsCancellationRequested || ShouldRetry(ref error));
-            bool keeps = MustKeepFailures && (retries || record.Error is not null) && !record.Lock.IsAcknowledged;
+            bool isOutage = SerdeUnavailableException.IsCauseOf(error);
+            bool retries =
+                isOutage || (record.Error is null && (token.IsCancellationRequested || ShouldRetry(ref error)));
+            bool keeps = (isOutage || MustKeepFailures) && (retries || record.Error is not null)
+                && !record.Lock.IsAcknowledged;
             outcome = retries ? AckType.Release : AckType.Reject;
             if (retries || keeps)
                 _log.DeliveryFailed(error, Group, record.DeliveryCount, record.Partition, record.Offset);

@@ -31,12 +31,21 @@ internal sealed class RecordProcessor(
             clock.CreateTimer(_ => ReportStuck(record), null, options.StuckAfter, Timeout.InfiniteTimeSpan);
         try
         {
-            for (int attempt = 1; await AttemptAsync(record).ConfigureAwait(false) is { } failure; attempt++)
+            int attempt = 0, outages = 0;
+            while (await AttemptAsync(record).ConfigureAwait(false) is { } failure)
             {
                 CancellationToken token = record.Window.Closed;
                 token.ThrowIfCancellationRequested();
                 dispatcher.Suspend(record);
-                if (failure.IsRetriable && attempt < options.MaxAttempts)
+                bool isOutage = SerdeUnavailableException.IsCauseOf(failure.Error);
+                int failures = isOutage ? ++outages : ++attempt;
+                if (isOutage)
+                {
+                    // The record is not at fault, so this attempt does not count.
+                    ReportBlocked(record, failure.Error, "a serde is unavailable");
+                    token = record.Window.Draining;
+                }
+                else if (failure.IsRetriable && attempt < options.MaxAttempts)
                 {
                     log.Retrying(failure.Error, Group, attempt, record.ToString());
                 }
@@ -52,7 +61,7 @@ internal sealed class RecordProcessor(
                     token = record.Window.Draining;
                 }
 
-                TimeSpan pause = failure.IsRetriable ? Backoff(attempt) : Timeout.InfiniteTimeSpan;
+                TimeSpan pause = isOutage || failure.IsRetriable ? Backoff(failures) : Timeout.InfiniteTimeSpan;
                 await Task.Delay(pause, clock, token).ConfigureAwait(false);
                 await dispatcher.ResumeAsync(record, token).ConfigureAwait(false);
                 await Rate.WaitAsync(token).ConfigureAwait(false);
@@ -87,8 +96,8 @@ internal sealed class RecordProcessor(
         {
             await using (scope.ConfigureAwait(false))
             {
-                handle = binding.Bind(record.Raw);
                 CancellationToken token = record.Window.Closed;
+                handle = await binding.BindAsync(record.Raw, token).ConfigureAwait(false);
                 await PostedRecords.RunAsync(() => handle(scope.ServiceProvider, token), token).ConfigureAwait(false);
             }
         }

@@ -12,6 +12,11 @@ public interface IPartitionClient
         Isolation isolation = Isolation.ReadUncommitted,
         CancellationToken token = default);
 
+    /// <inheritdoc cref="PartitionClient.ListTieredOffsetsAsync"/>
+    Task<IReadOnlyDictionary<TopicPartition, TieredOffsets>> ListTieredOffsetsAsync(
+        IEnumerable<TopicPartition> partitions, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListTieredOffsetsAsync)}.");
+
     /// <inheritdoc cref="PartitionClient.ElectPreferredLeadersAsync"/>
     Task<IReadOnlyList<TopicPartition>> ElectPreferredLeadersAsync(
         IEnumerable<TopicPartition>? partitions = null, CancellationToken token = default);

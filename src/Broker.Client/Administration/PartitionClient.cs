@@ -12,6 +12,8 @@ public sealed class PartitionClient : IPartitionClient
 {
     private const sbyte PreferredElection = 0;
     private const sbyte UncleanElection = 1;
+    private const long LatestTiered = -5;
+    private const long EarliestPendingUpload = -6;
 
     private readonly AdminClient _admin;
     private readonly Func<Isolation, OffsetLookup> _lookup;
@@ -36,6 +38,25 @@ public sealed class PartitionClient : IPartitionClient
         Offset[] offsets = await Task.WhenAll(all.Select(each => lookup.ResolveAsync(each, position, token)))
             .ConfigureAwait(false);
         return all.Zip(offsets).ToDictionary();
+    }
+
+    /// <summary>Which part of each partition is on its leader's disk, and which is in remote storage.</summary>
+    /// <exception cref="RequestException">A partition does not exist, or had no leader in time.</exception>
+    public async Task<IReadOnlyDictionary<TopicPartition, TieredOffsets>> ListTieredOffsetsAsync(
+        IEnumerable<TopicPartition> partitions, CancellationToken token = default)
+    {
+        OffsetLookup lookup = _lookup(Isolation.ReadUncommitted);
+        TopicPartition[] all = [.. partitions.Distinct()];
+        return all.Zip(await Task.WhenAll(all.Select(FindAsync)).ConfigureAwait(false)).ToDictionary();
+
+        async Task<TieredOffsets> FindAsync(TopicPartition partition)
+        {
+            Offset local =
+                await lookup.ResolveAsync(partition, StartPosition.EarliestLocal, token).ConfigureAwait(false);
+            Offset tiered = await lookup.AskAsync(partition, LatestTiered, token).ConfigureAwait(false);
+            Offset pending = await lookup.AskAsync(partition, EarliestPendingUpload, token).ConfigureAwait(false);
+            return new TieredOffsets(local, tiered.Value < 0 ? null : tiered, pending.Value < 0 ? null : pending);
+        }
     }
 
     /// <summary>Moves leadership to the first replica of the given partitions, or of all for null.</summary>

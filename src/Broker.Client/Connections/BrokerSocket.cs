@@ -26,7 +26,8 @@ internal sealed class BrokerSocket : IDisposable
         _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await _socket.ConnectAsync(address.Host, address.Port, token).ConfigureAwait(false);
         if (options.Tls is { } tls)
-            _stream = await TlsHandshake.RunAsync(_socket, address, tls, token).ConfigureAwait(false);
+            _stream = await TlsHandshake.RunAsync(new NetworkStream(_socket), address, tls, token)
+                .ConfigureAwait(false);
     }
 
     public async Task SendAsync(ProtocolWriter writer)

@@ -127,6 +127,8 @@ internal sealed class FetchResults(
         // Only the leader decides that an offset is out of range: a follower may just be lagging.
         if (code == ErrorCode.OffsetOutOfRange && cursor.PreferredReplica is null)
             Reset(cursor, $"offset {cursor.FetchOffset} is not in the log");
+        else if (code == ErrorCode.CorruptMessage)
+            Report(cursor, code, "the stored records are corrupt or missing; see 'broker cluster health'");
         else if (code == ErrorCode.OffsetOutOfRange || Retriable.Is(code))
             Retry(cursor, ErrorText.MessageFor(code));
         else

@@ -48,7 +48,8 @@ internal sealed class OffsetLookup(
             : await AskAsync(partition, StartPosition.LatestTimestamp, token).ConfigureAwait(false);
     }
 
-    private async Task<Offset> AskAsync(TopicPartition partition, long timestamp, CancellationToken token)
+    /// <summary>Returns the leader's response as it is: -1 if there is no such offset.</summary>
+    public async Task<Offset> AskAsync(TopicPartition partition, long timestamp, CancellationToken token)
     {
         Backoff backoff = new(options);
         long giveUp = Deadlines.After(options, options.OperationTimeout);

@@ -12,6 +12,8 @@ internal sealed class PartitionCursor(TopicPartition partition)
     public static readonly Offset Unknown = new(-1);
     public static readonly Offset NoLimit = new(long.MaxValue);
 
+    private CancellationTokenSource? _decoding;
+
     public TopicPartition Partition => partition;
 
     /// <summary>The topic that the position refers to; null until the first fetch.</summary>
@@ -77,6 +79,12 @@ internal sealed class PartitionCursor(TopicPartition partition)
 
     /// <summary>The next record, if it could not be deserialized.</summary>
     public RecordDeserializationException? Undecodable { get; set; }
+
+    /// <summary>The next record, while it is being deserialized.</summary>
+    public PendingDecode? Pending { get; set; }
+
+    /// <summary>Cancelled when <see cref="Pending"/> is discarded.</summary>
+    public CancellationToken DecodeToken => (_decoding ??= new()).Token;
 
     /// <summary>When a fetch last returned records. The partition that has waited longest is requested first.</summary>
     public long LastServed { get; set; }
@@ -182,5 +190,11 @@ internal sealed class PartitionCursor(TopicPartition partition)
         (FetchOffset, FetchEpoch) = (Position, PositionEpoch);
         (Error, Undecodable, IsBusy) = (null, null, false);
         Version++;
+        if (Pending is null)
+            return;
+
+        // Asynchronously, so that the serde's callbacks do not run under the lock.
+        _ = _decoding?.CancelAsync();
+        (Pending, _decoding) = (null, null);
     }
 }

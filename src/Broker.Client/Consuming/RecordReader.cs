@@ -10,11 +10,12 @@ namespace Broker.Client.Consuming;
 /// <summary>
 /// Returns buffered records to the application, rotating among partitions. A position moves only past records that are
 /// returned, so an enumeration can end anywhere. Deserialization runs under the state's lock, which keeps the pooled
-/// response bytes alive.
+/// response bytes alive. An asynchronous serde gets a copy instead, and only its partition waits for it.
 /// </summary>
 internal sealed class RecordReader<TKey, TValue>(
-    ConsumerOptions settings, ConsumerState state, ISerde<TKey> keys, ISerde<TValue> values)
+    ClientOptions options, ConsumerOptions settings, ConsumerState state, ISerde<TKey> keys, ISerde<TValue> values)
 {
+    private readonly RecordDeserializer<TKey, TValue>? _async = RecordDeserializer<TKey, TValue>.IfAsync(keys, values);
     private readonly ISerde<TKey> _keys = PooledMemorySerde.ForOneConsumer(keys);
     private readonly ISerde<TValue> _values = PooledMemorySerde.ForOneConsumer(values);
     private readonly List<PartitionCursor> _inIteration = [];
@@ -223,7 +224,13 @@ internal sealed class RecordReader<TKey, TValue>(
             while (count < into.Length && cursor.IsReadable && cursor.Undecodable is null
                 && cursor.Buffered.TryPeek(out FetchedBatches? fetched))
             {
-                if (!fetched.TryRead(out FetchedRecord record))
+                if (cursor.Pending is { } pending)
+                {
+                    if (!pending.Result.IsCompleted)
+                        break;
+                    count += TryFinishDecode(cursor, pending, ref into[count]) ? 1 : 0;
+                }
+                else if (!fetched.TryRead(out FetchedRecord record))
                 {
                     (cursor.Position, cursor.PositionEpoch) = (fetched.NextOffset, fetched.LastEpoch);
                     cursor.Buffered.Dequeue().Dispose();
@@ -238,7 +245,9 @@ internal sealed class RecordReader<TKey, TValue>(
                 {
                     (cursor.Position, cursor.PositionEpoch) = (record.Offset + 1, fetched.Epoch);
                 }
-                else if (TryDecode(cursor, record, ref into[count]))
+                else if (_async is null
+                    ? TryDecode(cursor, record, ref into[count])
+                    : TryStartDecode(cursor, record.Copy(cursor.Partition), fetched.Epoch, ref into[count]))
                 {
                     cursor.Position = cursor.Delivered = record.Offset + 1;
                     cursor.PositionEpoch = fetched.Epoch;
@@ -257,6 +266,55 @@ internal sealed class RecordReader<TKey, TValue>(
         if (cursor.Position != before)
             ClientMetrics.Consumed(cursor.Partition, settings.GroupId, count, cursor.LogEnd - cursor.Position);
         return count;
+    }
+
+    private bool TryStartDecode(
+        PartitionCursor cursor, ConsumedRecord raw, int epoch, ref ConsumedRecord<TKey, TValue> decoded)
+    {
+        var result = _async!.DeserializeWithRetriesAsync(raw, options, cursor.DecodeToken);
+        if (result.IsCompletedSuccessfully)
+        {
+            decoded = result.Result;
+            return true;
+        }
+
+        cursor.Pending = new(raw, epoch, result.AsTask());
+        _ = WakeAsync(cursor.Pending.Result);
+        return false;
+    }
+
+    private async Task WakeAsync(Task decoding)
+    {
+        await decoding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        lock (state.Lock)
+            state.Notify();
+    }
+
+    private static bool TryFinishDecode(
+        PartitionCursor cursor, PendingDecode pending, ref ConsumedRecord<TKey, TValue> decoded)
+    {
+        cursor.Pending = null;
+
+        // An earlier loop, with a later end, may have started it.
+        if (pending.Raw.Offset >= cursor.Limit)
+        {
+            (cursor.Position, cursor.PositionEpoch) = (cursor.Limit, PartitionCursor.NoEpoch);
+            cursor.DropBuffer();
+            return false;
+        }
+
+        try
+        {
+            decoded = ((Task<ConsumedRecord<TKey, TValue>>)pending.Result).GetAwaiter().GetResult();
+            cursor.Position = cursor.Delivered = pending.Raw.Offset + 1;
+            cursor.PositionEpoch = pending.Epoch;
+            return true;
+        }
+        catch (Exception e)
+        {
+            cursor.Undecodable = new RecordDeserializationException(pending.Raw, e);
+            return false;
+        }
     }
 
     private bool TryDecode(PartitionCursor cursor, in FetchedRecord record, ref ConsumedRecord<TKey, TValue> decoded)

@@ -2,6 +2,7 @@ using Broker.Client.Metadata;
 using Broker.Client.Telemetry;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Producing;
@@ -262,6 +263,30 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         Wake();
     }
 
+    /// <summary>Fails the invalid records of the batch in flight, which is unwritten, and resends the rest.</summary>
+    /// <param name="invalid">At least one, with distinct indexes in ascending order.</param>
+    public void FailRecords(PartitionQueue queue, ErrorCode code, RecordError[] invalid)
+    {
+        RequestException[] errors =
+        [
+            .. invalid.Select(each =>
+                new RequestException(code, $"the broker rejected record {each.Index} of its batch", each.Message)
+                {
+                    RecordErrors = [each],
+                }.ForWrite(queue.Partition, mayBeWritten: false)),
+        ];
+        HashSet<int> indexes = [.. invalid.Select(each => each.Index)];
+        lock (_lock)
+        {
+            ProducerBatch rejected = queue.Extract(indexes.Contains);
+
+            // A flush reports the error of a posted record, and not that of a send which shared its batch.
+            Finish(queue, rejected, errors[rejected.FirstPosted ?? 0], errors);
+        }
+
+        Wake();
+    }
+
     /// <summary>Another try after a pause, under an identity of which no broker has heard.</summary>
     public void Renumber(PartitionQueue queue)
     {
@@ -333,12 +358,16 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
             queue.AbandonIdentity();
         }
 
-        Exception error = (cause as RequestException)?.ForWrite(queue.Partition, batch.MayBeWritten) ?? cause;
+        Finish(queue, batch, (cause as RequestException)?.ForWrite(queue.Partition, batch.MayBeWritten) ?? cause, null);
+    }
+
+    private void Finish(PartitionQueue queue, ProducerBatch batch, Exception error, RequestException[]? invalid)
+    {
         RecordFailure(error, batch.HasPostedRecords);
         _log.SendFailed(batch.RecordCount, error.Message);
         ClientMetrics.Sent(queue.Partition, batch.RecordCount, options.Clock.GetElapsedTime(batch.CreatedAt), error);
         budget.Release(batch.ReservedBytes);
-        batch.Fail(error);
+        batch.Fail(error, invalid);
     }
 
     private static List<PartitionQueue> ListFor(Dictionary<BrokerId, List<PartitionQueue>> ready, BrokerId broker)

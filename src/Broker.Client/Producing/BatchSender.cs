@@ -5,6 +5,7 @@ using Broker.Client.Transactions;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Protocol.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Producing;
@@ -250,6 +251,12 @@ internal sealed class BatchSender(
             return false;
         }
 
+        if (code is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp && answer.RecordErrors.Count > 0)
+        {
+            FailInvalid(queue, answer);
+            return false;
+        }
+
         if (code is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId
             && transactions is null && IsNowhere(queue))
         {
@@ -270,6 +277,32 @@ internal sealed class BatchSender(
 
         Retry(queue, error, atOnce: isNewer);
         return !isNewer && Retriable.AsksForMetadata(code);
+    }
+
+    private void FailInvalid(PartitionQueue queue, ProduceResponse.PartitionProduceResponse answer)
+    {
+        (ErrorCode code, ProducerBatch batch) = (answer.ErrorCode, queue.InFlight!);
+        string general = answer.ErrorMessage ?? ErrorText.MessageFor(code);
+        SortedDictionary<int, string> reasons = [];
+        foreach (ProduceResponse.BatchIndexAndErrorMessage record in answer.RecordErrors)
+        {
+            if ((uint)record.BatchIndex < (uint)batch.RecordCount)
+                reasons.TryAdd(record.BatchIndex, record.BatchIndexErrorMessage ?? general);
+        }
+
+        RecordError[] invalid = [.. reasons.Select(each => new RecordError(each.Key, each.Value))];
+        if (invalid.Length > 0 && !batch.MayBeWritten)
+        {
+            queues.FailRecords(queue, code, invalid);
+            return;
+        }
+
+        // A broker validates before it detects a duplicate. If the rules changed after an attempt whose response was
+        // lost, the log has the whole batch, and a smaller one under its sequence could hide the records after it.
+        string what = invalid.Length == 0
+            ? "the broker rejected the batch"
+            : $"the broker rejected a retried batch of {batch.RecordCount} records for record {invalid[0].Index}";
+        queues.Fail(queue, new RequestException(code, what, invalid.Length == 0 ? general : invalid[0].Message));
     }
 
     private void Retry(PartitionQueue queue, Exception cause, bool atOnce)

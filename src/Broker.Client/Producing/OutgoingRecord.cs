@@ -1,5 +1,8 @@
 namespace Broker.Client.Producing;
 
+/// <summary>A record's key and value, from serdes that may have had to wait.</summary>
+internal readonly record struct SerializedFields(ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value);
+
 /// <summary>A serialized record on its way into a batch. Its bytes are borrowed from the caller.</summary>
 internal readonly record struct OutgoingRecord
 {
@@ -12,6 +15,11 @@ internal readonly record struct OutgoingRecord
 
     /// <summary>Receives the result; null if the caller does not wait for this one record.</summary>
     public TaskCompletionSource<RecordPosition>? Ack { get; init; }
+
+    /// <summary>The <c>SendBatchAsync</c> call that sends it, if any.</summary>
+    public BatchCall? Call { get; init; }
+
+    public int IndexInCall { get; init; }
 
     /// <summary>Whether a failure is reported by the next flush.</summary>
     public bool IsPosted { get; init; }

@@ -93,11 +93,19 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// <summary>Replaces the batch in flight, which was not written, by its halves. They reuse its sequence.</summary>
     public void Split()
     {
+        int half = InFlight!.RecordCount / 2;
+        _closed.AddFirst(Extract(index => index < half));
+    }
+
+    /// <summary>Takes records out of the unwritten batch in flight. The rest reuses its sequence.</summary>
+    public ProducerBatch Extract(Func<int, bool> isTaken)
+    {
         _nextSequence = RecordBatchHeader.Read(InFlight!.Bytes.Span).BaseSequence;
-        (ProducerBatch first, ProducerBatch second) = InFlight.Split();
-        _closed.AddFirst(second);
-        _closed.AddFirst(first);
+        (ProducerBatch taken, ProducerBatch rest) = InFlight.Split(isTaken);
+        if (!rest.Done.IsCompleted)
+            _closed.AddFirst(rest);
         Done();
+        return taken;
     }
 
     public void Done()

@@ -13,14 +13,18 @@ namespace Broker.Client.Producing;
 internal sealed class ProducerBatch(CompressionType compression, long createdAt)
 {
     private readonly RecordBatchBuilder _builder = new(compression);
-    private readonly List<(int Index, TaskCompletionSource<RecordPosition> Ack)> _waiting = [];
+    private readonly List<(int Index, TaskCompletionSource<RecordPosition> Ack, bool IsPosted)> _waiting = [];
+    private readonly List<CallRun> _runs = [];
     private readonly TaskCompletionSource<Exception?> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Completes with null once the batch is acknowledged, or with the reason it failed.</summary>
     public Task<Exception?> Done => _done.Task;
 
     /// <summary>Whether it has records whose failure only a flush can report.</summary>
-    public bool HasPostedRecords { get; private set; }
+    public bool HasPostedRecords => FirstPosted is not null;
+
+    /// <summary>The index of the first such record.</summary>
+    public int? FirstPosted { get; private set; }
 
     /// <summary>On the clock's own scale.</summary>
     public long CreatedAt => createdAt;
@@ -48,36 +52,53 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
     {
         _builder.Append(record.Timestamp, record.Key, record.Value, record.Headers);
         ReservedBytes += reserved;
-        HasPostedRecords |= record.IsPosted;
+        if (record.IsPosted)
+        {
+            FirstPosted ??= RecordCount - 1;
+        }
+
         if (record.Ack is { } ack)
         {
-            _waiting.Add((RecordCount - 1, ack));
+            _waiting.Add((RecordCount - 1, ack, record.IsPosted));
+        }
+
+        if (record.Call is { } call)
+        {
+            AddToRun(call, record.IndexInCall);
         }
     }
 
     /// <summary>Moves the records of a sealed batch into two new ones. It is done when both are.</summary>
-    public (ProducerBatch First, ProducerBatch Second) Split()
+    /// <param name="isFirst">Whether the record at an index goes into the first, which must not stay empty.</param>
+    public (ProducerBatch First, ProducerBatch Second) Split(Func<int, bool> isFirst)
     {
         ProducerBatch first = new(compression, createdAt), second = new(compression, createdAt);
-        var acks = _waiting.ToDictionary();
+        var acks = _waiting.ToDictionary(each => each.Index);
+        var calls = RecordsOfCalls().ToDictionary(each => each.Index);
         using RecordBatchReader reader = new();
         reader.Open(Bytes);
         while (reader.TryRead(out RecordView view))
         {
+            bool hasAck = acks.TryGetValue(view.OffsetDelta, out var waiting);
+            bool hasCall = calls.TryGetValue(view.OffsetDelta, out var origin);
             OutgoingRecord record = new()
             {
                 Key = ProducerRecord.NullIfDefault(view.HasKey ? view.Key.ToArray() : null),
                 Value = ProducerRecord.NullIfDefault(view.HasValue ? view.Value.ToArray() : null),
                 Headers = FetchedRecord.HeadersOf(view),
                 Timestamp = reader.Header.BaseTimestamp + view.TimestampDelta,
-                Ack = acks.GetValueOrDefault(view.OffsetDelta),
-                IsPosted = HasPostedRecords,
+                Ack = waiting.Ack,
+                Call = origin.Call,
+                IndexInCall = origin.IndexInCall,
+                IsPosted = hasAck ? waiting.IsPosted : HasPostedRecords && !hasCall,
             };
-            (view.OffsetDelta < RecordCount / 2 ? first : second).Append(record, reserved: 0);
+            (isFirst(view.OffsetDelta) ? first : second).Append(record, reserved: 0);
         }
 
         WasSplit = true;
-        second.ReservedBytes = ReservedBytes;
+        (second.RecordCount > 0 ? second : first).ReservedBytes = ReservedBytes;
+        if (second.RecordCount == 0)
+            second.Complete(default, default);
         _builder.Dispose();
         _ = FollowAsync();
         return (first, second);
@@ -109,7 +130,7 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
 
     public void Complete(TopicPartition partition, Offset baseOffset)
     {
-        foreach ((int index, TaskCompletionSource<RecordPosition> ack) in _waiting)
+        foreach ((int index, TaskCompletionSource<RecordPosition> ack, _) in _waiting)
         {
             ack.SetResult(new RecordPosition(partition, baseOffset.Value < 0 ? new Offset(-1) : baseOffset + index));
         }
@@ -118,10 +139,42 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
         _done.SetResult(null);
     }
 
-    public void Fail(Exception cause)
+    /// <param name="cause">The batch's result.</param>
+    /// <param name="invalid">If the batch holds only invalid records, the error of each.</param>
+    public void Fail(Exception cause, RequestException[]? invalid = null)
     {
-        _waiting.ForEach(waiting => OutgoingRecord.Fail(waiting.Ack, cause));
+        _waiting.ForEach(waiting => OutgoingRecord.Fail(waiting.Ack, invalid?[waiting.Index] ?? cause));
+        foreach ((int index, int indexInCall, BatchCall call) in RecordsOfCalls())
+            call.Fail(indexInCall, invalid?[index] ?? cause, invalid?[index].RecordErrors[0].Message);
         _builder.Dispose();
         _done.SetResult(cause);
+    }
+
+    private void AddToRun(BatchCall call, int indexInCall)
+    {
+        if (_runs is [.., var run] && run.Call == call && run.End == RecordCount - 1)
+            (call.Links[run.LastInCall], run.LastInCall, run.End) = (indexInCall, indexInCall, RecordCount);
+        else
+            _runs.Add(new(call, RecordCount - 1, indexInCall) { End = RecordCount, LastInCall = indexInCall });
+    }
+
+    private IEnumerable<(int Index, int IndexInCall, BatchCall Call)> RecordsOfCalls()
+    {
+        foreach (CallRun run in _runs)
+        {
+            for (int index = run.Start, inCall = run.FirstInCall; index < run.End; index++)
+            {
+                yield return (index, inCall, run.Call);
+                inCall = run.Call.Links[inCall];
+            }
+        }
+    }
+
+    /// <summary>Adjacent records of one call. They are linked, so that a record costs no allocation.</summary>
+    private sealed record CallRun(BatchCall Call, int Start, int FirstInCall)
+    {
+        public int End { get; set; }
+
+        public int LastInCall { get; set; }
     }
 }

@@ -8,12 +8,14 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Client.Producing;
 
 /// <summary>
-/// Puts records into batches in call order. A record that must wait for metadata or buffer space is copied, and later
-/// records of its topic queue behind it. Other records are appended at once, without allocating. Thread-safe.
+/// Puts records into batches in call order. A record that must wait for a serde, metadata or buffer space is copied,
+/// and later records of its topic queue behind it. Other records are appended at once, without allocating. Thread-safe.
 /// </summary>
 internal sealed class RecordAdmission(
     ClientOptions options, ProducerOptions settings, MetadataCache metadata, BufferBudget budget, BatchQueues queues)
 {
+    private const long MaxWaitTicks = 24 * TimeSpan.TicksPerDay;
+
     private readonly Lock _lock = new();
     private readonly Partitioner _partitioner = new(settings);
     private readonly ILogger _log = options.CreateLogger();
@@ -85,8 +87,23 @@ internal sealed class RecordAdmission(
         queues.Abort(cause);
     }
 
+    /// <summary>Fails the records that wait for a serde, so that an abort does not wait for it too.</summary>
+    public void FailSerializing(Exception cause)
+    {
+        lock (_lock)
+        {
+            _waiting.Values.SelectMany(line => line).Where(each => each.Fields is { IsCompleted: false }).ToList()
+                .ForEach(waiting => Fail(waiting, cause));
+        }
+    }
+
     /// <summary>The record's batch; or null, and a task for it if the record must wait or has failed.</summary>
-    public ProducerBatch? Admit(OutgoingRecord record, CancellationToken token, out Task<ProducerBatch>? later)
+    /// <param name="fields">Supplies the key and value later. The record takes its place in the order now.</param>
+    public ProducerBatch? Admit(
+        OutgoingRecord record,
+        CancellationToken token,
+        out Task<ProducerBatch>? later,
+        Task<SerializedFields>? fields = null)
     {
         later = null;
         try
@@ -100,15 +117,14 @@ internal sealed class RecordAdmission(
                     throw new InvalidOperationException("no transaction is open; call BeginTransactionAsync first");
                 token.ThrowIfCancellationRequested();
                 ArgumentNullException.ThrowIfNull(record.Topic);
-                int size = RecordBatchBuilder.MaxSizeOf(
-                    record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
-                if ((_waiting.Count == 0 || !_waiting.ContainsKey(record.Topic))
+                int size = SizeOf(record);
+                if (fields is null && (_waiting.Count == 0 || !_waiting.ContainsKey(record.Topic))
                     && KnownPartitions(record) is > 0 and int partitions && budget.TryReserve(size))
                 {
                     return Append(record, partitions, size);
                 }
 
-                later = Enqueue(new Waiting(record.Copy(), size, options.Clock.GetTimestamp(), token));
+                later = Enqueue(new Waiting(record.Copy(), fields, options.Clock.GetTimestamp(), token));
             }
         }
         catch (Exception e)
@@ -123,6 +139,9 @@ internal sealed class RecordAdmission(
 
         return null;
     }
+
+    private static int SizeOf(in OutgoingRecord record) =>
+        RecordBatchBuilder.MaxSizeOf(record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
 
     /// <summary>The topic's partition count; 0 if the cached metadata is not enough to place the record.</summary>
     private int KnownPartitions(in OutgoingRecord record) =>
@@ -170,19 +189,21 @@ internal sealed class RecordAdmission(
     {
         while (NextOf(topic, line) is { } next)
         {
+            if (await SerializedAsync(next).ConfigureAwait(false) is not { } record)
+                continue;
             try
             {
-                int partitions = await PartitionCountAsync(next).ConfigureAwait(false);
-                ValueTask reserved = budget.ReserveAsync(next.Size, next.Token);
+                int size = SizeOf(record), partitions = await PartitionCountAsync(next).ConfigureAwait(false);
+                ValueTask reserved = budget.ReserveAsync(size, next.Token);
                 if (!reserved.IsCompleted)
                     queues.Wake();
                 await reserved.ConfigureAwait(false);
                 lock (_lock)
                 {
                     if (next.Admitted.Task.IsCompleted)
-                        budget.Release(next.Size);
+                        budget.Release(size);
                     else
-                        next.Admitted.SetResult(Append(next.Record, partitions, next.Size));
+                        next.Admitted.SetResult(Append(record, partitions, size));
                 }
             }
             catch (Exception e) when (e is RequestException or UnreachableException)
@@ -195,6 +216,34 @@ internal sealed class RecordAdmission(
             {
                 Fail(next, e);
             }
+        }
+    }
+
+    /// <summary>The record with its key and value; null if it has failed.</summary>
+    private async ValueTask<OutgoingRecord?> SerializedAsync(Waiting waiting)
+    {
+        if (waiting.Fields is not { } fields)
+            return waiting.Record;
+        if (!fields.IsCompleted)
+        {
+            TimeSpan left = settings.DeliveryTimeout - options.Clock.GetElapsedTime(waiting.Since);
+            Task ended = Task.WhenAny(fields, waiting.Admitted.Task);
+            await ended.WaitAsync(TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, MaxWaitTicks)), options.Clock)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        try
+        {
+            (ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value) = fields.IsCompleted
+                ? await fields.ConfigureAwait(false)
+                : throw new SerdeUnavailableException(
+                    $"a record for topic '{waiting.Record.Topic}' was not serialized within DeliveryTimeout");
+            return waiting.Record with { Key = key, Value = value };
+        }
+        catch (Exception e)
+        {
+            Fail(waiting, e);
+            return null;
         }
     }
 
@@ -258,7 +307,8 @@ internal sealed class RecordAdmission(
         throw new RequestException(ErrorCode.TransactionAbortable, "the record was not sent", "its transaction failed");
     }
 
-    private sealed record Waiting(OutgoingRecord Record, int Size, long Since, CancellationToken Token)
+    private sealed record Waiting(
+        OutgoingRecord Record, Task<SerializedFields>? Fields, long Since, CancellationToken Token)
     {
         public TaskCompletionSource<ProducerBatch> Admitted { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);

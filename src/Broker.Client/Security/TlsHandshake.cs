@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Authentication;
 using Broker.Model;
 using Broker.Protocol;
@@ -17,7 +16,7 @@ internal static class TlsHandshake
     /// <exception cref="RequestException">A certificate or a file was rejected.</exception>
     /// <exception cref="IOException">The connection was closed.</exception>
     public static async Task<Stream> RunAsync(
-        Socket socket, HostAndPort address, TlsOptions options, CancellationToken token)
+        Stream transport, HostAndPort address, TlsOptions options, CancellationToken token)
     {
         string? problem = null;
         SslPolicyErrors ignored = options.VerifyHostName ? 0 : SslPolicyErrors.RemoteCertificateNameMismatch;
@@ -25,7 +24,7 @@ internal static class TlsHandshake
         settings.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             (problem = Certificates.Explain(errors & ~ignored, certificate, chain, address.Host)) is null;
         options.Configure?.Invoke(settings);
-        SslStream stream = new(new NetworkStream(socket));
+        SslStream stream = new(transport);
         try
         {
             await stream.AuthenticateAsClientAsync(settings, token).ConfigureAwait(false);

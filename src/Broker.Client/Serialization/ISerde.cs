@@ -4,7 +4,7 @@ namespace Broker.Client;
 
 /// <summary>
 /// Serializes and deserializes keys or values. It must be thread-safe and should not block. The client handles null
-/// keys and tombstones itself, without calling the serde.
+/// keys and tombstones itself, without calling the serde. <see cref="IAsyncSerde{T}"/> also sees the topic and headers.
 /// </summary>
 public interface ISerde<T>
 {

@@ -93,8 +93,9 @@ public static class Serdes
 
     /// <summary>Lets a value type be sent as a null key or tombstone.</summary>
     public static ISerde<T?> Nullable<T>(ISerde<T> serde)
-        where T : struct =>
-        Create<T?>((value, output) => serde.Serialize(value!.Value, output), data => serde.Deserialize(data));
+        where T : struct => serde is IAsyncSerde<T> waiting
+        ? new NullableAsyncSerde<T>(waiting)
+        : Create<T?>((value, output) => serde.Serialize(value!.Value, output), data => serde.Deserialize(data));
 
     /// <summary>A serde from two functions.</summary>
     public static ISerde<T> Create<T>(

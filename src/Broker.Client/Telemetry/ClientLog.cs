@@ -48,6 +48,10 @@ internal static partial class ClientLog
     public static partial void ProcessingRetrying(
         this ILogger log, Exception error, TopicPartition partition, int attempt, Offset offset);
 
+    [LoggerMessage(26, LogLevel.Warning, "{Partition}: offset {Offset} waits for its serde; retrying: {Cause}")]
+    public static partial void SerdeUnavailable(
+        this ILogger log, TopicPartition partition, Offset offset, string cause);
+
     [LoggerMessage(22, LogLevel.Warning, "Topic '{Topic}': ReadOnlyMemory<byte>.Empty or a null array was sent as a "
         + "null {Field}. A null value is a tombstone. Use ProducerRecord.Empty or ProducerRecord.Tombstone, or set "
         + "ProducerOptions.EmptyMemoryIsNull")]

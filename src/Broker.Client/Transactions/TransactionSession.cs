@@ -150,6 +150,7 @@ internal sealed class TransactionSession(
         admission.SetTransactionOpen(false);
         RequestException aborted = new(ErrorCode.TransactionAbortable, "not sent", "the transaction was aborted");
         queues.Reject(aborted);
+        admission.FailSerializing(aborted);
         if (transaction.Acknowledgements.Close())
             protocol.NoteAcknowledgements();
         transaction.Acknowledgements.Abort(aborted);

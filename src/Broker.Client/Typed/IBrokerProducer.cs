@@ -4,6 +4,10 @@ namespace Broker.Client;
 /// Serializes and sends records. Thread-safe. Records are serialized before a call returns, and each partition stores
 /// them in call order, whether or not the calls are awaited. Disposal flushes, and aborts an open transaction.
 /// </summary>
+/// <remarks>
+/// An <see cref="IAsyncSerde{T}"/> may finish after the call has returned. The order still holds, but do not change
+/// the key, value or headers until the call's task completes.
+/// </remarks>
 public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncDisposable, IDisposable
 {
     /// <summary>Returns the record's position once it is acknowledged. A cancelled send may still be written.</summary>
@@ -24,7 +28,7 @@ public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncD
 
     /// <summary>
     /// Sends records without lingering and waits until all are acknowledged. It is not atomic: if it throws, some
-    /// records may have been written.
+    /// records may have been written. <see cref="RequestException.RecordErrors"/> lists those that were invalid.
     /// </summary>
     Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default);
 

@@ -17,7 +17,7 @@ internal sealed class TypedConsumer<TKey, TValue> : ConsumerControl, IBrokerCons
         MetadataCache metadata,
         ISerde<TKey> keys,
         ISerde<TValue> values)
-        : base(options, settings, pool, metadata) => _reader = new(settings, State, keys, values);
+        : base(options, settings, pool, metadata) => _reader = new(options, settings, State, keys, values);
 
     public IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync(CancellationToken token = default) =>
         Traced(_reader.ReadAsync(null, token));

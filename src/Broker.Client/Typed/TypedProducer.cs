@@ -15,6 +15,9 @@ internal sealed class TypedProducer<TKey, TValue>(
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
 
+    private readonly bool _isAsync = keySerde is IAsyncSerde<TKey> || valueSerde is IAsyncSerde<TValue>;
+    private int[]? _spareLinks;
+
     public Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
         SendAsync(new(topic, key, value), token);
 
@@ -47,15 +50,17 @@ internal sealed class TypedProducer<TKey, TValue>(
     {
         HashSet<ProducerBatch> batches = [];
         List<Task<ProducerBatch>> waiting = [];
-        foreach (ref readonly ProducerRecord<TKey, TValue> record in records)
+        int[]? spare = Interlocked.Exchange(ref _spareLinks, null);
+        BatchCall call = new(spare?.Length >= records.Length ? spare : new int[records.Length]);
+        for (int i = 0; i < records.Length; i++)
         {
-            if (Admit(record, null, isPosted: false, token, out Task<ProducerBatch>? later) is { } batch)
+            if (Admit(records[i], null, isPosted: false, token, out Task<ProducerBatch>? later, call, i) is { } batch)
                 batches.Add(batch);
             else
                 waiting.Add(later!);
         }
 
-        return AwaitBatchesAsync(batches, waiting, token);
+        return AwaitBatchesAsync(call, batches, waiting, token);
     }
 
     public async Task FlushAsync(CancellationToken token = default)
@@ -119,41 +124,109 @@ internal sealed class TypedProducer<TKey, TValue>(
         return scratch.WrittenMemory[start..];
     }
 
+    private async ValueTask<ReadOnlyMemory<byte>?> SerializeAsync<T>(
+        ISerde<T> serde, T? value, ArrayBufferWriter<byte> scratch, SerdeContext context, CancellationToken token)
+    {
+        if (serde is not IAsyncSerde<T> waiting || value is null || serde.IsNull(value))
+            return Serialize(serde, value, scratch, context.Topic, context.IsKey ? "key" : "value");
+        int start = scratch.WrittenCount;
+        await waiting.SerializeAsync(value, scratch, context, token).ConfigureAwait(false);
+        return scratch.WrittenMemory[start..];
+    }
+
+    /// <summary>Calls both serdes before it waits for either, so a synchronous one copies within the send.</summary>
+    private async ValueTask<SerializedFields> SerializeAsync(
+        ProducerRecord<TKey, TValue> record, ArrayBufferWriter<byte> scratch, CancellationToken token)
+    {
+        ArgumentNullException.ThrowIfNull(record.Topic);
+        SerdeContext context = new(record.Topic, IsKey: true) { Headers = record.Headers ?? [] };
+        ValueTask<ReadOnlyMemory<byte>?> key = SerializeAsync(keySerde, record.Key, scratch, context, token);
+        bool isKeyDone = key.IsCompletedSuccessfully;
+        ValueTask<ReadOnlyMemory<byte>?> value = record.AsTombstone
+            ? default
+            : SerializeAsync(
+                valueSerde, record.Value, isKeyDone ? scratch : new(), context with { IsKey = false }, token);
+        if (isKeyDone)
+            return new(await key.ConfigureAwait(false), await value.ConfigureAwait(false));
+        ReadOnlyMemory<byte>?[] both = await Task.WhenAll(key.AsTask(), value.AsTask()).ConfigureAwait(false);
+        return new(both[0], both[1]);
+    }
+
+    /// <summary>Null if the fields are ready; otherwise a task that owns <paramref name="scratch"/>.</summary>
+    private Task<SerializedFields>? StartSerializing(
+        in ProducerRecord<TKey, TValue> record,
+        ArrayBufferWriter<byte> scratch,
+        CancellationToken token,
+        out SerializedFields ready)
+    {
+        ValueTask<SerializedFields> fields = SerializeAsync(record, scratch, token);
+        if (fields.IsCompletedSuccessfully)
+        {
+            ready = fields.Result;
+            return null;
+        }
+
+        ready = default;
+        return fields.AsTask().Observed();
+    }
+
     private ProducerBatch? Admit(
         in ProducerRecord<TKey, TValue> record,
         TaskCompletionSource<RecordPosition>? ack,
         bool isPosted,
         CancellationToken token,
-        out Task<ProducerBatch>? later)
+        out Task<ProducerBatch>? later,
+        BatchCall? call = null,
+        int indexInCall = 0)
     {
         ArrayBufferWriter<byte> scratch = _scratch ?? new(1024);
         _scratch = null;
         scratch.ResetWrittenCount();
+        SerializedFields fields;
+        Task<SerializedFields>? pending = null;
+        if (_isAsync)
+        {
+            pending = StartSerializing(record, scratch, token, out fields);
+        }
+        else
+        {
+            fields = new(
+                Serialize(keySerde, record.Key, scratch, record.Topic, "key"),
+                record.AsTombstone ? null : Serialize(valueSerde, record.Value, scratch, record.Topic, "value"));
+        }
+
         OutgoingRecord outgoing = new()
         {
             Topic = record.Topic,
             Partition = record.Partition,
-            Key = Serialize(keySerde, record.Key, scratch, record.Topic, "key"),
-            Value = record.AsTombstone ? null : Serialize(valueSerde, record.Value, scratch, record.Topic, "value"),
+            Key = fields.Key,
+            Value = fields.Value,
             Headers = record.Headers,
             Timestamp = producer.Admission.TimestampOf(record.Timestamp),
             Ack = ack,
+            Call = call,
+            IndexInCall = indexInCall,
             IsPosted = isPosted,
         };
-        ProducerBatch? batch = producer.Admission.Admit(outgoing, token, out later);
-        _scratch = scratch.Capacity <= MaxKeptScratch ? scratch : null;
+        ProducerBatch? batch = producer.Admission.Admit(outgoing, token, out later, pending);
+        _scratch = pending is null && scratch.Capacity <= MaxKeptScratch ? scratch : null;
         return batch;
     }
 
     private async Task AwaitBatchesAsync(
-        HashSet<ProducerBatch> batches, List<Task<ProducerBatch>> waiting, CancellationToken token)
+        BatchCall call, HashSet<ProducerBatch> batches, List<Task<ProducerBatch>> waiting, CancellationToken token)
     {
         Task admitted = Task.WhenAll(waiting);
         await admitted.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         token.ThrowIfCancellationRequested();
         batches.UnionWith(waiting.Where(each => each.IsCompletedSuccessfully).Select(each => each.Result));
         Exception?[] errors = await producer.Queues.FlushAsync(batches, token).ConfigureAwait(false);
-        Exception? first = admitted.Exception?.InnerException ?? errors.FirstOrDefault(error => error is not null);
+        _spareLinks = call.Links.Length <= MaxKeptScratch / sizeof(int) ? call.Links : null;
+        Exception? first = admitted.Exception?.InnerException ?? call.Error;
+
+        // A serde that gave up by its own timeout leaves a cancelled task, which has no exception.
+        if (first is null && admitted.IsCanceled)
+            await admitted.ConfigureAwait(false);
         bool isPartial = batches.Any(batch => batch.WasSplit)
             || errors.Any(error => error is null or RequestException { MayHaveBeenWritten: true });
         ThrowIfAny(isPartial && first is RequestException request ? request.ForPartialWrite() : first);

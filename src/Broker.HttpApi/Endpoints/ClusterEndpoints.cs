@@ -3,6 +3,7 @@ using Broker.HttpApi.Errors;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.SchemaRegistry;
 using Broker.Server.Controller;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Builder;
@@ -40,7 +41,8 @@ internal static class ClusterEndpoints
             principal.ToString(), principal != Principal.Anonymous, principal.Roles, call.Services.Cluster.Self.Value,
             call.OperationsOn(Resource.Cluster),
             authorizer.Allows(call.Context, AclOperation.Create, Resource.Cluster)
-            || authorizer.AllowsAnyTopic(call.Context, AclOperation.Create));
+            || authorizer.AllowsAnyTopic(call.Context, AclOperation.Create),
+            RegistryService.Of(call.Node) is not null);
     }
 
     internal static ClusterInfo DescribeCluster(ApiCall call)
@@ -75,7 +77,7 @@ internal static class ClusterEndpoints
 
 internal sealed record SessionInfo(
     string Principal, bool Authenticated, IReadOnlyList<string> Roles, int Broker, IReadOnlyList<string> Operations,
-    bool CanCreateTopics);
+    bool CanCreateTopics, bool SchemaRegistry);
 
 internal sealed record ClusterInfo(string Id, int? Controller, IReadOnlyList<BrokerInfo> Brokers);
 

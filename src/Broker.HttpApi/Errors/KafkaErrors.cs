@@ -39,10 +39,13 @@ internal static class KafkaErrors
             (409, "The lock has ended. A record that was not accepted or rejected is delivered again."),
         ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge =>
             (413, "Send smaller records, or raise the topic's max.message.bytes."),
+        ErrorCode.InvalidRecord =>
+            (400, "Correct the record. If the topic validates schemas, use the schema encoding."),
         ErrorCode.OffsetOutOfRange => (400, "Start again with from=earliest, from=latest or an offset in range."),
         ErrorCode.InvalidConfig => (400, "Correct the config. GET on a configs route lists the valid names."),
         ErrorCode.ThrottlingQuotaExceeded => (429, "Retry later."),
         ErrorCode.RequestTimedOut => (504, UnavailableRemedy),
+        ErrorCode.CorruptMessage => (500, "Restore the object in remote storage, or read from a later offset."),
         ErrorCode.UnknownServerError => (500, "See the brokers' logs."),
         _ when code == ErrorCode.BrokerNotAvailable || Retriable.Is(code) => (503, UnavailableRemedy),
         _ => (400, InvalidRemedy),

@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Broker.Client;
+using Broker.HttpApi.Subjects;
 using Broker.Protocol;
+using Broker.SchemaRegistry;
 using Broker.Server.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
@@ -25,6 +27,7 @@ internal sealed record Problem(string Title, int Status, string Code, string Det
             Results = known.Results,
         },
         RequestException refused => From(KafkaErrors.Of(refused.Code, refused.Message)),
+        RegistryException registry => RegistryAccess.ProblemOf(registry),
         UnreachableException => Of(503, "BROKER_NOT_AVAILABLE", failure.Message, KafkaErrors.UnavailableRemedy),
         BadHttpRequestException bad => Of(bad.StatusCode, "INVALID_REQUEST", bad.Message, KafkaErrors.InvalidRemedy),
         _ => null,

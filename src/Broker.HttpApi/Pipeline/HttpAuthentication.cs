@@ -1,108 +1,27 @@
-using System.Buffers.Text;
-using System.Security.Authentication;
-using System.Text;
 using Broker.HttpApi.Errors;
 using Broker.Server;
-using Broker.Server.Configuration.Authentication;
+using Broker.Server.Http;
 using Broker.Server.Security;
-using Broker.Server.Security.Sasl;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Broker.HttpApi.Pipeline;
 
-/// <summary>Finds the principal of a request: by its Authorization header, or else its client certificate.</summary>
+/// <summary>Authenticates the API's requests, and reports a failure as a problem.</summary>
 internal static class HttpAuthentication
 {
     public const string Listener = "http";
 
-    private const string Basic = "Basic";
-    private const string Bearer = "Bearer";
-
-    private static readonly object LastPrincipal = new();
-
-    public static string AddressOf(HttpContext http) => http.Connection.RemoteIpAddress is { } address
-        ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString()
-        : "";
+    public static string AddressOf(HttpContext http) => HttpAuthenticator.AddressOf(http);
 
     public static async ValueTask<Principal> AuthenticateAsync(HttpContext http, BrokerNode node)
     {
-        if (http.Request.Headers.Authorization.ToString() is { Length: > 0 } header)
-            return await CheckHeaderAsync(http, node, header);
-        if (http.Connection.ClientCertificate is { } certificate && node.Security.Http is { } tls)
-            return Audited(http, node, tls.PrincipalOf(certificate), "SSL");
-        return node.Options.Security.RequiresAuthentication
-            ? throw Challenge(http, node.Options.Security, "This cluster requires authentication.")
-            : Principal.Anonymous;
-    }
-
-    private static async Task<Principal> CheckHeaderAsync(HttpContext http, BrokerNode node, string header)
-    {
-        SecurityOptions security = node.Options.Security;
-        Authenticator authenticator = node.Security.Authenticator;
-        string[] parts = header.Split(' ', 2, StringSplitOptions.TrimEntries);
-        string? scheme = SchemesOf(security).Find(each => each.Equals(parts[0], StringComparison.OrdinalIgnoreCase));
-        string? user = null;
         try
         {
-            if (scheme is null || parts is not [_, string credential])
-                throw new AuthenticationException("this broker does not accept that kind of Authorization header");
-            if (scheme == Bearer)
-                return Audited(http, node, (await authenticator.CheckTokenAsync(credential)).Principal, scheme);
-            (user, string password) = DecodeBasic(credential);
-            return Audited(http, node, (await authenticator.CheckPasswordAsync(user, password)).Principal, scheme);
+            return await new HttpAuthenticator(node.Security.HttpSecurity, Listener).AuthenticateAsync(http);
         }
-        catch (AuthenticationException failure)
+        catch (UnauthenticatedException failure)
         {
-            node.Security.Audit.AuthenticationFailed(user, AddressOf(http), Listener, scheme ?? "", failure.Message);
-            TimeSpan delay = security.Listeners.Values.Select(each => each.FailureDelay).DefaultIfEmpty().Max();
-            await Task.Delay(delay, http.RequestAborted);
-            throw Challenge(http, security, $"Authentication failed: {failure.Message}.");
+            throw new ProblemException(401, "UNAUTHENTICATED", failure.Message, failure.Remedy);
         }
-    }
-
-    private static (string User, string Password) DecodeBasic(string credential) =>
-        Base64.IsValid(credential)
-        && Encoding.UTF8.GetString(Convert.FromBase64String(credential)).Split(':', 2) is [string user, string password]
-        && !password.Contains('\0', StringComparison.Ordinal)
-            ? (user, password)
-            : throw new AuthenticationException("Basic credentials must be user:password in base64");
-
-    /// <summary>A kind of credential that no Kafka listener accepts must not work over HTTP either.</summary>
-    private static List<string> SchemesOf(SecurityOptions security)
-    {
-        string[] mechanisms = [.. security.Listeners.Values.SelectMany(listener => listener.Mechanisms)];
-        List<string> schemes = [];
-        if (!security.RequiresAuthentication || mechanisms.Any(mechanism => mechanism != "OAUTHBEARER"))
-            schemes.Add(Basic);
-        if (security.Tokens is not null && (!security.RequiresAuthentication || mechanisms.Contains("OAUTHBEARER")))
-            schemes.Add(Bearer);
-        return schemes;
-    }
-
-    /// <summary>Logs a login once per connection, as for Kafka clients.</summary>
-    private static Principal Audited(HttpContext http, BrokerNode node, Principal principal, string mechanism)
-    {
-        IDictionary<object, object?> connection = http.Features.GetRequiredFeature<IConnectionItemsFeature>().Items;
-        if (!connection.TryGetValue(LastPrincipal, out object? last) || !principal.Equals(last))
-            node.Security.Audit.Authenticated(principal, AddressOf(http), Listener, mechanism);
-        connection[LastPrincipal] = principal;
-        return principal;
-    }
-
-    private static ProblemException Challenge(HttpContext http, SecurityOptions security, string detail)
-    {
-        List<string> schemes = SchemesOf(security);
-        string remedy = schemes.Count > 0
-            ? $"Send valid {string.Join(" or ", schemes)} credentials in the Authorization header."
-            : "Present a client certificate. The broker needs http.ssl.enable and listener.name.http.ssl.client.auth.";
-
-        // A Basic challenge would open the browser's own dialog over the console's sign-in form.
-        if (http.Request.Headers.XRequestedWith.Count > 0)
-            schemes.Remove(Basic);
-        if (!http.Response.HasStarted)
-            http.Response.Headers.WWWAuthenticate = schemes.Select(scheme => $"{scheme} realm=\"broker\"").ToArray();
-        return new ProblemException(401, "UNAUTHENTICATED", detail, remedy);
     }
 }

@@ -22,6 +22,9 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
     /// <summary>The pooled buffer, which may be twice as large, and two copies on the way to the leader.</summary>
     private const int MemoryFactor = 4;
 
+    /// <summary>The media types of JSON lines.</summary>
+    public static readonly string[] LineTypes = ["application/x-ndjson", "application/jsonl"];
+
     private static readonly TimeSpan ReceiveTimeout = TimeSpan.FromSeconds(60);
 
     private byte[] _buffer = [];
@@ -40,10 +43,14 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
         return body.Parse(type, hasRecords: false);
     }
 
-    public async Task ReceiveAsync(int maxBytes)
+    /// <param name="linesField">Also accepts JSON lines, as the items of an array in this field.</param>
+    public async Task ReceiveAsync(int maxBytes, string? linesField = null)
     {
         HttpRequest request = call.Http.Request;
-        if (!request.HasJsonContentType() || request.Headers.ContentEncoding.Any(name => name != "identity"))
+        bool isJson = request.HasJsonContentType();
+        bool hasLines = !isJson && linesField is not null
+            && LineTypes.Contains(request.ContentType?.Split(';')[0].Trim(), StringComparer.OrdinalIgnoreCase);
+        if (!(isJson || hasLines) || request.Headers.ContentEncoding.Any(name => name != "identity"))
             throw NotJson();
         if (request.ContentLength > maxBytes)
             throw TooLarge(maxBytes);
@@ -72,6 +79,8 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
             throw TooLarge(maxBytes);
         if (Bytes.Span.StartsWith(Encoding.UTF8.Preamble))
             Bytes = Bytes[Encoding.UTF8.Preamble.Length..];
+        if (hasLines)
+            JoinLines(linesField!);
     }
 
     public T Parse<T>(JsonTypeInfo<T> type, bool hasRecords)
@@ -127,6 +136,31 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
         }
 
         return count;
+    }
+
+    // The line breaks stay, so that errors name the caller's line numbers.
+    private void JoinLines(string field)
+    {
+        ReadOnlySpan<byte> lines = Bytes.Span.TrimEnd(" \t\r\n"u8);
+        string start = $"{{\"{field}\":[";
+        byte[] joined = ArrayPool<byte>.Shared.Rent(start.Length + lines.Length + lines.Count((byte)'\n') + 2);
+        int length = Encoding.UTF8.GetBytes(start, joined);
+        for (int end; (end = lines.IndexOf((byte)'\n')) >= 0; lines = lines[(end + 1)..])
+        {
+            Append(lines[..end]);
+            Append(lines[..end].ContainsAnyExcept(" \t\r"u8) ? ",\n"u8 : "\n"u8);
+        }
+
+        Append(lines);
+        Append("]}"u8);
+        ArrayPool<byte>.Shared.Return(_buffer);
+        (_buffer, Bytes) = (joined, joined.AsMemory(0, length));
+
+        void Append(ReadOnlySpan<byte> part)
+        {
+            part.CopyTo(joined.AsSpan(length));
+            length += part.Length;
+        }
     }
 
     // In two steps, so that a body that is only announced, or is small and chunked, holds little.

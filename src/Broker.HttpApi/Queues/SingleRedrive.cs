@@ -53,7 +53,8 @@ internal static class SingleRedrive
         TopicImage image = await call.RequireTopicAsync(topic, AclOperation.Read);
         call.RequireQuota(ClientQuota.ConsumerByteRate);
         ReadCursor cursor = new(image.Id, Inputs.Partition(image, partition), [offset]);
-        TopicReader reader = new(call, topic, cursor, PayloadEncoding.Base64, Isolation.ReadCommitted);
+        RecordFormatter bytes = new(call, topic, PayloadEncoding.Base64, keepsOriginal: false);
+        TopicReader reader = new(call, topic, cursor, bytes, Isolation.ReadCommitted);
 
         // A read at a deleted or aborted offset returns a later record.
         if ((await reader.ReadAsync(1, TimeSpan.Zero)).Records is not [var found] || found.Offset != offset)

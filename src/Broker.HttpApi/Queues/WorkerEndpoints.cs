@@ -48,9 +48,11 @@ internal static class WorkerEndpoints
         }
 
         call.Accept(result);
+        var formatter = new RecordFormatter(call, name, encoding, request.Original);
+        RecordInfo[] shown = await formatter.FormatAsync(result.Records);
         return new ReceiveResult(
-            [.. result.Records.Select(record => new QueueRecord(
-                RecordInfo.Of(record, encoding), Receipts.Format(record.Receipt), record.DeliveryCount))],
+            [.. result.Records.Select((record, index) => new QueueRecord(
+                shown[index], Receipts.Format(record.Receipt), record.DeliveryCount))],
             (int)result.LockDuration.TotalMilliseconds);
     }
 
@@ -82,7 +84,8 @@ internal sealed record ReceiveRequest(
     [property: Description("Default: the queue's own topic.")] string? Topic = null,
     [property: Description("1 to 1000.")] int Limit = 1,
     [property: Description("0 to 60000.")] int WaitMs = 0,
-    [property: Description("text, json or base64.")] string Encoding = "text");
+    [property: Description("text, json, base64 or schema.")] string Encoding = "text",
+    [property: Description("With the schema encoding: adds the stored bytes to every record.")] bool Original = false);
 
 internal sealed record AcknowledgeRequest(
     IReadOnlyList<string> Receipts,

@@ -10,6 +10,7 @@ internal enum PayloadEncoding
     Text,
     Json,
     Base64,
+    Schema,
 }
 
 /// <summary>Where a key or value lies in the request body, so that parsing copies nothing. Default: null.</summary>

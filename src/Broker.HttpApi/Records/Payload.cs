@@ -16,6 +16,7 @@ internal readonly record struct Payload(byte[]? Bytes, PayloadEncoding Encoding)
     {
         PayloadEncoding.Text => "text",
         PayloadEncoding.Json => "json",
+        PayloadEncoding.Schema => "schema",
         _ => "base64",
     };
 
@@ -27,7 +28,7 @@ internal readonly record struct Payload(byte[]? Bytes, PayloadEncoding Encoding)
         : PayloadEncoding.Text);
 
     // A JSON null would look like a tombstone, and an unpaired surrogate makes many parsers reject the whole page.
-    private static bool IsJson(ReadOnlySpan<byte> bytes)
+    public static bool IsJson(ReadOnlySpan<byte> bytes)
     {
         var reader = new Utf8JsonReader(bytes, new JsonReaderOptions { MaxDepth = JsonBody.MaxDepth - EnclosingDepth });
         try
@@ -63,7 +64,7 @@ internal readonly record struct Payload(byte[]? Bytes, PayloadEncoding Encoding)
             {
                 writer.WriteBase64StringValue(bytes);
             }
-            else if (value.Encoding == PayloadEncoding.Json)
+            else if (value.Encoding is PayloadEncoding.Json or PayloadEncoding.Schema)
             {
                 // A line break would end a server-sent event. In valid JSON it can only be white space.
                 bytes.AsSpan().Replace((byte)'\n', (byte)' ');

@@ -1,5 +1,6 @@
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.Subjects;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
@@ -18,7 +19,7 @@ internal static class ProduceEndpoint
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(30);
 
     public static void Map(IEndpointRouteBuilder api) => api.MapPost("/topics/{topic}/records", ProduceAsync)
-        .Accepts<NewRecords>(JsonBody.MediaType)
+        .Accepts<NewRecords>(JsonBody.MediaType, JsonBody.LineTypes)
         .WithTags("Records").WithName("produce").WithSummary("Write records and wait until they are committed");
 
     internal static async Task<ProduceResult> ProduceAsync(ApiCall call, string topic)
@@ -29,10 +30,12 @@ internal static class ProduceEndpoint
             call.Require(error);
         call.RequireQuota(ClientQuota.ProducerByteRate);
         using var body = new JsonBody(call);
-        await body.ReceiveAsync(call.Limits.MaxRequestBytes);
+        await body.ReceiveAsync(call.Limits.MaxRequestBytes, linesField: "records");
         NewRecords request = body.Parse(ApiJson.Default.NewRecords, hasRecords: true);
         OutgoingRecord[] records =
             Each(Inputs.Items("records", request.Records, MaxRecords), record => record.Decode(body.Bytes));
+        if (request.Records.Any(record => record.KeyFields().UsesSchema || record.ValueFields().UsesSchema))
+            await EncodeAsync(call, topic, request.Records, body.Bytes, records);
 
         // Only a valid request creates the topic.
         if (found is null)
@@ -50,6 +53,42 @@ internal static class ProduceEndpoint
                 each.Partition < 0 ? null : each.Partition, each.Offset < 0 ? null : each.Offset, each.Error)));
     }
 
+    /// <summary>Replaces the JSON in <paramref name="records"/> where the request selects a schema.</summary>
+    private static async Task EncodeAsync(
+        ApiCall call, string topic, IReadOnlyList<NewRecord> request, ReadOnlyMemory<byte> body,
+        OutgoingRecord[] records)
+    {
+        RegistryConverter keys = new(call, topic, isKey: true), values = new(call, topic, isKey: false);
+        long total = 0;
+        for (int index = 0; index < records.Length; index++)
+        {
+            try
+            {
+                if (request[index].KeyFields() is { UsesSchema: true } key)
+                    records[index] = records[index] with { Key = await EncodeOneAsync(key, keys) };
+                if (request[index].ValueFields() is { UsesSchema: true } value)
+                    records[index] = records[index] with { Value = await EncodeOneAsync(value, values) };
+            }
+            catch (Exception e) when (Problem.From(e) is { } problem)
+            {
+                throw Rejection(index, problem);
+            }
+        }
+
+        async ValueTask<byte[]> EncodeOneAsync(NewPayload fields, RegistryConverter converter)
+        {
+            // A schema's defaults can make a record much larger than its JSON.
+            byte[] bytes = await fields.EncodeAsync(converter, body, call.Token);
+            if ((total += bytes.Length) > call.Limits.MaxRequestBytes)
+                throw ProblemException.TooLarge($"The encoded records exceed {call.Limits.MaxRequestBytes} bytes.");
+            call.Reserve(bytes.Length);
+            return bytes;
+        }
+    }
+
+    private static ProblemException Rejection(int index, Problem cause) => new(
+        cause.Status, cause.Code, $"records[{index}]: {cause.Detail.TrimEnd('.')}. Nothing was written.", cause.Remedy);
+
     private static TResult[] Each<T, TResult>(IReadOnlyList<T> records, Func<T, TResult> convert)
     {
         var results = new TResult[records.Count];
@@ -62,8 +101,7 @@ internal static class ProduceEndpoint
         }
         catch (ProblemException e)
         {
-            throw new ProblemException(
-                e.Status, e.Code, $"records[{index}]: {e.Message} Nothing was written.", e.Remedy);
+            throw Rejection(index, Problem.From(e)!);
         }
     }
 

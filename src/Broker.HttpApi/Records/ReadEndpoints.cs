@@ -32,23 +32,24 @@ internal static class ReadEndpoints
 
     internal static async Task<RecordPage> ReadAsync(
         ApiCall call, string topic, int? partition, string? from, string? time, string? cursor, int? limit,
-        int? waitMs, string? encoding, string? isolation)
+        int? waitMs, string? encoding, string? isolation, bool? original)
     {
         int count = Inputs.InRange("limit", limit ?? 100, 1, ProduceEndpoint.MaxRecords);
         TimeSpan wait = TimeSpan.FromMilliseconds(Inputs.InRange("waitMs", waitMs ?? 0, 0, MaxWaitMs));
         var start = new ReadStart(partition, from, time, cursor);
-        return await (await OpenAsync(call, topic, start, "earliest", encoding, isolation)).ReadAsync(count, wait);
+        TopicReader reader = await OpenAsync(call, topic, start, "earliest", encoding, isolation, original);
+        return await reader.ReadAsync(count, wait);
     }
 
     internal static async Task TailAsync(
         ApiCall call, string topic, int? partition, string? from, string? time, string? cursor, string? encoding,
-        string? isolation)
+        string? isolation, bool? original)
     {
         // An EventSource reconnects with its original URL.
         ReadStart start = call.Http.Request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last
             ? new(null, null, null, last)
             : new(partition, from, time, cursor);
-        TopicReader reader = await OpenAsync(call, topic, start, "latest", encoding, isolation);
+        TopicReader reader = await OpenAsync(call, topic, start, "latest", encoding, isolation, original);
         reader.BeginWait();
         await SendPageAsync(call, reader, isFirst: true);
         try
@@ -86,14 +87,15 @@ internal static class ReadEndpoints
     }
 
     private static async Task<TopicReader> OpenAsync(
-        ApiCall call, string topic, ReadStart start, string defaultFrom, string? encoding, string? isolation)
+        ApiCall call, string topic, ReadStart start, string defaultFrom, string? encoding, string? isolation,
+        bool? original)
     {
         PayloadEncoding format = Inputs.Choice<PayloadEncoding>("encoding", encoding) ?? PayloadEncoding.Text;
         Isolation level = Inputs.Choice<Isolation>("isolation", isolation) ?? Isolation.ReadCommitted;
         Destination found = await call.ResolveAsync(topic, AclOperation.Read);
         call.RequireQuota(ClientQuota.ConsumerByteRate);
         ReadCursor cursor = await (start with { Isolation = level }).ResolveAsync(call, found, defaultFrom);
-        return new TopicReader(call, topic, cursor, format, level);
+        return new TopicReader(call, topic, cursor, new(call, topic, format, original == true), level);
     }
 
     private static async Task WriteEventAsync<T>(ApiCall call, string fields, T data)

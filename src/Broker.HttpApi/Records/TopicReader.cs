@@ -10,7 +10,7 @@ namespace Broker.HttpApi.Records;
 
 /// <summary>Reads pages of records from a cursor.</summary>
 internal sealed class TopicReader(
-    ApiCall call, string topic, ReadCursor cursor, PayloadEncoding encoding, Isolation isolation)
+    ApiCall call, string topic, ReadCursor cursor, RecordFormatter formatter, Isolation isolation)
 {
     /// <summary>After each such wait, the cursor is extended by the partitions that were added.</summary>
     private static readonly TimeSpan MaxPoll = TimeSpan.FromSeconds(5);
@@ -31,8 +31,7 @@ internal sealed class TopicReader(
 
             call.Accept(result);
             return new RecordPage(
-                [.. result.Records.Select(record => RecordInfo.Of(record, encoding))], cursor.Encode(),
-                result.IsCaughtUp, result.Unavailable);
+                await formatter.FormatAsync(result.Records), cursor.Encode(), result.IsCaughtUp, result.Unavailable);
         }
     }
 

@@ -7,7 +7,6 @@ namespace Broker.Metadata;
 internal static class IgnoredTopicConfigs
 {
     private const string FixedIndex = "No effect: the index has a fixed spacing and grows with its segment.";
-    private const string NoTiering = "No effect: there is no tiered storage.";
     private const string OneFormat = "No effect: records are always stored and served in message format 2.";
 
     public static readonly ImmutableArray<TopicConfigDefinition> All =
@@ -16,17 +15,6 @@ internal static class IgnoredTopicConfigs
         Whole("index.interval.bytes", 4096, 0, int.MaxValue, FixedIndex),
         Whole("segment.index.bytes", 10 << 20, 4, int.MaxValue, FixedIndex),
         Flag("preallocate", false, "No effect: the broker decides how segment files are allocated."),
-        Whole("local.retention.bytes", -2, -2, long.MaxValue, NoTiering),
-        Whole("local.retention.ms", -2, -2, long.MaxValue, NoTiering),
-        Flag("remote.log.copy.disable", false, NoTiering),
-        Flag("remote.log.delete.on.disable", false, NoTiering),
-        Custom(
-            "remote.storage.enable",
-            TopicConfigType.Boolean,
-            "false",
-            "false, because tiered storage is not supported",
-            text => text == "false",
-            "Always false: there is no tiered storage."),
         Flag("message.downconversion.enable", true, OneFormat),
         Custom(
             "message.format.version",

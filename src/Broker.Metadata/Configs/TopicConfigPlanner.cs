@@ -25,8 +25,10 @@ public static class TopicConfigPlanner
 
         Refusal? refusal = Draft(topic, wish, out ImmutableSortedDictionary<string, string> configs)
             ?? CheckFixed(topic, configs)
+            ?? SchemaConfigs.Validate(image, configs)
             ?? ExtendedTopicConfigs.Validate(image, configs)
             ?? QueueConfigs.Validate(image, topic.Name, configs)
+            ?? TieringConfigs.Validate(image, topic.Name, topic.Settings.IsTiered, configs, defaults)
             ?? CheckInternal(topic, configs, defaults);
         if (refusal is not null)
         {

@@ -103,7 +103,8 @@ public static class TopicConfigTable
     public static readonly ImmutableArray<TopicConfigDefinition> All =
     [
         .. Basic.Concat(ExtendedTopicConfigs.Definitions).Concat(IgnoredTopicConfigs.All)
-            .Concat(QueueConfigs.Definitions)
+            .Concat(QueueConfigs.Definitions).Concat(TieringConfigs.Definitions)
+            .Concat(SchemaConfigs.Definitions)
             .OrderBy(definition => definition.Name, StringComparer.Ordinal),
     ];
 

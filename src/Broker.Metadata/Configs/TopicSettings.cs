@@ -38,19 +38,44 @@ public sealed record TopicSettings(
 
     public long SegmentJitterMs { get; init; }
 
+    public SchemaRule KeySchema { get; init; }
+
+    public SchemaRule ValueSchema { get; init; }
+
+    /// <summary>Whether keys or values are checked against the schema registry.</summary>
+    public bool ValidatesSchemas =>
+        KeySchema.Validation != SchemaValidation.None || ValueSchema.Validation != SchemaValidation.None;
+
     /// <summary>Whether the topic is a work queue for the share group of the same name.</summary>
     public bool IsQueue { get; init; }
 
     /// <summary>The backlog at which a partition refuses writes.</summary>
     public long MaxBacklogBytes { get; init; } = -1;
 
+    /// <summary>Whether records are uploaded to remote storage and evicted from local disks.</summary>
+    public bool IsTiered { get; init; }
+
+    /// <summary>How long uploaded records stay on local disks; -2 for <see cref="RetentionMs"/>.</summary>
+    public long LocalRetentionMs { get; init; } = TieringConfigs.SameAsTotal;
+
+    /// <summary>The size above which uploaded segments are evicted; -2 for <see cref="RetentionBytes"/>.</summary>
+    public long LocalRetentionBytes { get; init; } = TieringConfigs.SameAsTotal;
+
+    /// <summary>Whether a tiered topic has stopped uploading.</summary>
+    public bool IsCopyDisabled { get; init; }
+
+    /// <summary>Whether the records in remote storage are deleted once the topic is not tiered.</summary>
+    public bool DeletesOnDisable { get; init; }
+
     /// <summary>Reads configs that were checked before they were committed.</summary>
     public static TopicSettings From(IReadOnlyDictionary<string, string> configs)
     {
-        // A queue does not inherit the broker's default policy.
+        // Queues and tiered topics do not inherit the broker's default policy.
         bool isQueue = Text(QueueConfigs.IsQueue) == "true";
-        string[] policies =
-            isQueue ? ["delete"] : Text(TopicConfigTable.CleanupPolicy).Split(',', StringSplitOptions.TrimEntries);
+        bool isTiered = Text(TieringConfigs.Enable) == "true";
+        string[] policies = isQueue || isTiered
+            ? ["delete"]
+            : Text(TopicConfigTable.CleanupPolicy).Split(',', StringSplitOptions.TrimEntries);
         string codec = Text(TopicConfigTable.CompressionType);
         long difference = Whole(TopicConfigTable.MessageTimestampDifferenceMaxMs);
         return new TopicSettings(
@@ -72,7 +97,14 @@ public sealed record TopicSettings(
             TimestampBeforeMaxMs = Math.Min(Whole(TopicConfigTable.MessageTimestampBeforeMaxMs), difference),
             TimestampAfterMaxMs = Math.Min(Whole(TopicConfigTable.MessageTimestampAfterMaxMs), difference),
             MaxCompactionLagMs = Whole(TopicConfigTable.MaxCompactionLagMs),
+            KeySchema = SchemaConfigs.Read(configs, SchemaConfigs.Key),
+            ValueSchema = SchemaConfigs.Read(configs, SchemaConfigs.Value),
             IsQueue = isQueue,
+            IsTiered = isTiered,
+            LocalRetentionMs = Whole(TieringConfigs.LocalRetentionMs),
+            LocalRetentionBytes = Whole(TieringConfigs.LocalRetentionBytes),
+            IsCopyDisabled = Text(TieringConfigs.CopyDisable) == "true",
+            DeletesOnDisable = Text(TieringConfigs.DeleteOnDisable) == "true",
             MaxBacklogBytes = Whole(QueueConfigs.MaxBacklogBytes),
             FlushMessages = Whole(TopicConfigTable.FlushMessages),
             FlushMs = Whole(TopicConfigTable.FlushMs),

@@ -23,6 +23,7 @@ namespace Broker.Metadata;
 //   BrokerConfigsChanged  of a broker that is registered, or of all; outlives their processes and incarnations
 //   GroupConfigsChanged   always
 //   AccessChanged         always
+//   RemoteStorageClaimed  directly after the last claim
 
 /// <summary>
 /// Everything that the cluster has agreed on, up to one index of the metadata log. Immutable: it may be read and kept
@@ -76,6 +77,9 @@ public sealed record ClusterImage
         ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<string, string>>(StringComparer.Ordinal);
 
     public AccessRules Access { get; init; } = AccessRules.Empty;
+
+    /// <summary>Null if the cluster has never used remote storage.</summary>
+    public RemoteStorageClaimed? RemoteStorageClaim { get; init; }
 
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
@@ -198,6 +202,7 @@ public sealed record ClusterImage
             AccessChanged changed => this with { Access = Access.Apply(changed) },
             GroupConfigsChanged changed => Configure(changed),
             BrokerConfigsChanged changed => Configure(changed),
+            RemoteStorageClaimed claimed => Claim(claimed),
             _ => throw new MetadataRecordException($"Unsupported metadata record type {record.GetType().Name}."),
         };
     }
@@ -336,6 +341,12 @@ public sealed record ClusterImage
         bool next = record.First == NextProducerId && record.Count > 0;
         Require(next, record, $"the next producer id is {NextProducerId}");
         return this with { NextProducerId = checked(record.First + record.Count) };
+    }
+
+    private ClusterImage Claim(RemoteStorageClaimed record)
+    {
+        Require(record.Sequence == (RemoteStorageClaim?.Sequence ?? 0) + 1, record, "another claim came first");
+        return this with { RemoteStorageClaim = record };
     }
 
     private ClusterImage Reassign(PartitionsReassigned record, long index)

@@ -27,6 +27,7 @@ public static class ImageCodec
             image.Access.ToChange())
         {
             BalancesByDefault = image.BalancesByDefault,
+            RemoteStorageClaim = image.RemoteStorageClaim,
         };
         return MessagePackSerializer.Serialize(snapshot, MetadataEncoding.Options);
     }
@@ -66,6 +67,7 @@ public static class ImageCodec
 
             // Older versions wrote none.
             BalancesByDefault = snapshot.BalancesByDefault,
+            RemoteStorageClaim = snapshot.RemoteStorageClaim,
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,
             GroupConfigs = snapshot.GroupConfigs?.WithComparers(StringComparer.Ordinal)
                 ?? ClusterImage.Empty.GroupConfigs,

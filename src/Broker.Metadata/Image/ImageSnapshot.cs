@@ -21,4 +21,7 @@ public sealed record ImageSnapshot(
 {
     [Key(11)]
     public bool BalancesByDefault { get; init; }
+
+    [Key(12)]
+    public RemoteStorageClaimed? RemoteStorageClaim { get; init; }
 }

@@ -15,7 +15,10 @@ public static class InternalTopics
     /// <summary>Transactional ids, and how far their transactions are: the log of their coordinators.</summary>
     public const string TransactionState = "__transaction_state";
 
-    public static bool IsInternal(string name) => name is ConsumerOffsets or TransactionState;
+    /// <summary>Schemas, subjects and their configs: the log of the schema registry.</summary>
+    public const string Schemas = "__schema_registry";
+
+    public static bool IsInternal(string name) => name is ConsumerOffsets or TransactionState or Schemas;
 
     internal static bool IsAlwaysFlushed(string name) => IsInternal(name);
 
@@ -32,8 +35,13 @@ public static class InternalTopics
         TopicId id, int partitions, int replicationFactor, int minInSync) =>
         Wish(TransactionState, id, partitions, replicationFactor, minInSync);
 
+    /// <summary>The schema registry's topic. Its segments are small, because brokers read all of it.</summary>
+    public static TopicWish SchemasWish(TopicId id, int replicationFactor, int minInSync) =>
+        Wish(Schemas, id, 1, replicationFactor, minInSync, segmentBytes: "16777216");
+
     private static TopicWish Wish(
-        string name, TopicId id, int partitions, int replicationFactor, int minInSync) => new(
+        string name, TopicId id, int partitions, int replicationFactor, int minInSync,
+        string segmentBytes = "104857600") => new(
         name,
         id,
         partitions,
@@ -42,7 +50,7 @@ public static class InternalTopics
         [
             new(TopicConfigTable.CleanupPolicy, "compact"),
             new(TopicConfigTable.CompressionType, "producer"),
-            new(TopicConfigTable.SegmentBytes, "104857600"),
+            new(TopicConfigTable.SegmentBytes, segmentBytes),
             new(TopicConfigTable.MinInSyncReplicas,
                 Math.Min(minInSync, replicationFactor).ToString(CultureInfo.InvariantCulture)),
         ]);
@@ -70,6 +78,7 @@ public static class InternalTopics
     {
         ConsumerOffsets => FeatureLevelPlanner.Require(image, FeatureLevel.Groups, "A consumer group"),
         TransactionState => FeatureLevelPlanner.Require(image, FeatureLevel.Transactions, "A transaction"),
+        Schemas => FeatureLevelPlanner.Require(image, FeatureLevel.SchemaRegistry, "The schema registry"),
         _ => null,
     };
 

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Broker.Metadata;
 
 /// <summary>What a topic gets where its maker did not say.</summary>
@@ -10,4 +12,15 @@ public sealed record TopicDefaults(int Partitions, int ReplicationFactor, int Ma
 
     /// <summary><c>min.insync.replicas</c>.</summary>
     public int MinInSyncReplicas { get; init; } = 1;
+
+    /// <summary>The broker's defaults of topic configs, by topic config name.</summary>
+    internal ImmutableSortedDictionary<string, string> Configs { get; init; } =
+        ImmutableSortedDictionary<string, string>.Empty;
+
+    /// <summary>Whether <c>remote.storage.url</c> is set.</summary>
+    internal bool HasRemoteStorage { get; init; }
+
+    /// <summary>A topic's configs, completed with the broker's defaults.</summary>
+    internal ImmutableSortedDictionary<string, string> Complete(ImmutableSortedDictionary<string, string> configs) =>
+        Configs.SetItems(configs);
 }

@@ -22,8 +22,10 @@ public static class TopicPlanner
         }
 
         Refusal? refusal = TopicConfigTable.Check(wish.Configs, out ImmutableSortedDictionary<string, string> configs)
+            ?? SchemaConfigs.Validate(image, configs)
             ?? ExtendedTopicConfigs.Validate(image, configs)
             ?? QueueConfigs.Validate(image, wish.Name, configs)
+            ?? TieringConfigs.Validate(image, wish.Name, wasEnabled: false, configs, defaults)
             ?? CheckDurability(image, wish.Name, configs)
             ?? TopicNames.CheckCollision(image, wish.Name)
             ?? InternalTopics.CheckCreate(image, wish.Name);

@@ -81,6 +81,15 @@ public static class FeatureLevel
     /// <summary>Share state can hold acknowledgements until their transaction ends.</summary>
     public const int TransactionalAcknowledgements = 9;
 
+    /// <summary>Tiered topics, and their manifests in logs and checkpoints.</summary>
+    public const int TieredStorage = 9;
+
+    /// <summary>The metadata records the cluster's claim to its remote storage prefix.</summary>
+    public const int RemoteStorageClaims = 9;
+
+    /// <summary>Continuous backup: its peer call and its objects.</summary>
+    public const int Backups = 9;
+
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 
@@ -92,6 +101,9 @@ public static class FeatureLevel
 
     /// <summary>The peer lane of routed calls, and queue locks that last as long as a session.</summary>
     public const int RoutingLanes = 9;
+
+    /// <summary>The schema registry's topic, the routed call that writes it, and schema validation.</summary>
+    public const int SchemaRegistry = 9;
 
     /// <summary>A committed offset stores its topic's id.</summary>
     public const int OffsetTopicIds = 9;

@@ -25,6 +25,7 @@ namespace Broker.Metadata;
 [Union(25, typeof(BrokerUnregistered))]
 [Union(26, typeof(AccessChanged))]
 [Union(27, typeof(PartitionsPinned))]
+[Union(28, typeof(RemoteStorageClaimed))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

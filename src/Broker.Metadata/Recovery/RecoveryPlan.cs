@@ -20,6 +20,9 @@ public sealed record RecoveryPlan(
     private const long IndexGap = 1_000_000;
     private const long ProducerIdGap = 1_000_000_000_000;
 
+    /// <summary>How often a cluster was recovered or restored, which shows in its producer ids.</summary>
+    public static int RecoveriesOf(ClusterImage image) => (int)(image.NextProducerId / ProducerIdGap);
+
     /// <summary>Returns null if no survivor has metadata.</summary>
     public static RecoveryPlan? Make(ClusterId cluster, IEnumerable<SurvivorInventory> inventories)
     {

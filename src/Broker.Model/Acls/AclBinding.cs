@@ -14,6 +14,12 @@ public sealed record AclBinding(
     /// <summary>The name of the only resource of type <see cref="AclResourceType.Cluster"/>.</summary>
     public const string ClusterName = "kafka-cluster";
 
+    /// <summary>
+    /// A topic ACL whose name starts with this applies to the schema registry's subjects instead, as in
+    /// <c>subject:orders-value</c> or <c>subject:*</c>. No topic can have such a name.
+    /// </summary>
+    public const string SubjectPrefix = "subject:";
+
     /// <summary>Whether <see cref="ResourceName"/> is a name or a prefix.</summary>
     public AclPatternType PatternType { get; init; } = AclPatternType.Literal;
 

@@ -123,10 +123,27 @@ public static class RecordBatchValidator
         long maxTimestamp = long.MinValue;
         List<RecordError>? errors = null;
         string? outOfRange = null;
+        IRecordCheck? content = rules.Content;
+        int maxRecordBytes = (int)Math.Min(rules.MaxBufferBytes, (long)rules.MaxInflatedBytes + ZigZag.MaxInt32Bytes);
+        using BoundedBuffer? buffer = content is null ? null : new BoundedBuffer(maxRecordBytes);
         for (int i = 0; i < header.RecordCount && errors is not { Count: MaxRecordErrors }; i++)
         {
-            if (!records.MoveNext())
-                return Refuse(header, BatchFault.InvalidRecord, $"record {i} is malformed", i);
+            string? invalidContent = null;
+            if (buffer is null)
+            {
+                if (!records.MoveNext())
+                    return Refuse(header, BatchFault.InvalidRecord, $"record {i} is malformed", i);
+            }
+            else if (records.MoveNextWithContent(buffer, out RecordView record))
+            {
+                invalidContent = content!.Check(record);
+            }
+            else
+            {
+                string tooLarge = $"record {i} has more than {maxRecordBytes} bytes, so it cannot be validated";
+                return Refuse(header, BatchFault.InvalidRecord, tooLarge, i) with { ExceedsDecompressionLimit = true };
+            }
+
             if (records.OffsetDelta is var delta && delta != i)
                 return Refuse(header, BatchFault.InvalidRecord, $"record {i} has offset delta {delta}", i);
 
@@ -142,7 +159,7 @@ public static class RecordBatchValidator
                     + $"message.timestamp.after.max.ms allow [{earliest}, {latest}].";
                 (errors ??= []).Add(new RecordError(i, outOfRange));
             }
-            else if (records.ScheduleError(timestamp, rules) is { } invalid)
+            else if ((records.ScheduleError(timestamp, rules) ?? invalidContent) is { } invalid)
             {
                 (errors ??= []).Add(new RecordError(i, invalid));
             }
@@ -151,7 +168,8 @@ public static class RecordBatchValidator
         if (errors is [var first, ..])
         {
             BatchFault fault = outOfRange is null ? BatchFault.InvalidRecord : BatchFault.InvalidTimestamp;
-            return Refuse(header, fault, outOfRange ?? first.Message, first.Index) with { RecordErrors = errors };
+            string message = outOfRange ?? (content is null ? first.Message : $"Record {first.Index}: {first.Message}");
+            return Refuse(header, fault, message, first.Index) with { RecordErrors = errors };
         }
 
         return records.HasMore()

@@ -66,6 +66,18 @@ public ref struct RecordScanner
         return true;
     }
 
+    /// <summary>Like <see cref="ReadContent"/>, but also sets the properties of the current record.</summary>
+    internal bool MoveNextWithContent(BoundedBuffer buffer, out RecordView record)
+    {
+        if (_schedule.IsPresent)
+            _schedule = default;
+        bool fits = ReadContent(buffer, out record);
+        (TimestampDelta, OffsetDelta, HasKey) = (record.TimestampDelta, record.OffsetDelta, record.HasKey);
+        foreach (RecordHeaderView header in record.Headers)
+            _schedule.Add(header.Key, header.Value);
+        return fits;
+    }
+
     /// <summary>Reads the next record with its content. Use it instead of <see cref="MoveNext"/>.</summary>
     /// <param name="buffer">Holds a record that spans several chunks of a compressed stream.</param>
     /// <param name="record">Valid until the next call.</param>

@@ -39,6 +39,7 @@ public static class PeerMethods
     public static readonly PeerMethod AcceptStateLoss = new(187);
     public static readonly PeerMethod StateBudgets = new(190);
     public static readonly PeerMethod FormerLeader = new(195);
+    public static readonly PeerMethod Backup = new(196);
     public static readonly PeerMethod ClusterTime = new(200);
     public static readonly PeerMethod TopicReaders = new(205);
 }

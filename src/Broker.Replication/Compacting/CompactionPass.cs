@@ -56,7 +56,9 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
     {
         try
         {
-            if (!await replica.Owner.Lane.RunAsync(() => replica.Log.Adopt(ready)))
+            if (replica.Pin is { } pin && !await pin.WaitAsync())
+                _refused = new StorageException("a slow backup is still reading the log");
+            else if (!await replica.Owner.Lane.RunAsync(() => replica.Log.Adopt(ready)))
                 _refused = new StorageException("the log changed during compaction");
         }
         catch (Exception failure)

@@ -41,7 +41,7 @@ internal sealed class CompactionTargets(
         double most = 0;
         foreach (Replica replica in replicas())
         {
-            if (but.Contains(replica.Id))
+            if (but.Contains(replica.Id) || replica.Pin is { IsOverdue: true })
                 continue;
             if (NeedsTrim(replica))
                 return replica;

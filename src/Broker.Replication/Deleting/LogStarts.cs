@@ -21,7 +21,7 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
     private bool IsUrgent => context.Reserve.IsKept && owner.Room.RefusesRecords;
 
     /// <summary>Where the log begins for clients: committed, and applied here.</summary>
-    public Offset Now => owner.Log.Log.LogStartOffset;
+    public Offset Now => owner.Log.Log.DeletedBelow;
 
     /// <summary>
     /// Up to here compaction may touch the log, here and on every other replica: it is committed, and no member that
@@ -32,6 +32,19 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
         ? LogIndex.Min(
             IsUrgent ? HeldUpTo(out _) : LowestMatch(static progress => progress.HeardAt, out _), owner.Log.Applied)
         : LogIndex.Zero;
+
+    /// <inheritdoc cref="Replica.DeleteExpired"/>
+    public void Expire(Offset before)
+    {
+        if (before <= Now || Judge(before, out LogIndex index, out Offset offset) is not null
+            || core.BeginProposal() is null)
+        {
+            return;
+        }
+
+        owner.Log.AppendLogStart(core.CurrentTerm, index, offset);
+        core.Appended(owner.Log.Log.LastIndex);
+    }
 
     public void Retain(long olderThan, long maxBytes, Offset? keepFrom = null)
     {

@@ -211,7 +211,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
     public void MoveLogStart(LogIndex index, Offset offset)
     {
         // Behind a base come entries that were decided before it.
-        if (offset <= log.LogStartOffset && index <= log.LogStartIndex)
+        if (offset <= log.DeletedBelow && index <= log.LogStartIndex)
             return;
 
         log.SetLogStart(index, offset);

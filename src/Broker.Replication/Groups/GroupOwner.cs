@@ -210,7 +210,14 @@ internal sealed partial class GroupOwner
     public ChangeAnswer Change(Configuration target, Term term) =>
         _stopped || _core.CurrentTerm != term ? ChangeAnswer.NotLeader : _core.ChangeConfiguration(target);
 
-    public LogBase? Base() => _stopped || _core.Role != RaftRole.Leader ? null : _checkpoints.Base(_core);
+    public LogBase? Base()
+    {
+        _snapshotServedAt = _core.Now;
+        return LeaderSnapshot();
+    }
+
+    /// <summary>Like <see cref="Base"/>, but not for a follower, so it does not delay eviction.</summary>
+    public LogBase? LeaderSnapshot() => _stopped || _core.Role != RaftRole.Leader ? null : _checkpoints.Base(_core);
 
     /// <summary>In any role: the state at or after an entry that the caller knows to be committed, or null.</summary>
     public LogBase? StateFrom(LogIndex committed, Term term)

@@ -50,6 +50,9 @@ public sealed class Replica
 
     internal ProposalQuota Quota { get; }
 
+    /// <summary>Set by <see cref="LogPin"/>.</summary>
+    internal LogPin? Pin { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     internal GroupOwner Owner => _owner ?? throw new InvalidOperationException($"{Id} has not started yet.");
 
     /// <summary>
@@ -112,6 +115,25 @@ public sealed class Replica
     /// <param name="keepFrom">Called on the group's loop. Returns null to keep nothing extra.</param>
     public void ApplyRetention(long olderThan, long maxBytes, Func<PartitionId, Offset?> keepFrom) =>
         Tell(owner => owner.LogStarts.Retain(olderThan, maxBytes, keepFrom(Id)));
+
+    /// <summary>
+    /// Leader: deletes the records below an offset, also evicted ones, without waiting for the result.
+    /// </summary>
+    /// <param name="keepFrom">Called on the group's loop. Returns the first offset to keep regardless, or null.</param>
+    public void DeleteExpired(Offset before, Func<PartitionId, Offset?> keepFrom) =>
+        Tell(owner => owner.DeleteExpired(before, keepFrom));
+
+    /// <summary>
+    /// In any role: removes the segments that <see cref="PartitionLog.EvictionCut"/> finds from this replica's disk,
+    /// without deleting their records from the partition. Cheap if there are none. Does not wake the group.
+    /// </summary>
+    /// <param name="uploaded">The state machine has applied a committed manifest that reaches this offset.</param>
+    /// <param name="evicting">Called on the group's loop with the new local start, before segments are deleted.</param>
+    public void Evict(long olderThan, long maxBytes, Offset uploaded, Action<Offset> evicting)
+    {
+        if (Log.EvictionCut(olderThan, maxBytes, uploaded, CommitIndex) is not null)
+            Tell(owner => owner.Evict(olderThan, maxBytes, uploaded, evicting));
+    }
 
     /// <summary>
     /// Leader: lets the log begin at an offset, be it in the midst of a segment or a batch. Answered when that is

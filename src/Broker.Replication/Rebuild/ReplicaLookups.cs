@@ -103,7 +103,7 @@ internal sealed class ReplicaLookups
 
         // The index first: a newer offset only hides more.
         byte[] reply = new byte[LogStartPayload.Size];
-        LogStartPayload.Write(reply, replica.Log.LogStartIndex, replica.Log.LogStartOffset);
+        LogStartPayload.Write(reply, replica.Log.LogStartIndex, replica.Log.DeletedBelow);
         return reply;
     }
 }

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Compaction;
 using Broker.Server.Configuration.Authentication;
@@ -32,7 +33,11 @@ public sealed record BrokerOptions
     /// <summary>Whether <c>broker serve</c> adds the HTTP API and web console at <see cref="HttpBind"/>.</summary>
     public bool ServesHttpApi { get; init; }
 
+    internal RemoteStorageOptions RemoteStorage { get; init; } = new();
+
     public HttpApiOptions HttpApi { get; init; } = new();
+
+    internal SchemaRegistryOptions SchemaRegistry { get; init; } = new();
 
     internal AmqpOptions Amqp { get; init; } = new();
 
@@ -50,6 +55,12 @@ public sealed record BrokerOptions
 
     public required TopicOptions Topics { get; init; }
 
+    internal RemoteLogOptions RemoteLog { get; init; } = new();
+
+    /// <summary>What the controller needs to plan topics and validate their configs.</summary>
+    internal TopicDefaults TopicDefaults =>
+        Topics.Defaults with { Configs = Topics.Configs.Values, HasRemoteStorage = RemoteStorage.IsEnabled };
+
     public required RequestLimits Requests { get; init; }
 
     public required ConnectionLimits Connections { get; init; }
@@ -61,6 +72,8 @@ public sealed record BrokerOptions
     public required RebuildOptions Rebuilds { get; init; }
 
     internal BalancerOptions Balancer { get; init; } = new();
+
+    internal BackupOptions Backup { get; init; } = new();
 
     public required LeadershipOptions Leadership { get; init; }
 
@@ -75,6 +88,8 @@ public sealed record BrokerOptions
     public required GroupOptions Groups { get; init; }
 
     public required long TailCacheBytes { get; init; }
+
+    internal long RemoteCacheBytes { get; init; } = 128 << 20;
 
     /// <summary>If false, the operating system alone decides which log pages stay cached.</summary>
     public bool TrimsPageCache { get; init; } = true;

@@ -19,8 +19,10 @@ internal static class BrokerOptionsRules
 
         CheckAdvertised(Settings.PeerAdvertised.Key, options.PeerAdvertised, errors);
         CheckVoter(options, errors);
+        RemoteStorageSettings.Check(options, errors);
         ShareSettings.Check(options.Groups.Share, errors);
         HttpApiSettings.Check(options, errors);
+        SchemaRegistrySettings.Check(options, errors);
         AmqpSettings.Check(options, errors);
         CheckSharedAddresses(options, errors);
         Below(Settings.Heartbeat, options.Raft.Heartbeat, Settings.ElectionMin, options.Raft.ElectionMin, errors);

@@ -39,6 +39,9 @@ internal static class DerivedDefaults
                 MaxDecompressedBytes = limits.DecompressionBytes,
             },
             TailCacheBytes = Share(Settings.TailCacheBytes, options.TailCacheBytes, 16),
+            RemoteCacheBytes = options.RemoteStorage.IsEnabled
+                ? Share(Settings.RemoteCacheBytes, options.RemoteCacheBytes, 16)
+                : options.RemoteCacheBytes,
         };
 
         long Share(SettingDefinition setting, long value, int divisor) =>

@@ -13,6 +13,7 @@ public sealed class Setting<T>(
         int => TopicConfigType.Int,
         long or TimeSpan => TopicConfigType.Long,
         _ when key.Split('.') is [_, .., "password" or "secret"] => TopicConfigType.Password,
+        _ when key.Split('.') is [.., "secret", "key"] or [.., "connection", "string"] => TopicConfigType.Password,
         _ => TopicConfigType.String,
     };
 

@@ -186,6 +186,10 @@ public static class Settings
         "tail.cache.bytes", 134_217_728, 0, long.MaxValue,
         "Memory for caching the latest entries of all partitions, which serves caught-up consumers and followers.");
 
+    public static readonly Setting<long> RemoteCacheBytes = SettingKind.Long(
+        "remote.storage.cache.bytes", 134_217_728, 1_048_576, long.MaxValue,
+        "Memory for records and indexes downloaded from remote storage, including read-ahead.");
+
     public static readonly Setting<bool> PageCacheTrim = SettingKind.Flag(
         "log.page.cache.trim.enable", true,
         "Drop log data from the page cache unless it is recent or an active consumer has yet to read it.");
@@ -358,18 +362,22 @@ public static class Settings
         RequestBytes, RequestPartitions, QueuedRequestBytes, QueuedResponseBytes, ConnectionResponseBytes, FetchBytes,
         FetchSessions, FetchSessionPatience,
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,
-        TailCacheBytes, PageCacheTrim, DiskReserveBytes, DiskStallTimeout, JournalBytes, .. ThreadSettings.All,
+        TailCacheBytes, RemoteCacheBytes, PageCacheTrim,
+        DiskReserveBytes, DiskStallTimeout, JournalBytes, .. ThreadSettings.All,
         Tick, Heartbeat, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
         BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,
         ReplicaRebuildDelay, RebuildReplicas, ConcurrentRebuilds, .. BalancerSettings.All,
+        .. RemoteLogSettings.All,
         OffsetsPartitions, OffsetsReplicas, OffsetMetadataLength, OffsetsRetention, OffsetCommitTimeout,
         GroupInitialRebalanceDelay, GroupMinSession, GroupMaxSession, GroupMaxSize,
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,
         ConsumerMigration, .. ShareSettings.All,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
+        .. RemoteStorageSettings.All,
+        .. BackupSettings.All,
         .. BudgetSettings.All,
         .. AuthorizationSettings.All, .. MonitoringSettings.All, .. HttpApiSettings.All,
-        .. AmqpSettings.All, .. SecuritySettings.All,
+        .. AmqpSettings.All, .. SchemaRegistrySettings.All, .. SecuritySettings.All,
     ];
 }

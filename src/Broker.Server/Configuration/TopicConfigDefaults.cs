@@ -31,6 +31,9 @@ public sealed class TopicConfigDefaults
             pair => pair.Key, pair => pair.Value.Value, StringComparer.Ordinal);
     }
 
+    /// <summary>By topic config name.</summary>
+    internal ImmutableSortedDictionary<string, string> Values => _values;
+
     /// <summary>What is in force for that topic.</summary>
     public TopicSettings SettingsOf(TopicImage topic) =>
         InternalTopics.Writable(topic, TopicSettings.From(_values.SetItems(topic.Configs)));

@@ -19,6 +19,8 @@ internal sealed class TopicDefaultSetting(string key, TopicConfigDefinition conf
         Of("log.flush.interval.messages", TopicConfigTable.FlushMessages),
         Of("log.flush.interval.ms", TopicConfigTable.FlushMs),
         Of("log.roll.jitter.ms", TopicConfigTable.SegmentJitterMs),
+        Of("log.local.retention.ms", TieringConfigs.LocalRetentionMs),
+        Of("log.local.retention.bytes", TieringConfigs.LocalRetentionBytes),
         Of("compression.type", TopicConfigTable.CompressionType),
         Of("compression.gzip.level", TopicConfigTable.GzipLevel),
         Of("compression.lz4.level", TopicConfigTable.Lz4Level),

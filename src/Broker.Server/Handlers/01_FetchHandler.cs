@@ -36,6 +36,9 @@ internal sealed class FetchHandler(
     private const short FirstById = 13;
     private const short FirstWithLeaders = 16;
 
+    /// <summary>A fetch with a shorter max wait would return nothing and be repeated until its download ends.</summary>
+    private const int DownloadWaitMs = 500;
+
     public override bool Overlaps => true;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -55,8 +58,14 @@ internal sealed class FetchHandler(
         fetch.Locate(context.Call, round, byId, request.RackId);
         round.SetConnection(context.Session.Closed);
         ServeAsFollower(round, context);
-        if (!await fetch.ReadAsync(round, request.MinBytes, request.MaxBytes) && request.MaxWaitMs > 0)
-            await WaitAsync(round, request, context);
+        if (!await fetch.ReadAsync(round, request.MinBytes, request.MaxBytes))
+        {
+            if (round.AwaitsDownload && request.MaxWaitMs < DownloadWaitMs)
+                (request.MaxWaitMs, request.MinBytes) = (DownloadWaitMs, Math.Min(request.MinBytes, 1));
+            if (request.MaxWaitMs > 0)
+                await WaitAsync(round, request, context);
+        }
+
         if (shutdown.IsInProgress && round.Has(ErrorCode.NotLeaderOrFollower) && !await RedirectAsync(round, context))
             return false;
 

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Replication;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Partitions;
 using Broker.Server.Services;
@@ -11,10 +12,10 @@ namespace Broker.Server.Handlers;
 
 /// <summary>
 /// ListOffsets, versions 0 to 11. Only the leader answers, and a fresh one only once it knows its high watermark:
-/// OFFSET_NOT_AVAILABLE until then, LEADER_NOT_AVAILABLE before version 5 (KIP-207). There is no tier: its end is -1.
+/// OFFSET_NOT_AVAILABLE until then, LEADER_NOT_AVAILABLE before version 5 (KIP-207).
 /// Version 0 returns a list, here of one offset.
 /// </summary>
-internal sealed class ListOffsetsHandler(PartitionService partitions)
+internal sealed class ListOffsetsHandler(PartitionService partitions, TimeProvider time)
     : MessageHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets)
 {
     private const long Latest = -1;
@@ -23,8 +24,15 @@ internal sealed class ListOffsetsHandler(PartitionService partitions)
     private const long LatestTiered = -5;
     private const long EarliestPendingUpload = -6;
 
+    /// <summary>A lookup in remote storage takes several round trips, so those of a request overlap.</summary>
+    private const int LookUpsPerGroup = 32;
+
+    /// <summary>The next group starts after this time, or the timeouts of a hung store would add up.</summary>
+    private static readonly TimeSpan GroupWait = TimeSpan.FromMilliseconds(250);
+
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
+        List<Task> running = [];
         foreach (ListOffsetsRequest.ListOffsetsTopic wish in exchange.Request.Topics)
         {
             ListOffsetsResponse.ListOffsetsTopicResponse answers = exchange.Response.Topics.Add();
@@ -34,14 +42,20 @@ internal sealed class ListOffsetsHandler(PartitionService partitions)
                 ListOffsetsResponse.ListOffsetsPartitionResponse answer = answers.Partitions.Add();
                 answer.PartitionIndex = part.PartitionIndex;
                 bool readCommitted = exchange.Request.IsolationLevel == 1;
-                await LookUpAsync(wish.Name, part, readCommitted, context, answer);
+                running.Add(LookUpAsync(wish.Name, part, readCommitted, context, answer));
+                if (running.Count % LookUpsPerGroup == 0)
+                {
+                    Task group = Waiting.AllAsync(running.GetRange(running.Count - LookUpsPerGroup, LookUpsPerGroup));
+                    await group.WithinAsync(GroupWait, time, CancellationToken.None);
+                }
             }
         }
 
+        await Waiting.AllAsync(running);
         return true;
     }
 
-    private async ValueTask LookUpAsync(
+    private async Task LookUpAsync(
         string topic,
         ListOffsetsRequest.ListOffsetsPartition part,
         bool readCommitted,
@@ -57,9 +71,8 @@ internal sealed class ListOffsetsHandler(PartitionService partitions)
 
         var epoch = new Term(part.CurrentLeaderEpoch);
         var partition = new TopicPartition(topic, part.PartitionIndex);
-        long time = part.Timestamp == EarliestPendingUpload ? LatestTiered : part.Timestamp;
         (ErrorCode error, OffsetOutcome outcome) =
-            await partitions.ListOffsetAsync(context.Call, partition, time, epoch, readCommitted);
+            await partitions.ListOffsetAsync(context.Call, partition, part.Timestamp, epoch, readCommitted);
 
         // Version 0 has no "not found": a time after the last record gives the end of the log.
         if (version == 0 && error == ErrorCode.None && outcome.Offset.Value < 0)

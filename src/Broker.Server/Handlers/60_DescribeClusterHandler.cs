@@ -20,6 +20,8 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService
     private const sbyte Brokers = 1;
     private const sbyte Controllers = 2;
 
+    public Uri? SchemaRegistryUrl { get; init; }
+
     protected override ValueTask<bool> AnswerAsync(
         Exchange<DescribeClusterRequest, DescribeClusterResponse> exchange, RequestContext context)
     {
@@ -36,6 +38,8 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService
         }
 
         response.ControllerId = cluster.Controller;
+        if (request.IncludeSchemaRegistry)
+            response.SchemaRegistryUrl = SchemaRegistryUrl?.AbsoluteUri ?? "";
         if (request.IncludeHealth)
             FillHealth(response, context.Call);
         if (request.IncludeClusterAuthorizedOperations)

@@ -118,7 +118,8 @@ public sealed class HttpServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen((IPEndPoint)socket.LocalEndPoint!, listen => KestrelTls.Configure(listen, node?.Security));
+            kestrel.Listen(
+                (IPEndPoint)socket.LocalEndPoint!, listen => KestrelTls.Configure(listen, node?.Security.HttpSecurity));
         });
 
         // Kestrel owns the socket once it has started.

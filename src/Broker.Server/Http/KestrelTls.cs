@@ -1,5 +1,5 @@
 using System.Net;
-using Broker.Server.Node;
+using Broker.Server.Security;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -10,9 +10,9 @@ namespace Broker.Server.Http;
 internal static class KestrelTls
 {
     /// <summary>Does nothing unless <c>http.ssl.enable</c> is set.</summary>
-    public static void Configure(ListenOptions listen, NodeSecurity? security)
+    public static void Configure(ListenOptions listen, HttpSecurity? security)
     {
-        if (security?.Http is not { } tls)
+        if (security?.Tls is not { } tls)
             return;
 
         // HTTP/2 would multiply the requests that the connection limit allows.

@@ -84,7 +84,7 @@ internal static class HandlerTable
 
     private static ApiHandler[] OfTopics(NodeServices services) =>
     [
-        new ListOffsetsHandler(services.PartitionService),
+        new ListOffsetsHandler(services.PartitionService, services.Time),
         new MetadataHandler(services.MetadataService, services.Cluster, services.Authorizer),
         new CreateTopicsHandler(services.TopicService, services.ConfigService),
         new DeleteTopicsHandler(services.TopicService),
@@ -141,7 +141,10 @@ internal static class HandlerTable
             services.ReassignmentService, new BalancerFields(services.BalancerService, services.Cluster)),
         new DescribeQuorumHandler(services.ClusterService, services.PartitionService, services.Cluster),
         new UpdateFeaturesHandler(services.ClusterService),
-        new DescribeClusterHandler(services.Cluster, services.HealthService, services.Authorizer),
+        new DescribeClusterHandler(services.Cluster, services.HealthService, services.Authorizer)
+        {
+            SchemaRegistryUrl = services.SchemaRegistryUrl,
+        },
         new UnregisterBrokerHandler(services.ClusterService),
         new ListConfigResourcesHandler(services.ConfigService),
     ];

@@ -28,7 +28,7 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
             IsCoordinator = InternalTopics.IsInternal(assignment.Topic),
             IsRelaxed = assignment.Settings.IsRelaxed,
         };
-        return new ReplicaPort(await host.StartAsync(spec, machines.MachineOf(assignment, partition)));
+        return new ReplicaPort(await host.StartAsync(spec, machines.MachineOf(assignment, partition)), partition);
     }
 
     public Task StopAsync(PartitionId id) => StopAsync(id, delete: false);

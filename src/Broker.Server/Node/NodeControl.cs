@@ -51,7 +51,7 @@ internal sealed class NodeControl
         _balancer = new Balancer(
             decisions, log, sight.Within(SurveyTimeout), disks, _voterRepair, balancing, time, logger);
         _service = new ControllerService(
-            decisions, log, image => LiveOptions.At(image).Topics.Defaults, sight, timings, time, logger, new(Budgets))
+            decisions, log, image => LiveOptions.At(image).TopicDefaults, sight, timings, time, logger, new(Budgets))
         {
             Disks = disks,
             Balancer = _balancer,

@@ -14,4 +14,7 @@ internal sealed record NodeParts(
     IMetadataLog Log,
     NodeMetrics Metrics,
     HealthConditions Health,
-    ClockSync Clock);
+    ClockSync Clock)
+{
+    public required NodeSchemas Schemas { get; init; }
+}

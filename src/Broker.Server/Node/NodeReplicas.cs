@@ -95,6 +95,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _host.ChooseSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
         Elections = NewElections(parts.Peers.Mesh, control);
         Health.StorageConditions.Register(parts.Health, _host, parts.Storage.Resources.Reserve);
+        Health.RemoteStorageCondition.Register(parts.Health, options.RemoteStorage.IsEnabled, () => control.View.Image);
     }
 
     public ReplicaHost Host => _host;
@@ -203,6 +204,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
                 Math.Max(options.Requests.QueuedRequestBytes, options.Resources.HeapBytes / 8)),
             DiskReads = _diskReads,
             Decompression = _decompression,
+            Schemas = parts.Schemas.Validator,
             Limits = options.Resources,
             Budgets = control.Budgets,
             HasLostMajority = control.View.HasLostMajority,

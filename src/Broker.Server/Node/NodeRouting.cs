@@ -12,7 +12,7 @@ namespace Broker.Server.Node;
 /// <summary>Composes the routing layer, and serves its lanes.</summary>
 internal static class NodeRouting
 {
-    public static IRouter Start(
+    public static Router Start(
         NodeServices services, PeerMesh mesh, ClientTunnels tunnels, NodeQueues queues, NodeWork work)
     {
         var local = new LocalCalls(

@@ -53,6 +53,9 @@ internal sealed partial class NodeSecurity
         Http = Open("http", null, security.Http);
         PeerKeys = security.ChallengesPeers ? new PeerKeys(security, _time, _logger) : null;
         _ports = [.. Listeners.Keys.Union(["peer", "http"])];
+        if (options.SchemaRegistry.Bind is not null)
+            _ports = [.. _ports.Union([SchemaRegistrySettings.Listener])];
+        HttpSecurity = new HttpSecurity(security, Http, Authenticator, Audit, _time);
         if (_endpoints.Count > 0)
             PublishExpiry(environment.NewMeter("Broker.Security"), options.Id);
         if (string.Join(", ", OpenPorts(options)) is { Length: > 0 } open)
@@ -68,6 +71,8 @@ internal sealed partial class NodeSecurity
     public Dictionary<string, ListenerSecurity> Listeners { get; } = [];
 
     public TlsEndpoint? Http { get; }
+
+    public HttpSecurity HttpSecurity { get; }
 
     public IPeerNetwork PeerNetwork { get; }
 
@@ -88,6 +93,8 @@ internal sealed partial class NodeSecurity
 
         if (options.Amqp.Bind is { } amqp && !IsLoopback(amqp) && !options.Security.RequiresAuthentication)
             yield return $"the AMQP listener ({amqp})";
+        if (options.SchemaRegistry.Bind is { } rest && !IsLoopback(rest) && !options.Security.RequiresAuthentication)
+            yield return $"the schema registry ({rest})";
         if (!IsLoopback(options.PeerBind) && options.Security is { RequiresPeerTls: false, RequiresPeerSecret: false })
             yield return $"the peer port ({options.PeerBind})";
     }

@@ -49,6 +49,8 @@ internal sealed class NodeServices
 
     public ShareReplicas ShareReplicas { get; init; } = new();
 
+    public Uri? SchemaRegistryUrl { get; init; }
+
     public HealthConditions Health { get; init; } = new();
 
     public required Func<DiskSpace> DiskSpace { get; init; }

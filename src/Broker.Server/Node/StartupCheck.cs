@@ -43,6 +43,7 @@ public static class StartupCheck
             ("peer.bind", options.PeerBind),
             ("http.bind", options.HttpBind),
             ("amqp.bind", options.Amqp.Bind),
+            (SchemaRegistrySettings.Bind.Key, options.SchemaRegistry.Bind),
             ("http.probe.bind", options.Security.ProbeBind),
         ];
         List<(string Key, IPEndPoint Address)> taken = [];

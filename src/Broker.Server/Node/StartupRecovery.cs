@@ -36,6 +36,12 @@ internal sealed partial class StartupRecovery
         _files = new RecoveryFiles(environment.Files, directory.Root);
         _replicas = new SurvivingReplicas(directory, logs);
         _logger = environment.Loggers.CreateLogger("Broker.Recovery");
+        if (_files.Exists(RecoveryFiles.Restoring))
+        {
+            throw new DataDirectoryException(
+                $"The restore into {directory.Root} was interrupted. Run 'broker restore' again to finish it.");
+        }
+
         if (_files.Exists(RecoveryFiles.Pending))
             _request = RecoveryCodec.DecodeRequest(_files.Read(RecoveryFiles.Pending));
     }

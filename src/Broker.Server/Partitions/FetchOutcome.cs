@@ -12,4 +12,16 @@ public readonly record struct FetchOutcome(
     /// <summary>Whose records among those that were read are not to be shown, where committed ones alone were asked
     /// for.</summary>
     public IReadOnlyList<AbortedTransaction> Aborted { get; init; } = [];
+
+    /// <summary>Whether the offset is only in remote storage.</summary>
+    internal bool IsRemote { get; init; }
+
+    /// <summary>
+    /// Set if nothing was read because the records are being downloaded. It never fails. The partition wakes its
+    /// waiters when it completes.
+    /// </summary>
+    internal Task? Download { get; init; }
+
+    /// <summary>Names the object behind a remote fault.</summary>
+    internal string? Message { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Partitions.Reading;
 
 namespace Broker.Server.Partitions;
 
@@ -23,7 +24,10 @@ internal sealed class HostedPartitions(
     /// <summary>In the order of their ids.</summary>
     public IReadOnlyList<Partition> All() => [.. _partitions.Values.OrderBy(partition => partition.Id)];
 
-    public Partition Make(PartitionId id, TopicSettings settings) => new(id, settings, resources, leadershipChanged);
+    public Partition Make(PartitionId id, TopicSettings settings, string topic = "") =>
+        new(id, settings, resources, leadershipChanged) { Topic = topic };
+
+    public void ReadRemotelyWith(IRemoteReads reads) => resources.RemoteReads = reads;
 
     public void Add(Partition partition)
     {

@@ -42,7 +42,8 @@ public interface IPartition
     /// <summary>
     /// Reads whole batches below the high watermark, up to <paramref name="maxBytes"/>; with
     /// <paramref name="atLeastOne"/> the first one however long it is. Synchronous where memory has them, else read
-    /// on a disk loop. <paramref name="into"/> holds their buffers until it is cleared.
+    /// on a disk loop. <paramref name="into"/> holds their buffers until it is cleared. It never waits for remote
+    /// storage: it starts the download, returns nothing, and wakes the waiters later.
     /// </summary>
     ValueTask<FetchOutcome> ReadAsync(FetchPosition position, int maxBytes, bool atLeastOne, LogSlices into);
 
@@ -59,8 +60,8 @@ public interface IPartition
     /// <summary>
     /// Looks for the first record at or after a time in Unix milliseconds, or for a place: -1 the end, -2 the
     /// beginning,
-    /// -3 the largest timestamp, -4 the beginning of what is stored locally, -5 the end of what is tiered (there is no
-    /// tier).
+    /// -3 the largest timestamp, -4 the first local offset, -5 the last tiered offset, -6 the first offset that is yet
+    /// to be uploaded.
     /// Without an epoch a leader's answer is linearizable (ReadIndex). A replica that knows of no leader answers only
     /// what can't change any more.
     /// </summary>

@@ -11,7 +11,11 @@ internal interface IPartitionReplica
 {
     ReplicaStatus Status { get; }
 
+    /// <summary>The first offset that clients can read, from remote storage or locally.</summary>
     Offset LogStart { get; }
+
+    /// <summary>The first offset that this replica's disk serves. Never below <see cref="LogStart"/>.</summary>
+    Offset LocalStart => LogStart;
 
     /// <summary>The end of the log, what is not committed included.</summary>
     Offset NextOffset { get; }
@@ -19,7 +23,7 @@ internal interface IPartitionReplica
     /// <summary>The log's files.</summary>
     long SizeInBytes { get; }
 
-    /// <summary>An upper bound of the bytes in files from an offset on.</summary>
+    /// <summary>An estimate of the bytes from an offset on, in files and in remote storage.</summary>
     long BytesFrom(Offset offset) => SizeInBytes;
 
     /// <summary>Quick. False: the group has too much in hand, and the proposal hears nothing; else the owner calls it

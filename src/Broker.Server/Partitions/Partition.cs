@@ -6,6 +6,7 @@ using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Partitions.Remote;
 using Broker.Server.Partitions.Transactions;
 using Broker.Storage;
 
@@ -43,13 +44,15 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _lastLed = new LastLeadership(resources.Time);
         _resources = resources;
         _leadershipChanged = leadershipChanged;
-        _reads = new PartitionReads(this, resources.DiskReads, new BatchTimestamps(resources.Limits));
+        _reads = new PartitionReads(this, resources);
         _intake = new BatchIntake(this, resources);
         Gate = new TransactionGate(id, end => _ = EndTransactionAsync(end));
         Budget = new PartitionBudget(Producers, Transactions, resources.Budgets);
     }
 
     public PartitionId Id { get; }
+
+    public string Topic { get; init; } = "";
 
     /// <summary>The topic's; replaced when they change.</summary>
     public TopicSettings Settings => _settings;
@@ -88,6 +91,11 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     internal bool IsFull => _settings.MaxBacklogBytes is >= 0 and long limit && BacklogBytes >= limit;
 
     internal TransactionIndex Transactions { get; } = new();
+
+    internal RemoteLog Remote { get; } = new();
+
+    /// <summary>Whether some records exist only in remote storage, as far as this replica is concerned.</summary>
+    internal bool HasEvicted => _replica is { } replica && replica.LogStart < replica.LocalStart;
 
     internal TransactionGate Gate { get; }
 
@@ -160,6 +168,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         return true;
     }
 
+    /// <summary>On the group's loop. From now on, remote storage serves the records below this offset.</summary>
+    public void Evict(Offset below)
+    {
+        Remote.EvictedBelow = below;
+        Transactions.Forget(below);
+        Budget.Recount();
+    }
+
     public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, short acks, long deadline)
     {
         if (_replica is null || _status is not { IsLeader: true })
@@ -219,6 +235,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public void Unwatch(PartitionWaiter waiter) => _waiters.Remove(waiter);
 
+    /// <summary>Makes waiting fetches read again, after a download from remote storage.</summary>
+    public void WakeReaders() => _waiters.WakeAll();
+
     public ValueTask<OffsetOutcome> LookUpAsync(long timestamp, Term expectedEpoch, bool readCommitted) =>
         _replica is { } replica
             ? _reads.LookUpAsync(replica, timestamp, expectedEpoch, readCommitted)
@@ -238,7 +257,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
         DeletionAnswer answer = await deletion;
         return answer.Outcome == DeletionOutcome.Done
-            ? new DeleteOutcome(PartitionFault.None, answer.LogStart)
+            ? new DeleteOutcome(PartitionFault.None, Offset.Max(answer.LogStart, replica.LogStart))
             : DeleteOutcome.Refused(FaultOf(answer.Outcome));
     }
 
@@ -292,7 +311,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint)
     {
         if (!ProducerCheckpoint.TryDecode(
-            checkpoint, out var state, out ProducerId forgotten, out List<AbortedTransaction> aborted))
+            Remote.Restore(checkpoint), out var state, out ProducerId forgotten, out List<AbortedTransaction> aborted))
         {
             // Begun without it, the partition would show its readers what was aborted.
             throw new StorageException(
@@ -305,11 +324,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             state.Where(each => each.Value.IsOpen)
                 .Select(each => KeyValuePair.Create(each.Key, each.Value.OpenSince)),
             aborted);
+        Transactions.Forget(Remote.EvictedBelow);
         Budget.Recount();
     }
 
     void IReplicaStateMachine.Appended(in LogEntry entry, bool recovering)
     {
+        if (entry.Kind == EntryKind.RemoteManifest)
+            Remote.Appended(entry);
         if (entry.Kind != EntryKind.Data)
             return;
 
@@ -332,12 +354,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     {
         Producers.Truncated(from);
         Transactions.Truncated(from);
+        Remote.Truncated(from);
     }
 
     void IReplicaStateMachine.Committed(LogIndex commit, Offset highWatermark)
     {
         Producers.Committed(commit);
         Transactions.Committed(commit);
+        Remote.Committed(commit);
         Budget.Recount();
         if (highWatermark.Value <= _highWatermark)
             return;
@@ -368,9 +392,12 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _waiters.WakeAll();
     }
 
-    void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into) =>
+    void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into)
+    {
+        Remote.WriteCheckpoint(into);
         into.Write(ProducerCheckpoint.Encode(
             Producers.CommittedState(), Producers.Forgotten, Transactions.AllAborted()));
+    }
 
     private void Ended(in RecordBatchHeader header, in LogEntry entry)
     {

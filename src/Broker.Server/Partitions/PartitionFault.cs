@@ -75,4 +75,10 @@ public enum PartitionFault : byte
 
     /// <summary>The batch would add state to a memory budget that is full; nothing was written.</summary>
     OverBudget,
+
+    /// <summary>The records are in remote storage, which cannot be read now.</summary>
+    RemoteUnavailable,
+
+    /// <summary>The object that holds the records is corrupt or missing.</summary>
+    RemoteCorrupt,
 }

@@ -13,11 +13,17 @@ internal sealed record PartitionResources
 
     public required DiskReads DiskReads { get; init; }
 
+    /// <summary>Null without remote storage. Set before the first replica opens.</summary>
+    public IRemoteReads? RemoteReads { get; set; }
+
     /// <summary>Whether so few of a partition's replicas can be reached that it can't have a leader.</summary>
     public required Func<PartitionId, bool> HasLostMajority { get; init; }
 
     /// <summary>Null: no transactions are served.</summary>
     public ITransactionVerifier? Verifier { get; init; }
+
+    /// <summary>Completes when the broker serves clients: with null if it was composed without the registry.</summary>
+    public Task<ISchemaValidator?> Schemas { get; init; } = Task.FromResult<ISchemaValidator?>(null);
 
     public StateBudgets Budgets { get; init; } = new();
 

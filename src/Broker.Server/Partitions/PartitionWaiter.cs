@@ -3,6 +3,6 @@ namespace Broker.Server.Partitions;
 /// <summary>Waits for something to change in a partition.</summary>
 public abstract class PartitionWaiter
 {
-    /// <summary>Called once, by the owner of the partition's group: quick, and never blocking.</summary>
+    /// <summary>Called once, on any thread. Must not block.</summary>
     public abstract void Wake();
 }

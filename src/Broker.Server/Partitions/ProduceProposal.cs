@@ -32,6 +32,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private bool _leaderOnly;
     private bool _mayStartSequence;
     private TransactionToken _token;
+    private Offset? _expectedOffset;
     private ProduceOutcome _success;
     private int _answered;
     private int _holders;
@@ -67,6 +68,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _leaderOnly = terms.Acks != -1;
         _mayStartSequence = batch.MayStartSequence;
         _token = terms.Token;
+        _expectedOffset = terms.ExpectedOffset;
         _requiredReplicas = _leaderOnly ? 1 : partition.Settings.MinInSyncReplicas;
         _success = default;
         _answered = 0;
@@ -117,6 +119,8 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     {
         if (!_leaderOnly && point.InSyncReplicas < _requiredReplicas)
             return Refuse(PartitionFault.NotEnoughReplicas);
+        if (_expectedOffset is { } expected && expected != point.NextOffset)
+            return Refuse(PartitionFault.OffsetOutOfRange);
 
         if (_header.IsIdempotent)
         {

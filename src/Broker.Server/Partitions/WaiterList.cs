@@ -5,7 +5,7 @@ internal sealed class WaiterList
 {
     private readonly Lock _gate = new();
     private List<PartitionWaiter> _waiters = [];
-    private List<PartitionWaiter> _spare = [];
+    private List<PartitionWaiter>? _spare = [];
     private volatile bool _any;
 
     public void Add(PartitionWaiter waiter)
@@ -30,7 +30,7 @@ internal sealed class WaiterList
         }
     }
 
-    /// <summary>Wakes and forgets all. One caller at a time.</summary>
+    /// <summary>Wakes and forgets all. Any thread.</summary>
     public void WakeAll()
     {
         // Whoever adds itself after this look reads the state after the change that is being told.
@@ -42,13 +42,13 @@ internal sealed class WaiterList
         lock (_gate)
         {
             woken = _waiters;
-            _waiters = _spare;
+            _waiters = Interlocked.Exchange(ref _spare, null) ?? [];
             _any = false;
         }
 
         foreach (PartitionWaiter waiter in woken)
             waiter.Wake();
         woken.Clear();
-        _spare = woken;
+        Volatile.Write(ref _spare, woken);
     }
 }

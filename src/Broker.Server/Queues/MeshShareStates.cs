@@ -117,7 +117,7 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
 
         if (!call.Replaces)
         {
-            await share.Reader.FindOldestAsync();
+            await share.Reader.FindOldestAsync(awaitsDownload: true);
             ShareStateResult described = share.Describe();
             return await share.Flush() && await share.ConfirmLeadershipAsync() ? described : NotLeader;
         }

@@ -80,9 +80,14 @@ internal sealed class QueueCleaner(
     {
         TopicSettings settings = replica.Partition.Settings;
         long olderThan = settings.RetentionMs < 0 ? -1 : resources.Now - settings.RetentionMs;
-        return settings.Deletes && host.Find(replica.Partition.Id) is { } stored
-            && stored.Log.RetentionCut(olderThan, settings.RetentionBytes, stored.CommitIndex) is { } cut
-                ? Math.Min(cut.FirstOffset.Value, settings.IsQueue ? replica.StartOf(replica.Topic) : long.MaxValue)
-                : null;
+        if (!settings.Deletes || host.Find(replica.Partition.Id) is not { } stored)
+            return null;
+
+        Offset? expired = replica.Partition.HasEvicted
+            ? replica.Partition.Remote.ExpiredBelow
+            : stored.Log.RetentionCut(olderThan, settings.RetentionBytes, stored.CommitIndex)?.FirstOffset;
+        return expired is { Value: > 0 } end
+            ? Math.Min(end.Value, settings.IsQueue ? replica.StartOf(replica.Topic) : long.MaxValue)
+            : null;
     }
 }

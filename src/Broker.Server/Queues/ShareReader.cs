@@ -9,6 +9,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.State;
+using Broker.Server.Timing;
 using Broker.Storage;
 
 namespace Broker.Server.Queues;
@@ -27,12 +28,17 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private const int RetainedRuns = 1 << 10;
     private const int LeftoverMs = 1_000;
 
+    /// <summary>After waiting so long for older records in remote storage, fetches take local ones.</summary>
+    private const int MaxDownloadMs = 2_000;
+
     private static readonly Term AnyEpoch = new(-1);
     private static readonly TimeSpan ConfigTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan OldestTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Turns _turns = new(1);
     private volatile Oldest _oldest = new(-1, -1);
+    private volatile Task _oldestDownload = Task.CompletedTask;
 
     // The read that the last fetch did not finish. Without it, each member would read a large batch again.
     private SharedRead? _leftover;
@@ -40,6 +46,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     // These belong to the fetch whose turn it is.
     private readonly List<ScheduledRun> _runs = [];
     private long _bytesPerOffset = 1 << 10;
+    private (long Offset, long Since) _downloading = (-1, 0);
 
     /// <summary>As of the last <see cref="FindOldestAsync"/>.</summary>
     public long OldestAgeMs => _oldest.Timestamp is >= 0 and long time ? Math.Max(0, resources.Now - time) : 0;
@@ -50,6 +57,15 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             (int)Math.Clamp(maxBytes, 1, MaxReadBytes),
             atLeastOne: true,
             into);
+
+    /// <summary>For background work, which can wait for remote storage.</summary>
+    public async ValueTask<FetchOutcome> ReadOrDownloadAsync(long offset, long maxBytes, LogSlices into)
+    {
+        FetchOutcome outcome;
+        while ((outcome = await ReadAsync(offset, maxBytes, into)).Download is { } download && !share.IsClosed)
+            await download;
+        return outcome;
+    }
 
     /// <summary>Acquires records. Returns Busy if it stopped early and should be called again shortly.</summary>
     public async ValueTask<PartitionFault> AcquireAsync(
@@ -81,6 +97,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         (delivery.Acquisition.Expires, delivery.Acquisition.Target) = (true, int.MaxValue);
         for (long position = 0; share.Start < end;)
         {
+            if (delivery.Download is { } download)
+                await download;
             await _turns.EnterAsync(CancellationToken.None);
             try
             {
@@ -94,7 +112,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                 }
 
                 var turn = new Turn(machine, delivery, int.MaxValue) { Position = position, End = end };
-                if (await FillAsync(turn) != PartitionFault.Busy || turn.Position == position)
+                bool hasMore = await FillAsync(turn) == PartitionFault.Busy && turn.Position != position;
+                if (!hasMore && delivery.Download is null)
                     return;
                 position = turn.Position;
             }
@@ -127,7 +146,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     }
 
     /// <summary>Looks up the timestamp of the batch at the start offset, if that has moved.</summary>
-    public async Task FindOldestAsync()
+    /// <param name="awaitsDownload">Waits briefly for a remote batch. Its lookup continues in the background.</param>
+    public async Task FindOldestAsync(bool awaitsDownload = false)
     {
         long start;
         using (share.Enter(out _))
@@ -136,11 +156,19 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             return;
 
         using var read = new LogSlices();
-        await ReadAsync(start, 1, read);
-        RecordBatchHeader? found = read.Bytes > 0 ? RecordBatchHeader.Read(read.Pieces[0].Span) : null;
-        _oldest = found is not { } header ? new Oldest(-1, -1)
-            : header.Attributes.HasDeleteHorizon ? new Oldest(start, header.MaxTimestamp)
-            : new Oldest(start, StoredBatches.TimestampOf(header, 0));
+        FetchOutcome outcome = await ReadAsync(start, 1, read);
+        if (outcome.Download is null)
+        {
+            // After a remote fault the last known age stays. Zero would hide a stuck queue.
+            if (outcome.Message is null)
+                _oldest = Oldest.Of(start, read);
+            return;
+        }
+
+        if (_oldestDownload.IsCompleted)
+            _oldestDownload = DownloadOldestAsync(start);
+        if (awaitsDownload)
+            await _oldestDownload.WithinAsync(OldestTimeout, resources.Deadlines.Time, CancellationToken.None);
     }
 
     public void DropLeftover() => Interlocked.Exchange(ref _leftover, null)?.Release();
@@ -196,6 +224,14 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         return await stored.WithinAsync(CommitTimeout, resources.Deadlines.Time, default) && await stored;
     }
 
+    private async Task DownloadOldestAsync(long start)
+    {
+        using var read = new LogSlices();
+        await ReadOrDownloadAsync(start, 1, read);
+        if (read.Bytes > 0)
+            _oldest = Oldest.Of(start, read);
+    }
+
     private void EndTurn()
     {
         _runs.Clear();
@@ -217,6 +253,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private async ValueTask<PartitionFault> FillAsync(Turn turn)
     {
         (Acquisition acquisition, long total) = (turn.Delivery.Acquisition, 0);
+        (turn.Delivery.Download, turn.Delivery.RemoteError) = (null, null);
+        PartitionFault remoteFault = PartitionFault.None;
         for (int reads = 0; TryFindReady(turn, share.Limit, out OffsetRun<bool> ready); reads++)
         {
             if (reads == MaxReadsPerTurn || total >= MaxBytesPerTurn)
@@ -231,6 +269,18 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             try
             {
                 FetchOutcome outcome = read.Outcome ??= await ReadAsync(ready.First, bytes, read.Slices, committedOnly);
+                if (outcome.Download is not null || outcome.Message is not null)
+                {
+                    (turn.Delivery.Download, turn.Delivery.RemoteError) = (outcome.Download, outcome.Message);
+                    remoteFault = outcome.Fault;
+                    if (acquisition.Expires || (outcome.Download is not null && !IsOverdue(ready.First)))
+                        break;
+
+                    // The remote records stay ready, and do not block the local ones.
+                    turn.Position = Math.Max(ready.First + 1, share.Partition.Replica.LocalStart.Value);
+                    continue;
+                }
+
                 if (outcome.Fault is PartitionFault.OffsetOutOfRange or PartitionFault.LeaderNotReady)
                     return PartitionFault.Busy;
                 if (outcome.Fault != PartitionFault.None)
@@ -238,6 +288,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                 if (!read.Covers(ready.First, committedOnly))
                     return PartitionFault.Busy;
 
+                if (outcome.IsRemote)
+                    _downloading = (-1, 0);
                 turn.Position = ready.First;
                 total += read.Slices.Bytes;
                 await OfferAsync(turn, read, outcome.Aborted);
@@ -253,7 +305,18 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             }
         }
 
-        return PartitionFault.None;
+        return acquisition.Count > 0 ? PartitionFault.None : remoteFault;
+    }
+
+    private bool IsOverdue(long offset)
+    {
+        Deadlines deadlines = resources.Deadlines;
+        if (_downloading.Offset != offset)
+            _downloading = (offset, deadlines.Now);
+        int left = MaxDownloadMs - (int)Math.Min(deadlines.Since(_downloading.Since).TotalMilliseconds, MaxDownloadMs);
+        if (left > 0)
+            share.RefreshSoon(left);
+        return left == 0;
     }
 
     private SharedRead? TakeLeftover(long offset, bool committedOnly)
@@ -361,7 +424,16 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         }
     }
 
-    private sealed record Oldest(long Offset, long Timestamp);
+    private sealed record Oldest(long Offset, long Timestamp)
+    {
+        public static Oldest Of(long start, LogSlices read)
+        {
+            RecordBatchHeader? found = read.Bytes > 0 ? RecordBatchHeader.Read(read.Pieces[0].Span) : null;
+            return found is not { } header ? new Oldest(-1, -1)
+                : header.Attributes.HasDeleteHorizon ? new Oldest(start, header.MaxTimestamp)
+                : new Oldest(start, StoredBatches.TimestampOf(header, 0));
+        }
+    }
 
     private sealed record Turn(DeliveryMachine Machine, ShareDelivery Delivery, int MaxBytes)
     {

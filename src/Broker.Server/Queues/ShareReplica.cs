@@ -114,6 +114,10 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         : Led().Min(led => led.RetainedFrom) is { } first && first < partition.Replica.NextOffset.Value ? new(first)
         : null;
 
+    /// <summary>On the group's loop. The producers whose open transactions hold acknowledgements here.</summary>
+    public IEnumerable<ProducerId> HoldingProducers() =>
+        _committed?.Values.SelectMany(ledger => ledger.Holds.Keys) ?? [];
+
     public void StepDown()
     {
         SharePartition[] led;

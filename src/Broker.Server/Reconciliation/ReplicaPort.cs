@@ -6,12 +6,29 @@ using Broker.Storage;
 
 namespace Broker.Server.Reconciliation;
 
-/// <summary>A running replica as its partition sees it.</summary>
-internal sealed class ReplicaPort(Replica replica) : IPartitionReplica
+/// <summary>A running replica as its partition sees it, with the offsets and epochs of both tiers.</summary>
+internal sealed class ReplicaPort(Replica replica, Partition partition) : IPartitionReplica
 {
+    // Only whole segments are evicted, so those of a tiered topic must be small next to its local retention.
+    private const long MinTieredSegmentBytes = 16 << 20;
+    private const long MaxTieredSegmentBytes = 128 << 20;
+    private const long MinTieredSegmentMs = 60_000;
+
     public ReplicaStatus Status => replica.Status;
 
-    public Offset LogStart => replica.Log.LogStartOffset;
+    public Offset LogStart
+    {
+        get
+        {
+            Offset local = LocalStart;
+            bool isTiered = partition.Settings.IsTiered;
+            return isTiered || partition.Remote.Manifest is not null
+                ? partition.Remote.VisibleStart(replica.Log.DeletedBelow, local, isTiered)
+                : local;
+        }
+    }
+
+    public Offset LocalStart => Offset.Max(replica.Log.LogStartOffset, partition.Remote.EvictedBelow);
 
     public Offset NextOffset => replica.Log.NextOffset;
 
@@ -19,7 +36,8 @@ internal sealed class ReplicaPort(Replica replica) : IPartitionReplica
 
     public void RequestCheckpoint() => replica.RequestCheckpoint();
 
-    public long BytesFrom(Offset offset) => replica.Log.BytesFrom(offset);
+    public long BytesFrom(Offset offset) =>
+        replica.Log.BytesFrom(offset) + (partition.Remote.Manifest?.BytesBetween(offset, replica.Log.FirstOffset) ?? 0);
 
     public bool TryPropose(Proposal proposal) => replica.TryPropose(proposal);
 
@@ -50,18 +68,37 @@ internal sealed class ReplicaPort(Replica replica) : IPartitionReplica
     public BatchTime? FindMaxTimestamp(Offset limit) => TimeOf(replica.Log.FindMaxTimestamp(limit));
 
     public EpochEnd? EndOfEpoch(Term epoch) =>
-        replica.Log.EndOffsetForTerm(epoch) is { } end ? new EpochEnd(end.Term, end.End) : null;
+        (partition.HasEvicted ? partition.Remote.Manifest?.EndOfEpoch(epoch) : null)
+        ?? (replica.Log.EndOffsetForTerm(epoch) is { } end ? new EpochEnd(end.Term, end.End) : null);
 
-    public Term EpochOf(Offset offset) => replica.Log.TermOf(offset);
+    public Term EpochOf(Offset offset)
+    {
+        // The log first: an eviction in between would otherwise take the epoch away.
+        Term local = replica.Log.TermOf(offset);
+        return offset < LocalStart && partition.Remote.Manifest is { } manifest ? manifest.EpochOf(offset) : local;
+    }
 
     internal static LogOptions OptionsOf(TopicSettings settings) => LogOptions.Default with
     {
-        SegmentBytes = settings.SegmentBytes,
-        SegmentAge = Duration(
-            settings.Compacts ? Math.Min(settings.SegmentMs, settings.MaxCompactionLagMs) : settings.SegmentMs),
+        SegmentBytes = Math.Min(settings.SegmentBytes, MaxSegmentBytes(settings)),
+        SegmentAge = Duration(Math.Min(settings.SegmentMs, MaxSegmentMs(settings))),
         SegmentJitter = Duration(settings.SegmentJitterMs),
         FlushRecords = settings.FlushMessages,
         FlushInterval = Duration(settings.FlushMs),
+    };
+
+    private static long MaxSegmentBytes(TopicSettings settings) => settings switch
+    {
+        { IsTiered: false } => long.MaxValue,
+        { LocalRetentionBytes: < 0 } => MaxTieredSegmentBytes,
+        _ => Math.Clamp(settings.LocalRetentionBytes / 4, MinTieredSegmentBytes, MaxTieredSegmentBytes),
+    };
+
+    private static long MaxSegmentMs(TopicSettings settings) => settings switch
+    {
+        { Compacts: true } => settings.MaxCompactionLagMs,
+        { IsTiered: true, LocalRetentionMs: >= 0 } => Math.Max(settings.LocalRetentionMs, MinTieredSegmentMs),
+        _ => long.MaxValue,
     };
 
     private static TimeSpan Duration(long ms) =>

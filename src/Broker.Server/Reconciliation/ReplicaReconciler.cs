@@ -188,7 +188,7 @@ internal sealed class ReplicaReconciler(
     private async Task<bool> StartOneAsync(
         ReplicaAssignment assignment, Turns room, CancellationToken cancellation)
     {
-        Partition partition = partitions.Make(assignment.Id, assignment.Settings);
+        Partition partition = partitions.Make(assignment.Id, assignment.Settings, assignment.Topic);
         try
         {
             IPartitionReplica replica = await replicas.StartAsync(assignment, partition, cancellation);

@@ -99,8 +99,12 @@ internal sealed class RetentionKeeper(
         Warn(replica);
         long olderThan = settings.RetentionMs < 0 ? -1 : now - settings.RetentionMs;
         if (settings.Deletes)
-            replica.ApplyRetention(olderThan, settings.RetentionBytes, KeepFrom);
+            replica.ApplyRetention(olderThan, settings.RetentionBytes, KeepLocalFrom);
     }
+
+    // Deleting a local segment deletes the evicted records before it, so those must expire first.
+    private Offset? KeepLocalFrom(PartitionId id) =>
+        partitions.Find(id) is { HasEvicted: false } ? KeepFrom(id) : Offset.Zero;
 
     // Once for each holder, not once for each look.
     private void Warn(Replica replica)

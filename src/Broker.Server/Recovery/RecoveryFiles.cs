@@ -16,6 +16,9 @@ internal sealed class RecoveryFiles(IFileSystem files, string root)
     /// <summary>The id of a cluster that was recovered without this data directory.</summary>
     public const string Fenced = "fenced";
 
+    /// <summary>The restore from a backup that is writing this data directory, until it is complete.</summary>
+    public const string Restoring = "restoring";
+
     // Format version and CRC-32C.
     private const int HeaderSize = 8;
 

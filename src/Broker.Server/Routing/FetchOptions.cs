@@ -30,8 +30,9 @@ internal record struct ReadPosition(int Partition, long Offset)
 /// <summary>The result of a read, browse or receive. With an error it has no records.</summary>
 /// <param name="Records">In offset order within each partition.</param>
 /// <param name="Error">
-/// LEADER_NOT_AVAILABLE if no partition was reachable until the session's timeout, and THROTTLING_QUOTA_EXCEEDED if
-/// the memory budget stayed full as long. After these two, the call can be repeated.
+/// LEADER_NOT_AVAILABLE if no partition was reachable until the session's timeout, THROTTLING_QUOTA_EXCEEDED if
+/// the memory budget stayed full as long, and KAFKA_STORAGE_ERROR if remote storage failed. After these, the call can
+/// be repeated.
 /// </param>
 internal sealed record FetchResult(IReadOnlyList<IncomingRecord> Records, RouteError? Error = null)
 {

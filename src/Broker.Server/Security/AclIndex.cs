@@ -15,7 +15,7 @@ internal sealed class AclIndex
     public AclIndex(IReadOnlyCollection<AclBinding> acls)
     {
         Source = acls;
-        foreach (IGrouping<AclResourceType, AclBinding> ofType in acls.GroupBy(acl => acl.ResourceType))
+        foreach (var ofType in acls.Select(WithEffectiveType).GroupBy(acl => acl.ResourceType))
             _byType.Add(ofType.Key, new Patterns(ofType));
     }
 
@@ -64,6 +64,12 @@ internal sealed class AclIndex
 
     public static bool IsMembership(AclBinding acl) =>
         acl.ResourceType == AclResourceType.User && acl.ResourceName.StartsWith("Role:", StringComparison.Ordinal);
+
+    // Subjects get a type of their own, so that no topic pattern matches them.
+    private static AclBinding WithEffectiveType(AclBinding acl) => acl.ResourceType == AclResourceType.Topic
+        && acl.ResourceName.StartsWith(AclBinding.SubjectPrefix, StringComparison.Ordinal)
+            ? acl with { ResourceType = Resource.SubjectType, ResourceName = acl.ResourceName.Split(':', 2)[1] }
+            : acl;
 
     private record struct Access(bool IsMatched, int Allowed, int Denied);
 

@@ -7,6 +7,9 @@ namespace Broker.Server.Security;
 /// <summary>A resource that ACLs protect.</summary>
 internal readonly record struct Resource(AclResourceType Type, string Name)
 {
+    /// <summary>Never stored or sent: see <see cref="AclBinding.SubjectPrefix"/>.</summary>
+    public const AclResourceType SubjectType = (AclResourceType)(-1);
+
     public static Resource Cluster => new(AclResourceType.Cluster, AclBinding.ClusterName);
 
     public ErrorCode DenialCode => Type switch
@@ -32,5 +35,7 @@ internal readonly record struct Resource(AclResourceType Type, string Name)
 
     public static Resource TransactionalId(string id) => new(AclResourceType.TransactionalId, id);
 
-    public override string ToString() => $"{Type}:{Name}";
+    public static Resource Subject(string name) => new(SubjectType, name);
+
+    public override string ToString() => Type == SubjectType ? $"Subject:{Name}" : $"{Type}:{Name}";
 }

@@ -40,6 +40,18 @@ internal sealed class CoordinatorTopics(
         Settings.TransactionReplicas.Key,
         logger);
 
+    /// <summary>It is replicated like the offsets topic.</summary>
+    public InternalTopic Schemas => field ??= new(
+        cluster,
+        controller,
+        InternalTopics.Schemas,
+        () => InternalTopics.SchemasWish(
+            ids.NewTopicId(),
+            Replicas(Settings.OffsetsReplicas, Options.Offsets.TopicReplicas),
+            Options.Topics.MinInSyncReplicas),
+        Settings.OffsetsReplicas.Key,
+        logger);
+
     /// <summary>The replication factor of an internal topic for which none is configured.</summary>
     public int DefaultReplicas =>
         Math.Min(3, voters?.Voters.Count is > 0 and int count ? count : Options.MetadataVoters.Count);

@@ -44,10 +44,10 @@ internal static class FaultCode
         PartitionFault.UnknownEpoch => ErrorCode.UnknownLeaderEpoch,
         PartitionFault.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
         PartitionFault.OffsetNotAvailable => ErrorCode.OffsetNotAvailable,
-        PartitionFault.Storage => ErrorCode.KafkaStorageError,
+        PartitionFault.Storage or PartitionFault.RemoteUnavailable => ErrorCode.KafkaStorageError,
         PartitionFault.TimedOut => ErrorCode.RequestTimedOut,
         PartitionFault.Unsupported => ErrorCode.UnsupportedForMessageFormat,
-        PartitionFault.CorruptBatch => ErrorCode.CorruptMessage,
+        PartitionFault.CorruptBatch or PartitionFault.RemoteCorrupt => ErrorCode.CorruptMessage,
         _ => ErrorCode.NotLeaderOrFollower,
     };
 

@@ -1,8 +1,11 @@
 using System.Runtime.CompilerServices;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Records;
 using Broker.Server.Partitions;
+using Broker.Server.Partitions.Transactions;
 using Broker.Server.Security;
 using Broker.Server.Timing;
 
@@ -44,6 +47,19 @@ internal sealed class ProduceService(PartitionFinder finder, Authorizer authoriz
         if (outcome.Fault == PartitionFault.None)
             Appended?.Invoke(target.Topic!, batch, deadlines.Time.GetElapsedTime(start));
         return outcome;
+    }
+
+    /// <summary>Appends the schema registry's own batch if its log ends at the expected offset.</summary>
+    public async ValueTask<ErrorCode> AppendSchemasAsync(CallContext call, ProduceBatch batch, Offset expected)
+    {
+        finder.Find(finder.Image.FindTopic(InternalTopics.Schemas), 0, out IPartition? found);
+        if (found is not Partition { IsAttached: true } partition)
+            return ErrorCode.NotLeaderOrFollower;
+
+        var terms = new ProduceTerms(-1, deadlines.After(call.Timeout)) { ExpectedOffset = expected };
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Buffer.Span[batch.Start..]);
+        PartitionFault fault = (await partition.Begin(batch, header, terms)).Fault;
+        return fault == PartitionFault.OffsetOutOfRange ? ErrorCode.OffsetOutOfRange : FaultCode.OfProduce(fault);
     }
 
     /// <summary>A partition that the caller may write to, or the reason why it cannot.</summary>

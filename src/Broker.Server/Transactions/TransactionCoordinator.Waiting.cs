@@ -94,6 +94,13 @@ internal sealed partial class TransactionCoordinator
         Task<T>? ending = null;
         while (ending is null && await WaitAsync(id, begun, MayEnd))
         {
+            if (_resources.Pause.Pending is { } paused)
+            {
+                await paused;
+                begun = _resources.Time.GetTimestamp();
+                continue;
+            }
+
             // Under the lock, so that no deferred write starts first: some clients do not retry EndTxn.
             lock (_gate)
                 ending = Check() != ErrorCode.None || MayEnd() ? end() : null;

@@ -34,7 +34,9 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     private readonly TransactionTable _table = new();
     private readonly HashSet<string> _underway = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, OpenTransaction> _open = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _committing = new(StringComparer.Ordinal);
     private readonly TransactionBudget _budget;
+    private long _commits;
     private CancellationTokenSource _led = new();
     private Term _term = NoTerm;
 
@@ -98,6 +100,17 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             if (Check() is var error && error != ErrorCode.None)
                 return (error == ErrorCode.NotCoordinator ? ErrorCode.None : error, []);
             return (error, [.. _table.All.Select(state => Current(state.Id)!)]);
+        }
+    }
+
+    /// <summary>Null unless this replica coordinates.</summary>
+    public CommitCount? CountCommits()
+    {
+        lock (_gate)
+        {
+            return Check() != ErrorCode.None
+                ? null
+                : new CommitCount(_term, _commits, _committing.Count == 0 && _markers.Values.All(each => each.IsDone));
         }
     }
 
@@ -207,6 +220,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         _markers.Clear();
         _backToBack.Clear();
         _underway.Clear();
+        _committing.Clear();
         _admissions.Refuse(ErrorCode.NotCoordinator);
         _settlements.End();
     }
@@ -281,6 +295,12 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         if (record.State is { Status: not TransactionStatus.PrepareCommit, Reserved: not null } reserving)
             record = record with { State = reserving with { Reserved = null } };
 
+        if (record.State is { Status: TransactionStatus.PrepareCommit })
+        {
+            _commits++;
+            _committing.Add(record.Id);
+        }
+
         _underway.Add(record.Id);
         byte[] batch = CoordinatorBatch.Of([TransactionRecordCodec.Encode(record)], Now);
         Term term = _term;
@@ -300,6 +320,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             if (_term != term)
                 return;
             _underway.Remove(id);
+            _committing.Remove(id);
             _writingDeferred.Remove(id);
             Follow(id);
         }

@@ -23,6 +23,8 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
     // Never enumerated but to be sorted: its order is a hash's.
     private readonly ConcurrentDictionary<PartitionId, TransactionCoordinator> _coordinators = new();
 
+    public CommitPause Pause => resources.Pause;
+
     /// <summary>In the order of their partitions.</summary>
     public IReadOnlyList<TransactionCoordinator> All() => [.. _coordinators.Values.OrderBy(each => each.Id)];
 

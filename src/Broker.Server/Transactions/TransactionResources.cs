@@ -26,6 +26,8 @@ internal sealed record TransactionResources
     /// <summary>Whether the feature level lets a transaction begin while the previous one is being ended.</summary>
     public Func<bool> AllowsOverlap { get; init; } = () => false;
 
+    public CommitPause Pause { get; } = new();
+
     public required ILogger Logger { get; init; }
 
     public TimeProvider Time => Deadlines.Time;

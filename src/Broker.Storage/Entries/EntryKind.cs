@@ -26,4 +26,7 @@ public enum EntryKind : byte
 
     /// <summary>A change to a share group's delivery state. Written from feature level 8.</summary>
     ShareState = 7,
+
+    /// <summary>The list of the partition's objects in remote storage. Written from feature level 9.</summary>
+    RemoteManifest = 8,
 }

@@ -45,6 +45,9 @@ public sealed class SharedBuffer
         return new SharedBuffer(BufferPool.Take(length), length);
     }
 
+    /// <summary>Shares an array that must stay out of the pool: the caller never releases its own hold.</summary>
+    internal static SharedBuffer Wrap(byte[] bytes) => new(bytes, bytes.Length);
+
     /// <summary>
     /// The buffer in which these bytes lie, if it is pinned and may be spliced to a socket. The caller must hold it.
     /// </summary>

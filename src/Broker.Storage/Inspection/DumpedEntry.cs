@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Broker.Storage.Inspection;
 
 /// <summary>One entry, as <c>broker log dump</c> shows it.</summary>
@@ -25,4 +27,8 @@ public sealed record DumpedEntry
     public required string File { get; init; }
 
     public required long Position { get; init; }
+
+    /// <summary>A summary of a remote manifest; null for other kinds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Detail { get; init; }
 }

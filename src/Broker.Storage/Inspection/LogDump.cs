@@ -32,5 +32,8 @@ public static class LogDump
         WriterFlushed = walk.Entry.Mark.Flushed.Value,
         File = walk.File,
         Position = walk.Position,
+        Detail = walk.Entry.Kind == EntryKind.RemoteManifest && ManifestHeader.Read(walk.Entry.Payload.Span) is { } one
+            ? FormattableString.Invariant($"version {one.Version}, remote offsets [{one.Start}, {one.End})")
+            : null,
     };
 }

@@ -63,6 +63,7 @@ internal sealed class LogWalk : IDisposable
             if (_cursor is not null && _cursor.TryStep())
             {
                 CheckPoint();
+                CheckManifest();
                 LastIndex = Entry.LastIndex;
                 LastTerm = Entry.Term;
                 NextOffset = Entry.NextOffset;
@@ -183,6 +184,16 @@ internal sealed class LogWalk : IDisposable
             || point.MaxTimestampBefore != _cursor!.EntryMaxTimestampBefore)
         {
             Add(true, Position, Entry.Index, "the sparse index does not match this entry");
+        }
+    }
+
+    private void CheckManifest()
+    {
+        if (Entry.Kind == EntryKind.RemoteManifest
+            && (ManifestHeader.Read(Entry.Payload.Span) is not { } manifest
+                || manifest.Start > manifest.End || manifest.End > Entry.Offset))
+        {
+            Add(true, Position, Entry.Index, "the remote manifest has an unknown format or impossible offsets");
         }
     }
 

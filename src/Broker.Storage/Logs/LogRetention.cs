@@ -38,6 +38,31 @@ internal sealed class LogRetention(LogFiles files, LogState state, RecordTimes t
         }
     }
 
+    /// <inheritdoc cref="PartitionLog.EvictionCut"/>
+    public Epoch? EvictionCut(long olderThan, long maxBytes, Offset uploaded, LogIndex notAbove)
+    {
+        lock (state.Gate)
+        {
+            long excess = maxBytes < 0 ? 0 : Size() - maxBytes;
+            Segment? last = null;
+            foreach (Segment segment in state.Segments)
+            {
+                if (segment.NextOffset > uploaded || segment.LastIndex > notAbove
+                    || !IsObsolete(segment, olderThan, excess))
+                {
+                    break;
+                }
+
+                last = segment;
+                excess -= segment.Length;
+            }
+
+            return last is null || last.LastIndex < state.LogStartIndex
+                ? null
+                : new Epoch(state.TermOf(last.LastIndex + 1) ?? state.LastTerm, last.LastIndex + 1, last.NextOffset);
+        }
+    }
+
     /// <summary>The segment whose timestamps must be scanned before retention can continue. Memory only.</summary>
     public Segment? FirstUnverified(long olderThan)
     {

@@ -55,6 +55,7 @@ internal sealed class LogState(TailCacheBudget budget)
 
     public LogIndex LogStartIndex { get; set; } = new(1);
 
+    /// <summary>Records below it are deleted. After an eviction it is below <see cref="FirstOffset"/>.</summary>
     public Offset LogStartOffset { get; set; }
 
     /// <summary>

@@ -101,6 +101,7 @@ public sealed partial class PartitionLog
             segments = _state.Segments;
         }
 
+        start = LimitByPin(start, segments);
         AwaitsCheckpoint = start > covered && Array.Exists(
             segments, segment => segment.LastIndex >= covered && segment.LastIndex < start);
         start = LogIndex.Min(start, covered);

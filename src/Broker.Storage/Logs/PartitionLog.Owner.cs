@@ -20,7 +20,7 @@ public sealed partial class PartitionLog
     /// <summary>Any thread. The offset that the next data entry takes.</summary>
     public Offset NextOffset => Locked(static state => state.NextOffset);
 
-    /// <summary>Any thread. Nothing below this offset is served.</summary>
+    /// <summary>Any thread. Nothing below this offset is served from this log.</summary>
     public Offset LogStartOffset => Locked(static state => Offset.Max(state.LogStartOffset, state.FirstOffset));
 
     /// <summary>

@@ -23,7 +23,7 @@ public sealed partial class PartitionLog
             return new LogBase(
                 behind, _state.TermOf(behind)!.Value, _state.SendableOffset,
                 LogIndex.Max(_state.LogStartIndex, _state.FirstIndex),
-                Offset.Max(_state.LogStartOffset, _state.FirstOffset),
+                _state.LogStartOffset,
                 checkpoint)
             {
                 Segments = [.. _state.Segments.Where(segment => !segment.IsEmpty && segment.LastIndex <= behind)

@@ -35,6 +35,19 @@ internal sealed class ReadRequest
     /// <summary>Whether it may read what compaction left; otherwise that is as good as gone.</summary>
     public bool TakesCleaned { get; private init; }
 
+    /// <summary>Whether a read by offset returns the batches' frames instead of their payloads.</summary>
+    public bool KeepsFrames { get; private init; }
+
+    public static ReadRequest DataFrames(Offset from, Offset limit, long maxBytes, bool atLeastOne) =>
+        new(maxBytes, memoryOnly: false)
+        {
+            IsByOffset = true,
+            KeepsFrames = true,
+            NextOffset = from,
+            Limit = limit,
+            AtLeastOne = atLeastOne,
+        };
+
     public static ReadRequest Frames(LogIndex from, LogIndex last, long maxBytes, int? truncations, bool memoryOnly) =>
         new(maxBytes, memoryOnly) { NextIndex = from, LastIndex = last, Truncations = truncations };
 
@@ -101,7 +114,10 @@ internal sealed class ReadRequest
         _isFull = !Fits(entry.Length - EntryFrame.HeaderSize, into) || !into.TryReserve(entry);
         if (_isFull)
             return false;
-        into.AddPayload(entry);
+        if (KeepsFrames)
+            into.AddFrame(entry);
+        else
+            into.AddPayload(entry);
         NextOffset = entry.NextOffset;
         return true;
     }

@@ -132,8 +132,8 @@ internal sealed class LogRecovery
 
         if (_known.Term == Term.Zero)
         {
-            // The log start was lost with the vote journal.
-            _resources.Journal.RecordLogStart(_group, first.FirstIndex, first.FirstOffset);
+            // The log start was lost with the vote journal. The missing records may have been evicted, not deleted.
+            _resources.Journal.RecordLogStart(_group, first.FirstIndex, segments[^1].Header.LogStartOffset);
             return;
         }
 
@@ -185,7 +185,7 @@ internal sealed class LogRecovery
         _state.Epochs.Reset(first.Header.PreviousTerm, last.Header.Epochs);
         _state.Epochs.TrimFront(first.FirstIndex, first.Header.PreviousTerm);
         _state.LogStartIndex = LogIndex.Max(last.Header.LogStartIndex, first.FirstIndex);
-        _state.LogStartOffset = Offset.Max(last.Header.LogStartOffset, first.FirstOffset);
+        _state.LogStartOffset = last.Header.LogStartOffset;
     }
 
     private LogDamage? ScanLast(Segment last, string? broken)

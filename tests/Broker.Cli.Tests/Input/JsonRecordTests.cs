@@ -16,6 +16,11 @@ public sealed class JsonRecordTests
     [InlineData("""{"partition":-1}""", "partition is -1")]
     [InlineData("""{"timestamp":"today"}""", "timestamp is")]
     [InlineData("""{"headers":[{"value":"v"}]}""", "no key")]
+    [InlineData("""{"value":1,"valueEncoding":"text"}""", "not a string")]
+    [InlineData("""{"value":1,"valueEncoding":"avro"}""", "unknown encoding 'avro'")]
+    [InlineData("""{"valueBase64":"YQ==","valueSchemaId":1}""", "must be schema")]
+    [InlineData("""{"value":1,"valueSchemaId":1,"valueSubject":"s"}""", "excludes a subject")]
+    [InlineData("""{"records":[],"value":1}""", "unknown field 'value'")]
     [InlineData("[]", "not a JSON object")]
     public void Invalid_records_name_the_cause(string line, string cause) =>
         Assert.Contains(cause, Assert.Throws<FormatException>(() => Parse(line)).Message);
@@ -28,6 +33,15 @@ public sealed class JsonRecordTests
         Assert.Equal("true"u8.ToArray(), Assert.Single(record.Headers!).Value);
     }
 
+    [Fact]
+    public void A_subject_on_the_command_line_replaces_the_id_but_not_the_message()
+    {
+        byte[] line = """{"value":{},"valueSchemaId":7,"valueMessage":"M"}"""u8.ToArray();
+        InputRecord template = new(new ProducerRecord { Topic = "t" }, Value: new(new(Subject: "s")));
+
+        Assert.Equal(new(Subject: "s", Message: "M"), Assert.Single(JsonRecord.Parse(line, template)).Value?.Choice);
+    }
+
     private static ProducerRecord Parse(string line) =>
-        JsonRecord.Parse(Encoding.UTF8.GetBytes(line), new ProducerRecord { Topic = "t" });
+        Assert.Single(JsonRecord.Parse(Encoding.UTF8.GetBytes(line), new(new ProducerRecord { Topic = "t" }))).Record;
 }

@@ -20,7 +20,8 @@ public sealed class RecordReaderTests
         cursor.Add(new FetchedBatches(Offset.Zero, Batch(2)));
         cursor.Add(new FetchedBatches(new Offset(2), second.Memory));
         second.Fails = true;
-        RecordReader<byte[], byte[]> reader = new(new(), state, Serdes.Bytes, Serdes.Bytes);
+        RecordReader<byte[], byte[]> reader =
+            new(ClientOptions.For("localhost:1"), new(), state, Serdes.Bytes, Serdes.Bytes);
         using CancellationTokenSource deadline = new(TimeSpan.FromSeconds(40));
 
         List<long> offsets = [];

@@ -71,6 +71,28 @@ public sealed class SendErrorTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_batch_that_may_be_written_is_not_resent_without_its_invalid_record()
+    {
+        int requests = 0;
+        _broker.On<ProduceRequest>(ApiKey.Produce, _ =>
+        {
+            ProduceResponse response = new();
+            response.Responses.Add().Name = "t";
+            var partition = response.Responses[0].PartitionResponses.Add();
+            partition.ErrorCode = ++requests == 1 ? ErrorCode.RequestTimedOut : ErrorCode.InvalidRecord;
+            partition.RecordErrors.Add(new() { BatchIndex = 1, BatchIndexErrorMessage = "bad field" });
+            return response;
+        });
+        await using var producer = _client.CreateProducer<string, int>(new() { Linger = TimeSpan.FromMinutes(1) });
+
+        var error = await Assert.ThrowsAsync<RequestException>(
+            () => producer.SendBatchAsync([new("t", null, 0), new("t", null, 1)], Token));
+
+        Assert.Equal((ErrorCode.InvalidRecord, true, 2), (error.Code, error.MayHaveBeenWritten, requests));
+        Assert.Contains("for record 1: bad field", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_refused_producer_id_fails_the_send()
     {
         const ErrorCode denied = ErrorCode.ClusterAuthorizationFailed;

@@ -32,7 +32,9 @@ public sealed class MonitoringTests : IDisposable
             config["security.inter.broker.protocol"] = "SSL";
             config["ssl.keystore.location"] = $"{_certificates}/broker-1.pem";
             config["ssl.truststore.location"] = $"{_certificates}/ca.crt";
+            config["schema.registry.bind"] = "127.0.0.1:0";
             config["amqp.bind"] = "127.0.0.1:0";
+            config["remote.storage.url"] = new Uri($"{_certificates}/remote-storage").AbsoluteUri;
             config["offsets.topic.num.partitions"] = 1;
             config["transaction.state.log.num.partitions"] = 1;
             config["group.initial.rebalance.delay.ms"] = 0;

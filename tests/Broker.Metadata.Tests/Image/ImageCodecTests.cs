@@ -43,6 +43,16 @@ public sealed class ImageCodecTests
     }
 
     [Fact]
+    public void The_remote_storage_claim_is_in_a_snapshot_and_has_one_successor()
+    {
+        var claim = new RemoteStorageClaimed(1, 7, 99, 98, [new(Guid.NewGuid())]);
+        ClusterImage image = Cluster.OfSize(1).Then(claim);
+        ClusterImage read = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image)));
+        Assert.Equal(RecordCodec.Encode([claim]), RecordCodec.Encode([read.RemoteStorageClaim!]));
+        Assert.Throws<MetadataRecordException>(() => read.Then(claim with { Token = 100 }));
+    }
+
+    [Fact]
     public void What_is_set_on_brokers_is_in_a_snapshot()
     {
         ImmutableSortedDictionary<string, string> configs =
@@ -60,7 +70,7 @@ public sealed class ImageCodecTests
     private static byte[] AsFirstLevelWrote(byte[] bytes)
     {
         object?[] snapshot = MessagePackSerializer.Deserialize<object?[]>(bytes);
-        Assert.Equal(12, snapshot.Length);
+        Assert.Equal(13, snapshot.Length);
         snapshot = snapshot[..8];
         object?[] brokers = (object?[])snapshot[4]!;
         for (int i = 0; i < brokers.Length; i++)

@@ -29,6 +29,7 @@ public sealed class RecordCodecTests
             new BrokerDraining(new(3), true),
             new AccessChanged([AclBinding.RoleMember("ops", "alice")], [], [new(new("alice"), "key", 5)]),
             new BrokerUnregistered(new(3)),
+            new RemoteStorageClaimed(1, 2, 3, 4, [new(Guid.NewGuid())]),
             new PartitionsPinned(Cluster.Topic(1), [0, 2], true),
             new TopicConfigsChanged(Cluster.Topic(1), Config("retention.ms", "7")),
             new GroupConfigsChanged("g", Config("consumer.session.timeout.ms", "50000")),

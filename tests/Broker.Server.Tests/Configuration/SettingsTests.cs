@@ -23,8 +23,11 @@ public sealed class SettingsTests
             typeof(Settings).GetFields().Where(field => typeof(SettingDefinition).IsAssignableFrom(field.FieldType))
                 .Select(field => (SettingDefinition)field.GetValue(null)!)
                 .Concat(MonitoringSettings.All).Concat(ShareSettings.All).Concat(HttpApiSettings.All)
+                .Concat(RemoteStorageSettings.All)
                 .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
+                .Concat(RemoteLogSettings.All).Concat(BackupSettings.All)
                 .Concat(BalancerSettings.All).Concat(ThreadSettings.All).Concat(AmqpSettings.All)
+                .Concat(SchemaRegistrySettings.All)
                 .Concat(SecuritySettings.All).Concat(BudgetSettings.All)
                 .Select(setting => setting.Key).Order(StringComparer.Ordinal),
             Settings.All.Select(setting => setting.Key).Order(StringComparer.Ordinal));

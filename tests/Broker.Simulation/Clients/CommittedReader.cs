@@ -18,7 +18,6 @@ internal sealed class CommittedReader(KafkaClient client, string topic)
     public async Task<(List<long> Numbers, bool IsOpen)?> ReadAsync(PartitionId partition)
     {
         var numbers = new List<long>();
-        var aborted = new HashSet<long>();
         long next = 0;
         while (true)
         {
@@ -29,16 +28,23 @@ internal sealed class CommittedReader(KafkaClient client, string topic)
 
             ReadOnlyMemory<byte> records = answer.Records.Memory;
             long before = next;
+
+            // Each response must list all the aborted transactions that its records belong to.
+            var aborted = new HashSet<long>();
+            var listed = new Queue<FetchResponse.AbortedTransaction>(
+                answer.AbortedTransactions!.OrderBy(transaction => transaction.FirstOffset));
             while (records.Length > 0)
             {
                 RecordBatchHeader batch = RecordBatchHeader.Read(records.Span);
                 if (batch.LastOffset.Value >= answer.LastStableOffset)
                     client.Complain($"{partition} shows {batch.LastOffset}, stable is {answer.LastStableOffset}");
-                Take(records[..(int)batch.SizeInBytes], batch, answer, aborted, numbers);
+                Take(records[..(int)batch.SizeInBytes], batch, listed, aborted, numbers);
                 next = batch.NextOffset.Value;
                 records = records[(int)batch.SizeInBytes..];
             }
 
+            if (next == before && next < answer.LastStableOffset && client.MayReadRemotely)
+                return null;
             if (next >= answer.LastStableOffset || next == before)
                 return (numbers, answer.LastStableOffset < answer.HighWatermark);
         }
@@ -47,15 +53,12 @@ internal sealed class CommittedReader(KafkaClient client, string topic)
     private static void Take(
         ReadOnlyMemory<byte> bytes,
         in RecordBatchHeader batch,
-        FetchResponse.PartitionData answer,
+        Queue<FetchResponse.AbortedTransaction> listed,
         HashSet<long> aborted,
         List<long> numbers)
     {
-        foreach (FetchResponse.AbortedTransaction transaction in answer.AbortedTransactions!)
-        {
-            if (transaction.FirstOffset >= batch.BaseOffset.Value && transaction.FirstOffset <= batch.LastOffset.Value)
-                aborted.Add(transaction.ProducerId.Value);
-        }
+        while (listed.Count > 0 && listed.Peek().FirstOffset <= batch.LastOffset.Value)
+            aborted.Add(listed.Dequeue().ProducerId.Value);
 
         if (batch.Attributes.IsControl)
         {

@@ -333,6 +333,7 @@ internal sealed class ConsumerClient
             or ErrorCode.UnknownLeaderEpoch or ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId
             or ErrorCode.LeaderNotAvailable or ErrorCode.OffsetNotAvailable or ErrorCode.RequestTimedOut;
         mayBe |= error == ErrorCode.OffsetOutOfRange && partition.MayLack(from);
+        mayBe |= error == ErrorCode.KafkaStorageError && _client.MayReadRemotely;
         if (!mayBe && !partition.Topic.IsGoing)
             _client.Complain($"{what} of {partition} from {from} is answered with {error}");
     }

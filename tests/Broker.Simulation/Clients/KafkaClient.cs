@@ -37,6 +37,9 @@ internal sealed class KafkaClient
 
     public string Name { get; }
 
+    /// <summary>A fetch may then return nothing, or a storage error, although there are records.</summary>
+    public bool MayReadRemotely { get; init; }
+
     public Life Life { get; }
 
     public TimeProvider Time { get; }

@@ -21,6 +21,7 @@ public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome>
         new("compaction", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Compacting, lines))),
         new("queues", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Queueing, lines))),
         new("jobs", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.QueueTransacting, lines))),
+        new("tiering", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Tiering, lines))),
         new("stalls", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Stalling, lines))),
         new("moves", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Moving, lines))),
         new("gone", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Gone, lines))),

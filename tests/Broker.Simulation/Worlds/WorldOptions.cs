@@ -44,6 +44,9 @@ public sealed record WorldOptions
     /// <summary>Most workers of the queue acknowledge in transactions that also write their results.</summary>
     public static readonly WorldOptions QueueTransacting = Queueing with { HasQueueTransactions = true };
 
+    /// <summary>Every topic is tiered with almost no local retention, under transactions and a queue.</summary>
+    public static readonly WorldOptions Tiering = Queueing with { HasTiering = true, HasTransactions = true };
+
     /// <summary>Disks hang among the other faults, and then one stalls in an otherwise healthy cluster.</summary>
     public static readonly WorldOptions Stalling =
         new() { HasStalls = true, MonitorsDisks = true, HasGroups = true, HasTransactions = true, HasLosses = false };
@@ -127,6 +130,9 @@ public sealed record WorldOptions
 
     /// <summary>With <see cref="HasQueues"/>: workers acknowledge in transactions.</summary>
     public bool HasQueueTransactions { get; init; }
+
+    /// <summary>Brokers have remote storage, which has faults of its own.</summary>
+    public bool HasTiering { get; init; }
 
     /// <summary>0 draws it.</summary>
     public int Groups { get; init; }

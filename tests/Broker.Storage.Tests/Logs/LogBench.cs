@@ -17,7 +17,8 @@ internal sealed class LogBench : IDisposable
     private readonly string _root;
 
     public LogBench(
-        IFileSystem files, string root, LogOptions? options = null, long tailBytes = 1 << 20, bool isJournaled = false)
+        IFileSystem files, string root, LogOptions? options = null, long tailBytes = 1 << 20, bool isJournaled = false,
+        bool tracksFreeSpace = false)
     {
         _root = root;
         Files = files;
@@ -42,6 +43,7 @@ internal sealed class LogBench : IDisposable
             Journal = Journal,
             Time = new FakeTimeProvider(),
             Logger = NullLogger.Instance,
+            Reserve = tracksFreeSpace ? DiskReserve.Open(files, root, 0) : DiskReserve.None,
         };
         Planner = new FlushPlanner(files, root);
         if (isJournaled)

@@ -16,7 +16,12 @@ listeners.external.bind: "*:9094"
 {{- end }}
 {{- if (.Values.console).enabled }}
 http.api.enable: true
-http.api.allowed.hosts: {{ include "broker.consoleHosts" . }}
+{{- end }}
+{{- if (.Values.schemaRegistry).enabled }}
+schema.registry.bind: "*:8082"
+{{- end }}
+{{- with include "broker.httpHosts" . | fromJsonArray }}
+http.api.allowed.hosts: {{ toJson . }}
 {{- end }}
 {{- if .Values.security.enabled }}
 listener.security.protocol.map: client:SASL_SSL{{ if (.Values.external).enabled }},external:SASL_SSL{{ end }}
@@ -35,12 +40,18 @@ peer.secret.file: /etc/broker/peer.secret
 {{- end }}
 {{- end }}
 
-{{/* The names of the console, as a JSON list. */}}
-{{- define "broker.consoleHosts" -}}
-{{- $name := print .Release.Name "-console" }}
-{{- $short := print $name "." .Release.Namespace }}
-{{- $names := list $name $short (print $short ".svc") (print $name "." (include "broker.services" .)) }}
-{{- concat $names (.Values.console.hosts | default list) | toJson }}
+{{/* The names of the console and the schema registry, as far as they are enabled, as a JSON list. */}}
+{{- define "broker.httpHosts" -}}
+{{- $names := list }}
+{{- range $service, $values := dict "console" .Values.console "schemas" .Values.schemaRegistry }}
+  {{- if ($values).enabled }}
+    {{- $name := print $.Release.Name "-" $service }}
+    {{- $short := print $name "." $.Release.Namespace }}
+    {{- $own := list $name $short (print $short ".svc") (print $name "." (include "broker.services" $)) }}
+    {{- $names = concat $names $own ($values.hosts | default list) }}
+  {{- end }}
+{{- end }}
+{{- toJson $names }}
 {{- end }}
 
 {{/* Copies settings to dotted keys; takes (list TARGET PREFIX SETTINGS). Nested keys, which --set makes, win. */}}

@@ -54,10 +54,8 @@ spec:
     {{- if (.Values.external).enabled }}
     - "*.{{ .Values.external.domain }}"
     {{- end }}
-    {{- if (.Values.console).enabled }}
-    {{- range include "broker.consoleHosts" . | fromJsonArray }}
+    {{- range include "broker.httpHosts" . | fromJsonArray }}
     - {{ quote . }}
-    {{- end }}
     {{- end }}
   usages: [digital signature, server auth, client auth]
   duration: {{ .Values.security.certManager.duration | default "2160h" | quote }}

@@ -1,11 +1,5 @@
 {{- if eq ((.Values.rack).from | default "") "node" }}
 {{- $role := printf "%s-%s-rack" .Release.Namespace .Release.Name }}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "broker.labels" . | nindent 4 }}
----
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -23,12 +23,15 @@ spec:
   template:
     metadata:
       labels: {{- include "broker.labels" . | nindent 8 }}
+        {{- range $key, $value := (.Values.remoteStorage).podLabels }}
+        {{ quote $key }}: {{ include "broker.text" $value | quote }}
+        {{- end }}
       {{- $annotations := merge (dict "checksum/config" (sha256sum $config)) (.Values.podAnnotations | default dict) }}
       annotations: {{ include "broker.textMap" $annotations }}
     spec:
       terminationGracePeriodSeconds: 130
       automountServiceAccountToken: false
-      {{- if eq $rack "node" }}
+      {{- if or (eq $rack "node") (.Values.remoteStorage).serviceAccountAnnotations }}
       serviceAccountName: {{ .Release.Name }}
       {{- end }}
       {{- include "broker.pod" . | nindent 6 }}
@@ -73,6 +76,9 @@ spec:
           {{- include "broker.script" (list . "start") | nindent 10 }}
           {{- end }}
           args: [serve, --config, /etc/broker/broker.json]
+          {{- with (.Values.remoteStorage).secret }}
+          envFrom: [{ secretRef: { name: {{ quote . }} } }]
+          {{- end }}
           env:
             - name: BROKER__BROKER_ID
               valueFrom:

@@ -12,7 +12,10 @@ internal sealed class AclResources
     private readonly Option<string[]> _transactionalIds =
         new("--transactional-id") { Description = "A transactional id, or '*' (repeatable)" };
 
-    public Option[] Options => [_topics, _groups, _transactionalIds, _cluster];
+    private readonly Option<string[]> _subjects =
+        new("--subject") { Description = "A schema registry subject, or '*' (repeatable)" };
+
+    public Option[] Options => [_topics, _groups, _transactionalIds, _subjects, _cluster];
 
     public List<(AclResourceType Type, string Name)> Read(ParseResult parsed)
     {
@@ -21,6 +24,8 @@ internal sealed class AclResources
             .. Of(AclResourceType.Topic, _topics),
             .. Of(AclResourceType.Group, _groups),
             .. Of(AclResourceType.TransactionalId, _transactionalIds),
+            .. (parsed.GetValue(_subjects) ?? [])
+                .Select(name => (AclResourceType.Topic, AclBinding.SubjectPrefix + name)),
         ];
         if (parsed.GetValue(_cluster))
             resources.Add((AclResourceType.Cluster, AclBinding.ClusterName));

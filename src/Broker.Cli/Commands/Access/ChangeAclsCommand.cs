@@ -74,7 +74,7 @@ internal sealed class ChangeAclsCommand : ClientCommand
         }
 
         if (acls.Count == 0)
-            throw new UsageException("give --topic, --group, --transactional-id, --cluster or --role");
+            throw new UsageException("give --topic, --group, --transactional-id, --subject, --cluster or --role");
 
         return acls.ConvertAll(acl => acl with
         {

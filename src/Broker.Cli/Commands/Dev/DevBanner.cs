@@ -28,6 +28,7 @@ internal static class DevBanner
         AnsiConsole.WriteLine($"Metrics: http://{http}/metrics");
         AnsiConsole.WriteLine($"Health:  http://{http}/health/ready");
         Console.WriteLine($"AMQP:    {string.Join(' ', brokers.Select(each => $"amqp://{amqp.AddressOf(each.Id)}"))}");
+        Console.WriteLine($"Schemas: {cluster.SchemaRegistryUrl}");
         HostAndPort first = brokers[0].Options.Listeners[0].Advertised;
         AnsiConsole.WriteLine("Try, in another terminal:");
         AnsiConsole.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  kcat -L -b {first}"));

@@ -11,22 +11,31 @@ namespace Broker.Cli.Commands.Dev;
 /// <summary>Three brokers in this process, on 127.0.0.1.</summary>
 internal sealed class DevCluster(int port, int? httpPort, string? directory, ILoggerFactory loggers, LogLevel level)
 {
+    private const int Brokers = 3;
+    private const int PeerPortOffset = 100;
     private const int HttpPortOffset = 200;
 
     private volatile TestBroker? _serving;
 
+    /// <summary>Whether a client, peer or HTTP listener binds this port.</summary>
+    public bool Uses(int other) => other == (httpPort ?? (port + HttpPortOffset))
+        || other - port is (>= 0 and < Brokers) or (>= PeerPortOffset and < PeerPortOffset + Brokers);
+
     /// <summary>Starts the brokers, shows them when they are ready, and runs until stopped.</summary>
-    public async Task RunAsync(DevAmqp amqp, Action<TestCluster, HostAndPort> show, CancellationToken stop)
+    public async Task RunAsync(
+        DevAmqp amqp, DevSchemaRegistry registry, Action<TestCluster, HostAndPort> show, CancellationToken stop)
     {
         var options = new TestClusterOptions
         {
+            Brokers = Brokers,
             FirstPort = port,
             DataDirectory = directory,
+            RemoteStorage = true,
             Loggers = loggers,
             LogLevel = level,
             Timeout = Timeout.InfiniteTimeSpan,
             BrokerSettings = amqp.SettingsOf,
-            ConfigureEnvironment = amqp.Configure,
+            ConfigureEnvironment = (id, environment) => registry.Configure(id, amqp.Configure(id, environment)),
             Settings =
             {
                 ["num.partitions"] = "3",

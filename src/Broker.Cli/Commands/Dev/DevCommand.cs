@@ -24,6 +24,12 @@ internal sealed class DevCommand : Command
         DefaultValueFactory = _ => 5672,
     };
 
+    private readonly Option<ushort> _registryPort = new("--schema-registry-port")
+    {
+        Description = "The first broker's schema registry port; the others use the following ports. 0: free ports",
+        DefaultValueFactory = _ => 8081,
+    };
+
     private readonly Option<DirectoryInfo?> _data = new("--data")
     {
         Description = "The data directory; by default a temporary one that is deleted on exit",
@@ -37,6 +43,7 @@ internal sealed class DevCommand : Command
         Options.Add(_port);
         Options.Add(_httpPort);
         Options.Add(_amqpPort);
+        Options.Add(_registryPort);
         Options.Add(_data);
         Options.Add(_verbose);
         SetAction((parsed, stop) => RunAsync(parsed, stop));
@@ -48,10 +55,11 @@ internal sealed class DevCommand : Command
         using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, LogLevel.Trace));
         string? directory = parsed.GetValue(_data)?.FullName;
         var amqp = new DevAmqp(parsed.GetValue(_amqpPort));
+        var dev = new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level);
+        var registry = new DevSchemaRegistry(parsed.GetValue(_registryPort), dev.Uses);
         try
         {
-            await new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level)
-                .RunAsync(amqp, (cluster, http) => DevBanner.Show(cluster, http, amqp), stop);
+            await dev.RunAsync(amqp, registry, (cluster, http) => DevBanner.Show(cluster, http, amqp), stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

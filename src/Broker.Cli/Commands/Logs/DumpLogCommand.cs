@@ -48,5 +48,6 @@ internal sealed class DumpLogCommand : Command
 
     private static string Text(DumpedEntry entry) => string.Create(CultureInfo.InvariantCulture,
         $"index {entry.Index} term {entry.Term} {entry.Kind} offset {entry.Offset}+{entry.Span} " +
-        $"time {entry.MaxTimestamp} {entry.Bytes} bytes at {entry.File}:{entry.Position}");
+        $"time {entry.MaxTimestamp} {entry.Bytes} bytes at {entry.File}:{entry.Position}")
+        + (entry.Detail is null ? "" : $" {entry.Detail}");
 }

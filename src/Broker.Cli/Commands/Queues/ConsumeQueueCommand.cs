@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Broker.Cli.Commands.Records;
+using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol;
@@ -38,11 +39,15 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         DefaultValueFactory = _ => @"\t",
     };
 
+    private readonly Option<bool> _decode = SchemaOptions.Decode();
+    private readonly Option<string?> _registry = RegistryConnection.Option();
+
     public ConsumeQueueCommand()
         : base("consume", "Join a share group, and print and acknowledge the records of a topic")
     {
         Arguments.Add(_topic);
         Array.ForEach<Option>([_group, _from, _ack, _count, _untilEmpty, _idle, _format, _separator], Options.Add);
+        Array.ForEach<Option>([_decode, _registry], Options.Add);
     }
 
     private enum Outcome
@@ -63,13 +68,16 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         string topic = parsed.GetRequiredValue(_topic), group = parsed.GetValue(_group) ?? topic;
         long count = parsed.GetAtLeast(_count, 0L) ?? long.MaxValue;
         TimeSpan? idleTimeout = parsed.GetDuration(_idle);
-        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator));
         var outcome = (AckType)(parsed.GetValue(_ack) ?? Outcome.Accept);
         if (string.IsNullOrWhiteSpace(group))
             throw new UsageException("--group needs a group id");
         if (parsed.GetValue(_group) is null && !await MayBeQueueAsync(client, topic, token))
             throw new UsageException($"'{topic}' is not a queue: --group is required, or run `broker queue create`");
 
+        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
+        RecordConverter? decoder =
+            parsed.GetValue(_decode) ? await RecordConverter.OpenAsync(registry, topic, token) : null;
+        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
         int partitions = (await client.Admin.DescribeTopicAsync(topic, token)).Partitions.Count;
         if (parsed.GetValue(_from)?.ToString().ToLowerInvariant() is { } from)
             await client.Queues.ConfigureAsync(group, new Dictionary<string, string?> { [OffsetReset] = from }, token);

@@ -35,7 +35,7 @@ internal sealed class QueueRead(
         await foreach (var record in consumer.ReadAsync(token))
         {
             Volatile.Write(ref _idleSince, Printing);
-            printer.Print(record.Record, record.DeliveryCount);
+            await printer.PrintAsync(record.Record, record.DeliveryCount);
 
             // .NET reports a write to a closed pipe as successful.
             if (StandardOutput.IsClosed)

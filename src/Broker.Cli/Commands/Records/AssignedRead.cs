@@ -25,7 +25,7 @@ internal sealed class AssignedRead(
         var records = range.StopsAtEnd ? consumer.ReadUntilAsync(ends, token) : consumer.ReadAsync(token);
         await foreach (var record in records)
         {
-            printer.Print(record);
+            await printer.PrintAsync(record);
             if (--remaining == 0)
                 break;
         }

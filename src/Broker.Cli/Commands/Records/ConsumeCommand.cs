@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
@@ -45,19 +46,25 @@ internal sealed class ConsumeCommand : ClientCommand
         DefaultValueFactory = _ => @"\t",
     };
 
+    private readonly Option<bool> _decode = SchemaOptions.Decode();
+    private readonly Option<string?> _registry = RegistryConnection.Option();
+
     public ConsumeCommand()
         : base("consume", "Print the records of a topic")
     {
         Arguments.Add(_topic);
         Option[] options = [_from, _last, _count, _untilEnd, _partition, _group, _isolation, _format, _separator];
-        Array.ForEach(options, Options.Add);
+        Array.ForEach<Option>([.. options, _decode, _registry], Options.Add);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         ConsumeRange range = RangeOf(parsed);
         ConsumerOptions options = OptionsOf(parsed, range);
-        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator));
+        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
+        RecordConverter? decoder =
+            parsed.GetValue(_decode) ? await RecordConverter.OpenAsync(registry, range.Topic, token) : null;
+        RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
         await using var consumer = client.CreateConsumer<byte[], byte[]>(options);
         TopicPartition[] partitions = range.Partition is { } only
             ? [new TopicPartition(range.Topic, only)]

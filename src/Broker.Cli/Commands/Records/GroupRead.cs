@@ -44,7 +44,7 @@ internal sealed class GroupRead(
             }
 
             // .NET reports a write to a closed pipe as successful.
-            printer.Print(record);
+            await printer.PrintAsync(record);
             if (StandardOutput.IsClosed)
                 return;
             consumer.StoreOffset(record.Partition, record.Offset + 1);

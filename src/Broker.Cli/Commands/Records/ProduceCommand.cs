@@ -43,7 +43,7 @@ internal sealed class ProduceCommand : ClientCommand
     private readonly Option<InputFormat> _input = new("--input", "--input-format")
     {
         Description = "lines (default): a record per line; raw: the same, keeping CR and byte order marks; "
-            + "json: the output of consume --format json; whole: a record per file",
+            + "json: the output of consume --format json or of the HTTP API; whole: a record per file",
     };
 
     private readonly Option<bool> _tombstones = new("--tombstones", "-Z")
@@ -61,6 +61,10 @@ internal sealed class ProduceCommand : ClientCommand
         Description = "Ignore the partitions named in JSON input",
     };
 
+    private readonly SchemaOptions _keySchema = new("key");
+    private readonly SchemaOptions _valueSchema = new("value", "--encode");
+    private readonly Option<string?> _registry = RegistryConnection.Option();
+
     public ProduceCommand()
         : base("produce", "Write records from standard input or files, and wait until all are acknowledged")
     {
@@ -68,18 +72,29 @@ internal sealed class ProduceCommand : ClientCommand
         Option[] options =
         [
             _files, _input, _separator, _tombstones, _nullMarker, _headers, _partition, _repartition, _acks,
-            _compression, _format,
+            _compression, _format, .. _valueSchema.Options, .. _keySchema.Options, _registry,
         ];
         Array.ForEach(options, Options.Add);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
-        RecordInput input = InputOf(parsed);
+        using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
+        RecordConverter converter = new(registry, parsed.GetRequiredValue(_topic));
+        (InputSchema? key, InputSchema? value) = (_keySchema.Read(parsed), _valueSchema.Read(parsed));
+        RecordInput input = InputOf(parsed, key, value, converter);
         OutputFormat format = parsed.GetValue(_format);
 
         // Reports an unreachable cluster now, not after the first line and the delivery timeout.
         await client.Admin.DescribeClusterAsync(token);
+        if (parsed.GetValue(_input) != InputFormat.Json)
+        {
+            if (key is not null)
+                await converter.Keys.ResolveAsync(key.Choice, token);
+            if (value is not null)
+                await converter.Values.ResolveAsync(value.Choice, token);
+        }
+
         await using Producer producer = client.CreateProducer(new ProducerOptions
         {
             Acks = parsed.GetValue(_acks),
@@ -90,13 +105,15 @@ internal sealed class ProduceCommand : ClientCommand
         await Console.Error.WriteLineAsync($"{count} records acknowledged");
     }
 
-    private RecordInput InputOf(ParseResult parsed)
+    private RecordInput InputOf(ParseResult parsed, InputSchema? key, InputSchema? value, RecordConverter converter)
     {
         string[] files = parsed.GetValue(_files) ?? [];
         if (Array.Find(files, file => file != RecordInput.StandardInput && !File.Exists(file)) is { } missing)
             throw new UsageException($"--file {missing}: no such file");
         if (parsed.GetValue(_input) == InputFormat.Json && parsed.GetValue(_separator) is not null)
             throw new UsageException("--key-separator does not apply to --input json; use the field \"key\"");
+        if (key is not null && parsed.GetValue(_input) != InputFormat.Json && parsed.GetValue(_separator) is null)
+            throw new UsageException("a key's schema needs keys: pass --key-separator, or --input json");
 
         ProducerRecord template = new()
         {
@@ -108,7 +125,7 @@ internal sealed class ProduceCommand : ClientCommand
                     .Select(pair => KeyValuePair.Create(pair.Key, (byte[]?)Encoding.UTF8.GetBytes(pair.Value!))),
             ],
         };
-        return new RecordInput(files, parsed.GetValue(_input), template)
+        return new RecordInput(files, parsed.GetValue(_input), new(template, key, value), converter)
         {
             KeySeparator = KeySeparator.Parse(parsed.GetValue(_separator)),
             NullMarker = parsed.GetValue(_nullMarker) is { } marker ? Encoding.UTF8.GetBytes(marker) : null,

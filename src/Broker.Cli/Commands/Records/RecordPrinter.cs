@@ -1,66 +1,123 @@
-using System.Text;
-using System.Text.Json.Nodes;
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Unicode;
-using Broker.Cli.Output;
+using Broker.Cli.Input;
 using Broker.Client;
+using Broker.Schemas.Records;
 
 namespace Broker.Cli.Commands.Records;
 
-/// <summary>
-/// Prints records to standard output, bytes as they are.
-/// </summary>
-internal sealed class RecordPrinter(ConsumeFormat format, string separator)
+/// <summary>Prints records to standard output, bytes as they are unless it has a decoder.</summary>
+/// <param name="token">The command's. The end of a read must not cancel the printing of its last record.</param>
+internal sealed class RecordPrinter(
+    ConsumeFormat format, string separator, RecordConverter? decoder, CancellationToken token)
 {
+    private static readonly JsonWriterOptions Relaxed = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly PayloadFields Key = new("key"), Value = new("value");
+
     private readonly Stream _output = new BufferedStream(Console.OpenStandardOutput());
     private readonly byte[] _separator = KeySeparator.Parse(separator);
+    private readonly ArrayBufferWriter<byte> _json = new();
 
-    public void Print(ConsumedRecord<byte[], byte[]> record, int? deliveryCount = null)
+    public async ValueTask PrintAsync(ConsumedRecord<byte[], byte[]> record, int? deliveryCount = null)
+    {
+        DecodedPayload? key = format == ConsumeFormat.Value ? null : await DecodeAsync(decoder?.Keys, record.Key);
+        DecodedPayload? value = await DecodeAsync(decoder?.Values, record.Value);
+        Print(record, deliveryCount, key, value);
+    }
+
+    private static void Warn(ConsumedRecord<byte[], byte[]> record, string name, DecodedPayload? decoded)
+    {
+        if (decoded?.Error is { } error)
+        {
+            Console.Error.WriteLine($"warning: {record.Partition.Topic}-{record.Partition.Partition}, "
+                + $"offset {record.Offset.Value}: the {name} is not decoded: {error}");
+        }
+    }
+
+    private static void WritePayload(Utf8JsonWriter json, PayloadFields names, byte[]? bytes, DecodedPayload? decoded)
+    {
+        if (decoded is { Json: { } text, SchemaId: { } id })
+        {
+            json.WritePropertyName(names.Data);
+            json.WriteRawValue(text, skipInputValidation: true);
+            json.WriteString(names.Encoding, "schema");
+            json.WriteNumber(names.SchemaId, id);
+            if (decoded.Message is not null)
+                json.WriteString(names.Message, decoded.Message);
+            if (decoded.Original is not null)
+                json.WriteBase64String(names.Original, decoded.Original);
+            return;
+        }
+
+        if (bytes is null)
+            return;
+        if (Utf8.IsValid(bytes))
+            json.WriteString(names.Data, bytes.AsSpan());
+        else
+            json.WriteBase64String(names.Base64, bytes);
+        if (decoded?.Error is { } error)
+            json.WriteString(names.Error, error);
+    }
+
+    private async ValueTask<DecodedPayload?> DecodeAsync(PayloadConverter? converter, byte[]? bytes) =>
+        converter is null || bytes is null ? null : await converter.DecodeAsync(bytes, token);
+
+    private void Print(
+        ConsumedRecord<byte[], byte[]> record, int? deliveryCount, DecodedPayload? key, DecodedPayload? value)
     {
         if (format == ConsumeFormat.Json)
         {
-            _output.Write(Encoding.UTF8.GetBytes(Json.Line(ForMachines(record, deliveryCount))));
+            WriteJson(record, deliveryCount, key, value);
         }
         else
         {
+            Warn(record, "key", key);
+            Warn(record, "value", value);
             if (format == ConsumeFormat.KeyValue)
             {
-                _output.Write(record.Key);
+                _output.Write(key?.Json ?? record.Key);
                 _output.Write(_separator);
             }
 
-            _output.Write(record.Value);
+            _output.Write(value?.Json ?? record.Value);
         }
 
         _output.WriteByte((byte)'\n');
         _output.Flush();
     }
 
-    private static JsonObject ForMachines(ConsumedRecord<byte[], byte[]> record, int? deliveryCount) =>
-        new()
+    private void WriteJson(
+        ConsumedRecord<byte[], byte[]> record, int? deliveryCount, DecodedPayload? key, DecodedPayload? value)
+    {
+        _json.ResetWrittenCount();
+        using var json = new Utf8JsonWriter(_json, Relaxed);
+        json.WriteStartObject();
+        json.WriteString("topic", record.Partition.Topic);
+        json.WriteNumber("partition", record.Partition.Partition);
+        json.WriteNumber("offset", record.Offset.Value);
+        if (deliveryCount is { } count)
+            json.WriteNumber("deliveryCount", count);
+        json.WriteNumber("timestamp", record.Timestamp.ToUnixTimeMilliseconds());
+        WritePayload(json, Key, record.Key, key);
+        WritePayload(json, Value, record.Value, value);
+        if (record.Headers.Count > 0)
         {
-            ["topic"] = record.Partition.Topic,
-            ["partition"] = record.Partition.Partition,
-            ["offset"] = record.Offset.Value,
-            ["deliveryCount"] = deliveryCount,
-            ["timestamp"] = record.Timestamp.ToUnixTimeMilliseconds(),
-            ["key"] = Text(record.Key),
-            ["keyBase64"] = Base64(record.Key),
-            ["value"] = Text(record.Value),
-            ["valueBase64"] = Base64(record.Value),
-            ["headers"] = record.Headers.Count == 0
-                ? null
-                : record.Headers.Select(header => new JsonObject
-                {
-                    ["key"] = header.Key,
-                    ["value"] = Text(header.Value),
-                    ["valueBase64"] = Base64(header.Value),
-                }).ToJson(),
-        };
+            json.WriteStartArray("headers");
+            foreach (var header in record.Headers)
+            {
+                json.WriteStartObject();
+                json.WriteString("key", header.Key);
+                WritePayload(json, Value, header.Value, null);
+                json.WriteEndObject();
+            }
 
-    private static string? Text(byte[]? bytes) =>
-        bytes is not null && Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : null;
+            json.WriteEndArray();
+        }
 
-    /// <summary>For bytes that are no text.</summary>
-    private static string? Base64(byte[]? bytes) =>
-        bytes is not null && !Utf8.IsValid(bytes) ? Convert.ToBase64String(bytes) : null;
+        json.WriteEndObject();
+        json.Flush();
+        _output.Write(_json.WrittenSpan);
+    }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Broker.Cli.Output;
 using Broker.Model;
 using Broker.Server;
@@ -36,7 +35,7 @@ internal sealed class RecoverCommand : Command
 
     private async Task RunAsync(ParseResult parsed, CancellationToken token)
     {
-        BrokerId[] survivors = ParseSurvivors(parsed.GetRequiredValue(_survivors));
+        BrokerId[] survivors = CommonOptions.BrokerIds(parsed.GetRequiredValue(_survivors), _survivors.Name);
         BrokerOptions options = _config.Load(parsed, out _);
         var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
         using var recovery = ClusterRecovery.Open(options, environment, survivors);
@@ -55,13 +54,6 @@ internal sealed class RecoverCommand : Command
         if (accepted && plan.Lost.Count > 0)
             Console.WriteLine($"Then start the lost brokers ({Join(plan.Lost)}) with empty data directories.");
     }
-
-    private static BrokerId[] ParseSurvivors(string text) => [.. text.Split(',', StringSplitOptions.TrimEntries)
-        .Select(part => int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out int id)
-            ? new BrokerId(id)
-            : throw new UsageException($"--survivors '{text}': expected broker ids separated by commas, such as 1,2"))
-        .Distinct()
-        .Order()];
 
     private static void PrintPlan(RecoveryPreview plan, BrokerId self, BrokerId[] survivors)
     {

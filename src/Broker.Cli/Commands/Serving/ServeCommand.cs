@@ -2,9 +2,11 @@ using System.CommandLine;
 using System.Runtime.ExceptionServices;
 using Broker.Amqp;
 using Broker.Cli.Output;
+using Broker.SchemaRegistry;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
+using Broker.Tiering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -48,7 +50,10 @@ internal sealed partial class ServeCommand : Command
             BrokerEnvironment.Real(
                 TimeProvider.System,
                 new Random(),
-                new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information)).WithAmqp()));
+                new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information))
+                .WithTiering()
+                .WithAmqp()
+                .WithSchemaRegistry()));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         builder.Services.AddHostedService<SystemdNotifier>();

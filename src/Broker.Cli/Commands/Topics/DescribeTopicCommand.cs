@@ -25,7 +25,8 @@ internal sealed class DescribeTopicCommand : ClientCommand
         string name = parsed.GetRequiredValue(_topic);
         TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token);
         IReadOnlyDictionary<string, string?> configs = await client.Admin.DescribeTopicConfigsAsync(name, token);
-        PartitionLog[] logs = await PartitionLog.DescribeAsync(client, topic, token);
+        bool isTiered = bool.TryParse(configs.GetValueOrDefault("remote.storage.enable"), out bool isOn) && isOn;
+        PartitionLog[] logs = await PartitionLog.DescribeAsync(client, topic, isTiered, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             Json.Print(new JsonObject
@@ -41,9 +42,10 @@ internal sealed class DescribeTopicCommand : ClientCommand
         string settings = string.Join(", ", configs.Select(config => $"{config.Key}={config.Value}"));
         Console.WriteLine($"topic {topic.Name}  id {topic.Id}");
         Console.WriteLine($"configs  {(configs.Count == 0 ? "(defaults)" : settings)}");
+        string[] tiers = isTiered ? ["LOCAL START", "LAST TIERED"] : [];
         TextTable.Print(
-            ["PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "OFFLINE", "START", "END", "SIZE"],
-            topic.Partitions.Zip(logs, Row));
+            ["PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "OFFLINE", "START", "END", "SIZE", .. tiers],
+            topic.Partitions.Zip(logs, (partition, log) => Row(partition, log, isTiered)));
     }
 
     private static JsonObject ForMachines(PartitionDescription partition, PartitionLog log) => new()
@@ -57,9 +59,12 @@ internal sealed class DescribeTopicCommand : ClientCommand
         ["logStart"] = log.Start,
         ["logEnd"] = log.End,
         ["sizeBytes"] = log.Bytes,
+        ["localStart"] = log.Tiers?.EarliestLocal.Value,
+        ["lastTiered"] = log.Tiers?.LatestTiered?.Value,
+        ["pendingUpload"] = log.Tiers?.EarliestPendingUpload?.Value,
     };
 
-    private static string[] Row(PartitionDescription partition, PartitionLog log) =>
+    private static string[] Row(PartitionDescription partition, PartitionLog log, bool isTiered) =>
     [
         partition.Index.ToString(CultureInfo.InvariantCulture),
         partition.Leader == BrokerId.None ? "none" : partition.Leader.ToString(),
@@ -70,5 +75,9 @@ internal sealed class DescribeTopicCommand : ClientCommand
         log.Start?.ToString(CultureInfo.InvariantCulture) ?? "-",
         log.End?.ToString(CultureInfo.InvariantCulture) ?? "-",
         log.Bytes is { } bytes ? ByteText.Of(bytes) : "-",
+        .. isTiered ? TierCells(log) : [],
     ];
+
+    private static string[] TierCells(PartitionLog log) =>
+        [log.Tiers?.EarliestLocal.ToString() ?? "-", log.Tiers?.LatestTiered?.ToString() ?? "-"];
 }

@@ -1,4 +1,5 @@
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Client.Disks;
 using Broker.Model;
 
@@ -10,9 +11,12 @@ internal readonly record struct PartitionLog(long? Start, long? End, long? Bytes
     // A topic must still be described while one of its leaders hangs.
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Null unless the topic is tiered.</summary>
+    public TieredOffsets? Tiers { get; init; }
+
     /// <summary>Returns the logs by partition index.</summary>
     public static async Task<PartitionLog[]> DescribeAsync(
-        BrokerClient client, TopicDescription topic, CancellationToken token)
+        BrokerClient client, TopicDescription topic, bool isTiered, CancellationToken token)
     {
         var logs = new PartitionLog[topic.Partitions.Count];
         ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
@@ -33,6 +37,12 @@ internal readonly record struct PartitionLog(long? Start, long? End, long? Bytes
                 var ends = await client.Partitions.ListOffsetsAsync(led, StartPosition.Latest, token: limit);
                 foreach (TopicPartition each in led)
                     logs[each.Partition] = new PartitionLog(starts[each].Value, ends[each].Value, null);
+
+                if (isTiered)
+                {
+                    foreach (var (each, tiers) in await client.Partitions.ListTieredOffsetsAsync(led, limit))
+                        logs[each.Partition] = logs[each.Partition] with { Tiers = tiers };
+                }
 
                 DiskDescription disk = await client.Disks.DescribeAsync(broker, limit);
                 foreach (TopicPartition each in led.Where(disk.Replicas.ContainsKey))

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Broker.Client.Consuming;
 using Broker.Client.Metadata;
+using Broker.Client.Serialization;
 using Broker.Client.Telemetry;
 using Broker.Model;
 
@@ -15,11 +16,13 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
     private readonly TimeProvider _clock;
     private readonly ISerde<TKey> _keys;
     private readonly ISerde<TValue> _values;
+    private readonly RecordDeserializer<TKey, TValue>? _async;
     private readonly QueueState _state;
     private readonly ShareMember _member;
     private readonly ShareFetcher _fetcher;
     private readonly string?[] _headerNames = new string?[16];
     private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _closed = new();
     private Task? _fetching;
     private Task? _heartbeats;
 
@@ -31,6 +34,7 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
         ISerde<TValue> values)
     {
         (_clock, _keys, _values) = (options.Clock, keys, values);
+        _async = RecordDeserializer<TKey, TValue>.IfAsync(keys, values);
         _state = new(options, settings);
         _member = new(options, _state, metadata);
         _fetcher = new(options, _state, metadata, Decode);
@@ -41,6 +45,9 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
     public bool IsMember => _member.IsMember;
 
     public bool? HasDeadLetterTopic => _state.DeliveryLimit > 0 ? _state.HasDeadLetterTopic : null;
+
+    /// <summary>Why a record waits for an asynchronous serde, if one does.</summary>
+    public string? SerdeOutage => _async?.Outage;
 
     public void Subscribe(params IEnumerable<string> topics)
     {
@@ -116,8 +123,14 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
         {
             _state.IsClosed = true;
             _state.NotifyReaders();
+            foreach (RecordLock held in _fetcher.Partitions.SelectMany(each => each.Held))
+            {
+                if (held is { IsRead: true, Undecoded: not null })
+                    held.ReleaseUnseen();
+            }
         }
 
+        await _closed.CancelAsync().ConfigureAwait(false);
         if (_fetching is null)
             return;
         _state.Signal.Set();
@@ -159,7 +172,59 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
     }
 
     /// <summary>Replaces the batch with the next one, which is empty only after disposal. Returns the time.</summary>
-    private async ValueTask<long> FillAsync(
+    private ValueTask<long> FillAsync(
+        List<QueueRecord<TKey, TValue>> batch, int max, long filledAt, CancellationToken token) =>
+        _async is null ? TakeAsync(batch, max, filledAt, token) : TakeAndDecodeAsync(batch, max, filledAt, token);
+
+    /// <summary>
+    /// The reader keeps its records locked while a serde waits, so an outage does not use up their deliveries.
+    /// </summary>
+    private async ValueTask<long> TakeAndDecodeAsync(
+        List<QueueRecord<TKey, TValue>> batch, int max, long filledAt, CancellationToken token)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(token, _closed.Token);
+        do
+        {
+            filledAt = await TakeAsync(batch, max, filledAt, token).ConfigureAwait(false);
+            if (batch.Count == 0)
+                break;
+            for (int i = 0; i < batch.Count && !stop.IsCancellationRequested; i++)
+                batch[i] = await DecodeAsync(batch[i], stop.Token).ConfigureAwait(false);
+            lock (_state.Lock)
+            {
+                bool isAbandoned = stop.IsCancellationRequested;
+                batch.RemoveAll(record => !Deliver((RecordLock)record.Lock, isAbandoned));
+            }
+        }
+        while (batch.Count == 0);
+        return filledAt;
+    }
+
+    /// <summary>False if the application must not get the record. The caller holds the lock.</summary>
+    private bool Deliver(RecordLock held, bool isAbandoned)
+    {
+        if (isAbandoned)
+            held.ReleaseUnseen();
+        (held.Undecoded, held.Since) = (null, _clock.GetTimestamp());
+        return !held.IsAcknowledged && held.Result is null;
+    }
+
+    private async ValueTask<QueueRecord<TKey, TValue>> DecodeAsync(
+        QueueRecord<TKey, TValue> taken, CancellationToken token)
+    {
+        ConsumedRecord raw = ((RecordLock)taken.Lock).Undecoded!;
+        try
+        {
+            var record = await _async!.DeserializeWithRetriesAsync(raw, _state.Options, token).ConfigureAwait(false);
+            return new(record, taken.DeliveryCount, taken.Lock);
+        }
+        catch (Exception e)
+        {
+            return new(taken.Record, taken.DeliveryCount, taken.Lock) { Error = new(raw, e) };
+        }
+    }
+
+    private async ValueTask<long> TakeAsync(
         List<QueueRecord<TKey, TValue>> batch, int max, long filledAt, CancellationToken token)
     {
         for (bool hasWaited = false; ; hasWaited = true)
@@ -220,6 +285,12 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
             IsTombstone = !fetched.View.HasValue,
             Headers = FetchedRecord.HeadersOf(fetched.View, _headerNames),
         };
+        if (_async is not null)
+        {
+            recordLock.Undecoded = fetched.Copy(record.Partition);
+            return new(record, deliveryCount, recordLock);
+        }
+
         try
         {
             TKey key = record.HasKey ? _keys.Deserialize(fetched.View.Key) : default!;

@@ -27,6 +27,9 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     /// <summary>The <see cref="QueueRecord{TKey, TValue}"/>, until the application takes it.</summary>
     public object? Record { get; set; }
 
+    /// <summary>The raw record, until an asynchronous serde has read it. The lock is renewed meanwhile.</summary>
+    public ConsumedRecord? Undecoded { get; set; }
+
     public int Bytes { get; init; }
 
     public int DeliveryCount { get; init; }
@@ -170,6 +173,15 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
             // An error handler may release a record that it has given to a transaction: the abort does that.
             throw AlreadyAcknowledged();
         }
+    }
+
+    /// <summary>Releases a record that a reader took but the application never saw, without counting it.</summary>
+    public void ReleaseUnseen()
+    {
+        if (IsAcknowledged)
+            return;
+        IsRead = false;
+        Enqueue(AckType.Release);
     }
 
     public void CompleteRenewal(AckResult result)

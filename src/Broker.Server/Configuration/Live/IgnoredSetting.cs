@@ -26,10 +26,9 @@ internal sealed class IgnoredSetting(string key, TopicConfigType type, string al
         .. Integers(
             512 << 10, "group.coordinator.cached.buffer.max.bytes", "share.coordinator.cached.buffer.max.bytes"),
         .. Longs(0, "log.cleaner.backoff.ms", "log.cleaner.dedupe.buffer.size", "log.segment.delete.delay.ms"),
-        .. Longs(-2, "log.local.retention.ms", "log.local.retention.bytes"),
         .. Longs(
             1,
-            "remote.log.index.file.cache.total.size.bytes", "remote.log.manager.copy.max.bytes.per.second",
+            "remote.log.index.file.cache.total.size.bytes",
             "remote.log.manager.fetch.max.bytes.per.second", "remote.list.offsets.request.timeout.ms"),
         .. Flags(
             "log.preallocate", "unclean.leader.election.enable", "transaction.partition.verification.enable",

@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Partitions.Remote;
 using Broker.Storage;
 
 namespace Broker.Server.Partitions.Reading;
@@ -17,7 +18,7 @@ namespace Broker.Server.Partitions.Reading;
 //   any other replica: NotLeader
 
 /// <summary>The reading side of a partition: fencing by epoch, and the answers. Any thread.</summary>
-internal sealed class PartitionReads(Partition partition, DiskReads diskReads, BatchTimestamps timestamps)
+internal sealed class PartitionReads(Partition partition, PartitionResources resources) : IRemoteLog
 {
     public static readonly EpochEnd NoEpochEnd = new(new Term(-1), new Offset(-1));
 
@@ -26,8 +27,15 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
     private const long MaxTimestamp = -3;
     private const long EarliestLocal = -4;
     private const long LatestTiered = -5;
+    private const long EarliestPendingUpload = -6;
 
-    private RecordLookUp Records => new(diskReads, timestamps.Rules);
+    PartitionId IRemoteLog.Id => partition.Id;
+
+    RemoteManifest? IRemoteLog.Manifest => partition.Remote.Manifest;
+
+    Offset IRemoteLog.LogStart => partition.Replica.LogStart;
+
+    Offset IRemoteLog.LocalStart => partition.Replica.LocalStart;
 
     private bool Leads => partition.Status is { IsLeader: true };
 
@@ -77,13 +85,15 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
         if (position.Offset >= limit || maxBytes <= 0)
             return ValueTask.FromResult(found);
 
-        ReadOutcome read = replica.ReadBatches(
-            position.Offset, limit, maxBytes, atLeastOne, memoryOnly: true, into);
-        StartReadAhead(into);
-        return read == ReadOutcome.NotInMemory
-            ? new ValueTask<FetchOutcome>(
-                ReadFromDiskAsync(replica, position, limit, found, maxBytes, atLeastOne, into))
-            : ValueTask.FromResult(Conclude(found, read, position, into));
+        var range = new ReadRange(position.Offset, limit, maxBytes)
+        {
+            AtLeastOne = atLeastOne,
+            ReadCommitted = position.ReadCommitted,
+            IsSequential = maxBytes > 1,
+        };
+        return range.From < replica.LocalStart
+            ? ReadRemoteAsync(replica, range, found, into)
+            : ReadLocalAsync(replica, range, found, into);
     }
 
     public ValueTask<OffsetOutcome> LookUpAsync(
@@ -112,6 +122,11 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
             : new EpochEndOutcome(fault, NoEpochEnd);
     }
 
+    void IRemoteLog.WakeReaders() => partition.WakeReaders();
+
+    Task<bool> IRemoteLog.ConfirmManifestAsync(CancellationToken cancellation) =>
+        partition.Replica.ReadBarrierAsync(cancellation);
+
     private static EpochEnd? Diverges(IPartitionReplica replica, in FetchPosition position)
     {
         EpochEnd? end = replica.EndOfEpoch(position.LastFetchedEpoch);
@@ -120,21 +135,52 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
             : null;
     }
 
+    private ValueTask<FetchOutcome> ReadLocalAsync(
+        IPartitionReplica replica, in ReadRange range, in FetchOutcome found, LogSlices into)
+    {
+        ReadOutcome read = replica.ReadBatches(
+            range.From, range.Limit, range.MaxBytes, range.AtLeastOne, memoryOnly: true, into);
+        StartReadAhead(into);
+        return read == ReadOutcome.NotInMemory
+            ? new ValueTask<FetchOutcome>(ReadFromDiskAsync(replica, range, found, into))
+            : ConcludeAsync(replica, range, found, read, into);
+    }
+
+    private ValueTask<FetchOutcome> ReadRemoteAsync(
+        IPartitionReplica replica, in ReadRange range, in FetchOutcome found, LogSlices into)
+    {
+        RemoteOutcome read = resources.RemoteReads?.Read(this, range, into) ?? RemoteOutcome.NotConfigured;
+
+        // Only a deletion makes an offset out of range: a consumer skips records on that error.
+        if (range.From < replica.LogStart)
+        {
+            into.Clear();
+            return ValueTask.FromResult(found with { Fault = PartitionFault.OffsetOutOfRange });
+        }
+
+        // Compaction left nothing between the offset and the local part.
+        if (read.IsDone && into.Bytes == 0 && read.Next >= replica.LocalStart)
+            return ReadLocalAsync(replica, range with { From = read.Next }, found, into);
+        return ValueTask.FromResult(found with
+        {
+            IsRemote = true,
+            Fault = read.Fault,
+            Message = read.Message,
+            Download = read.Download,
+            Aborted = read.Aborted ?? [],
+        });
+    }
+
     private async Task<FetchOutcome> ReadFromDiskAsync(
-        IPartitionReplica replica,
-        FetchPosition position,
-        Offset limit,
-        FetchOutcome found,
-        int maxBytes,
-        bool atLeastOne,
-        LogSlices into)
+        IPartitionReplica replica, ReadRange range, FetchOutcome found, LogSlices into)
     {
         var slices = new LogSlices { Budget = into.Budget, Connection = into.Connection };
         ReadOutcome read;
         try
         {
-            read = await diskReads.RunForClientAsync(
-                () => replica.ReadBatches(position.Offset, limit, maxBytes, atLeastOne, memoryOnly: false, slices),
+            read = await resources.DiskReads.RunForClientAsync(
+                () => replica.ReadBatches(
+                    range.From, range.Limit, range.MaxBytes, range.AtLeastOne, memoryOnly: false, slices),
                 slices.Clear);
         }
         catch (TimeoutException)
@@ -144,20 +190,34 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
 
         slices.MoveTo(into);
         StartReadAhead(into);
-        return Conclude(found, read, position, into);
+        return await ConcludeAsync(replica, range, found, read, into);
     }
 
     private void StartReadAhead(LogSlices read)
     {
         if (read.ReadAhead is { } next)
-            _ = diskReads.RunAsync(next.Run);
+            _ = resources.DiskReads.RunAsync(next.Run);
+    }
+
+    private ValueTask<FetchOutcome> ConcludeAsync(
+        IPartitionReplica replica, in ReadRange range, in FetchOutcome found, ReadOutcome read, LogSlices into)
+    {
+        FetchOutcome outcome = Conclude(found, read, range, into);
+        if (outcome.Fault != PartitionFault.OffsetOutOfRange)
+            return ValueTask.FromResult(outcome);
+
+        // The records were evicted or deleted during the read.
+        into.Clear();
+        return range.From < replica.LocalStart ? ReadRemoteAsync(replica, range, found, into)
+            : partition.Remote.Manifest is null ? ValueTask.FromResult(outcome)
+            : ValueTask.FromResult(found with { Fault = PartitionFault.OffsetNotAvailable });
     }
 
     private FetchOutcome Conclude(
-        in FetchOutcome found, ReadOutcome read, in FetchPosition position, LogSlices into) => read switch
+        in FetchOutcome found, ReadOutcome read, in ReadRange range, LogSlices into) => read switch
         {
-            ReadOutcome.Ok when position.ReadCommitted && into.Bytes > 0 =>
-                WithAborted(found, position.Offset, into.NextOffset),
+            ReadOutcome.Ok when range.ReadCommitted && into.Bytes > 0 =>
+                WithAborted(found, range.From, into.NextOffset),
             ReadOutcome.Ok => found,
             ReadOutcome.BelowStart => found with { Fault = PartitionFault.OffsetOutOfRange },
             ReadOutcome.Damaged => found with { Fault = PartitionFault.Quarantined },
@@ -182,6 +242,10 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
         {
             return RefuseLookUp(HungDiskFault);
         }
+        catch (RemoteReadException failure)
+        {
+            return RefuseLookUp(failure.Fault) with { Message = failure.Message };
+        }
     }
 
     private async Task<OffsetOutcome> LookUpSlowlyAsync(
@@ -193,12 +257,12 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
         Offset limit = EndOf(readCommitted);
         switch (timestamp)
         {
-            case Latest or Earliest or EarliestLocal or LatestTiered:
+            case Latest or Earliest or EarliestLocal or LatestTiered or EarliestPendingUpload:
                 return AnswerPlace(replica, timestamp, readCommitted);
             case MaxTimestamp:
-                return Answer(replica, await Records.FindMaxAsync(replica, limit));
+                return Answer(replica, await Records(replica).FindMaxAsync(limit));
             case >= 0:
-                return Answer(replica, await Records.FindAsync(replica, timestamp, limit));
+                return Answer(replica, await Records(replica).FindAsync(timestamp, limit));
             default:
                 return RefuseLookUp(PartitionFault.Unsupported);
         }
@@ -210,13 +274,15 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
         if (timestamp is Earliest or EarliestLocal)
             return AnswerPlace(replica, timestamp, readCommitted);
         if (timestamp >= 0
-            && await Records.FindAsync(replica, timestamp, EndOf(readCommitted)) is { } found)
+            && await Records(replica).FindAsync(timestamp, EndOf(readCommitted)) is { } found)
         {
             return At(replica, found.Offset, found.Timestamp);
         }
 
         return RefuseLookUp(PartitionFault.NotLeader);
     }
+
+    private TieredLookUp Records(IPartitionReplica replica) => new(this, replica, resources);
 
     private Offset EndOf(bool readCommitted) => readCommitted ? partition.LastStable : partition.HighWatermark;
 
@@ -228,9 +294,16 @@ internal sealed class PartitionReads(Partition partition, DiskReads diskReads, B
                 -1,
                 Offset.Max(EndOf(readCommitted), replica.LogStart),
                 partition.Leader.Epoch),
-            LatestTiered => RefuseLookUp(PartitionFault.None),
-            _ => new OffsetOutcome(PartitionFault.None, -1, replica.LogStart, replica.EpochOf(replica.LogStart)),
+            Earliest => At(replica, replica.LogStart, -1),
+            EarliestLocal => At(replica, replica.LocalStart, -1),
+            LatestTiered when TieredEnd(replica) is { } end => At(replica, end - 1, -1),
+            EarliestPendingUpload when partition.Settings.IsTiered =>
+                At(replica, TieredEnd(replica) ?? replica.LocalStart, -1),
+            _ => RefuseLookUp(PartitionFault.None),
         };
+
+    private Offset? TieredEnd(IPartitionReplica replica) =>
+        partition.Remote.Manifest is { Entries.Length: > 0, End: var end } && end > replica.LogStart ? end : null;
 
     private static OffsetOutcome Answer(IPartitionReplica replica, RecordLookUp.Found? found) => found is { } record
         ? At(replica, record.Offset, record.Timestamp)

@@ -40,7 +40,7 @@ internal sealed class RecordLookUp(DiskReads diskReads, BatchRules rules)
     }
 
     /// <param name="from">The first offset to consider. Advanced past the batch if no record matches.</param>
-    private Found? FindRecord(ReadOnlyMemory<byte> batch, long timestamp, ref Offset from)
+    public Found? FindRecord(ReadOnlyMemory<byte> batch, long timestamp, ref Offset from)
     {
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
         var start = new Found(Offset.Max(from, header.BaseOffset), header.MaxTimestamp);

@@ -102,9 +102,10 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         using (var read = new LogSlices())
         {
             pending.TryFind(0, out OffsetRun<RecordState> first);
-            FetchOutcome outcome = await share.Reader.ReadAsync(first.First, pending.Length > 1 ? ReadBytes : 1, read);
+            FetchOutcome outcome =
+                await share.Reader.ReadOrDownloadAsync(first.First, pending.Length > 1 ? ReadBytes : 1, read);
             if (outcome.Fault != PartitionFault.None || read.NextOffset.Value <= first.First)
-                return $"Offset {first.First} cannot be read ({outcome.Fault}).";
+                return outcome.Message ?? $"Offset {first.First} cannot be read ({outcome.Fault}).";
             bytes = await resources.Decompression.RunAsync(
                 () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
         }

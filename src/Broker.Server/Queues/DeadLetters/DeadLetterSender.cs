@@ -23,6 +23,8 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
         PartitionFault.None => null,
         PartitionFault.Policy =>
             "is compacted or has relaxed durability, so it could lose records. Use another topic.",
+        PartitionFault.InvalidRecord =>
+            "validates schemas, which a dead letter may not match. Use another topic, or turn its validation off.",
         PartitionFault.BacklogFull => "is full. Delete the records that you have handled with "
             + $"`broker topic delete-records`, or raise its {QueueConfigs.MaxBacklogBytes}.",
         _ => $"is unavailable ({fault}).",
@@ -52,6 +54,8 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
             return PartitionFault.NotLeader;
         if (partition.Settings.Compacts || partition.Settings.IsRelaxed)
             return PartitionFault.Policy;
+        if (partition.Settings.ValidatesSchemas)
+            return PartitionFault.InvalidRecord;
 
         Memory<byte> bytes = batch.Buffer.Memory.Slice(batch.Start, batch.Length);
         if (partition.Settings.LogAppendTime)

@@ -128,6 +128,7 @@ internal static class CallCodec
                 writer.WriteInt64(aborted.Last.Value);
             }
 
+            writer.WriteBoolean(part.IsDownloading);
             writer.WriteInt32(part.LockDurationMs);
             WriteTransaction(writer, part.Transaction);
             WriteTexts(writer, part.Topics);
@@ -150,6 +151,7 @@ internal static class CallCodec
                 End = reader.ReadInt64(),
                 Ranges = ReadRanges(ref reader),
                 Aborted = ReadAborted(ref reader),
+                IsDownloading = reader.ReadBoolean(),
                 LockDurationMs = reader.ReadInt32(),
                 Transaction = ReadTransaction(ref reader),
                 Topics = ReadTexts(ref reader),

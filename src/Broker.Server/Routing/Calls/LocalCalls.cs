@@ -32,6 +32,8 @@ internal sealed partial class LocalCalls(
             {
                 CallKind.Produce => new([await ProduceAsync(call)]),
                 CallKind.DeadLetters => new([await AppendDeadLettersAsync(call)]),
+                CallKind.AppendSchemas => RoutedResult.Of(call, await produces.AppendSchemasAsync(
+                    call.Caller, call.Batch!.Value, new Offset(call.Partitions[0].Offset))),
                 CallKind.ListOffsets => await reads.ListOffsetsAsync(call),
                 CallKind.Read or CallKind.Browse => await reads.ReadAsync(call),
                 CallKind.Receive or CallKind.Subscribe => await queues.ReceiveAsync(call, locks),
@@ -69,7 +71,10 @@ internal sealed partial class LocalCalls(
 
         ProduceBatch batch = call.Batch!.Value with { TransactionalId = id, JoinsTransaction = id is not null };
         ProduceOutcome outcome = await produces.AppendAsync(call.Caller, target, batch, waitForQuorum: true);
-        return new(call.Partition, FaultCode.OfProduce(outcome.Fault), outcome.Message)
+
+        // The caller did not build the batch, so a record's index in it would mislead.
+        string? message = outcome.RecordErrors is [var only] ? only.Message : outcome.Message;
+        return new(call.Partition, FaultCode.OfProduce(outcome.Fault), message)
         {
             Offset = outcome.BaseOffset.Value,
         };

@@ -67,6 +67,7 @@ internal sealed class LocalQueues(QueueService queues)
     private static PartResult ResultOf(ShareRound round, SharePart part) => new(part.Index, part.Error, part.Message)
     {
         Ranges = part.Delivery.Ranges,
+        IsDownloading = part.Delivery.Download is not null,
         Records = part.Delivery.Bytes > 0 ? new RecordBytes(part.Delivery.Batches) : default,
         LockDurationMs = round.LockDurationMs,
     };

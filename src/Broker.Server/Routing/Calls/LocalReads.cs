@@ -57,15 +57,16 @@ internal sealed class LocalReads(
     {
         (ErrorCode error, OffsetOutcome found) = await partitions.ListOffsetAsync(
             call.Caller, new(topic.Name, wanted.Partition), wanted.Offset, AnyEpoch, call.ReadCommitted);
-        return new(wanted.Partition, error) { Offset = found.Offset.Value };
+        return new(wanted.Partition, error, found.Message) { Offset = found.Offset.Value };
     }
 
     private ShareReplica? Replica(RoutedCall call, int index) => shares.Find(new PartitionId(call.Topic, index));
 
     private PartResult ResultOf(RoutedCall call, FetchPart part)
     {
-        var result = new PartResult(part.Index, part.Code)
+        var result = new PartResult(part.Index, part.Code, part.Outcome.Message)
         {
+            IsDownloading = part.Outcome.Download is not null,
             Offset = part.Outcome.LogStart.Value,
             End = (call.ReadCommitted ? part.Outcome.LastStable : part.Outcome.HighWatermark).Value,
             Aborted = part.Outcome.Aborted ?? [],

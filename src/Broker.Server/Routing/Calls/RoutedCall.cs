@@ -22,6 +22,9 @@ internal enum CallKind : sbyte
     EndTransaction = 11,
     DescribeGroup = 12,
     DeleteGroup = 13,
+
+    /// <summary>The partition's offset is where the log must end.</summary>
+    AppendSchemas = 14,
 }
 
 /// <summary>One request to the leader of some partitions of a topic. A coordinator is the leader of its log.</summary>

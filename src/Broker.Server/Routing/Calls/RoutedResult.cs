@@ -38,6 +38,9 @@ internal sealed record PartResult(int Index, ErrorCode Error, string? Message = 
     /// <summary>Each piece holds whole batches.</summary>
     public RecordBytes Records { get; init; }
 
+    /// <summary>There are records to return once they have been downloaded from remote storage.</summary>
+    public bool IsDownloading { get; init; }
+
     public int LockDurationMs { get; init; }
 
     /// <summary>The producer id and epoch of the next transaction.</summary>

@@ -21,8 +21,14 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
 
     private static readonly TimeSpan WaitWithoutLanes = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long a poll with nothing to return outlasts its wait for an election, or for memory.</summary>
+    /// <summary>How long an empty poll outlasts its wait for an election, memory or a download.</summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long each further pass waits for records that are being downloaded.</summary>
+    private static readonly TimeSpan DownloadWait = TimeSpan.FromMilliseconds(500);
+
+    private static readonly RouteError SlowDownload = new(
+        ErrorCode.KafkaStorageError, "The records are in remote storage, which is not responding in time.");
 
     /// <summary>Deadlines may fire up to 2 ms early.</summary>
     private static readonly TimeSpan TimerSlack = TimeSpan.FromMilliseconds(3);
@@ -31,6 +37,8 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
     private int _polled;
     private bool _isThrottled;
     private bool _needsPause;
+    private bool _isDownloading;
+    private RouteError? _storageError;
 
     protected LeaderCalls Leaders => leaders;
 
@@ -59,9 +67,11 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
             for (int failures = 0; ; failures = _needsPause ? failures + 1 : 0)
             {
                 Unavailable.Clear();
+                long until = _isDownloading ? Math.Max(end, leaders.Deadlines.After(DownloadWait)) : end;
                 (HasSkipped, _isThrottled, _needsPause) = (false, false, false);
-                await PollAsync(end, stop);
-                bool isComplete = !_isThrottled && Unavailable.Count == 0 && !HasSkipped;
+                (_isDownloading, _storageError) = (false, null);
+                await PollAsync(until, stop);
+                bool isComplete = !_isThrottled && Unavailable.Count == 0 && !HasSkipped && !_isDownloading;
                 bool isOver = isComplete ? Remaining(end) == TimeSpan.Zero : leaders.Deadlines.Now >= limit;
                 if (page.Records.Count > 0 || Error is not null || stop.IsCancellationRequested || isOver)
                     return Complete(Conclude(stop.IsCancellationRequested) with { Partitions = _partitions });
@@ -186,6 +196,9 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
         {
             foreach (PartResult part in result.Parts)
             {
+                _isDownloading |= part.IsDownloading;
+                if (part is { Error: ErrorCode.KafkaStorageError, Message: not null })
+                    _storageError = part.Failure;
                 if (part.IsRetriable)
                     _needsPause |= Unavailable.Add(part.Index);
                 else
@@ -201,7 +214,7 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
     {
         if (page.Records.Count > 0 || (Error is null && wasStopped))
             return new FetchResult(page.Records);
-        return new FetchResult([], Error
+        return new FetchResult([], Error ?? _storageError ?? (_isDownloading ? SlowDownload : null)
             ?? (_isThrottled ? new(ErrorCode.ThrottlingQuotaExceeded, "Other requests are using all memory.")
                 : Unavailable.Count < _polled || _polled == 0 ? null
                 : new(ErrorCode.LeaderNotAvailable, $"Partition {Unavailable.Min} has no reachable leader.")));

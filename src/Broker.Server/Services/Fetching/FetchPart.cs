@@ -46,8 +46,9 @@ internal sealed class FetchPart(MemoryBudget budget)
     public bool IsDecided => Error != ErrorCode.None
         || Outcome.Diverging is not null
         || IsSentAway
-        || Outcome.Fault is not (
-            PartitionFault.None or PartitionFault.LeaderNotReady or PartitionFault.OffsetNotAvailable);
+        || (Outcome.IsRemote && Slices.Bytes > 0)
+        || Outcome.Fault is not (PartitionFault.None or PartitionFault.LeaderNotReady
+            or PartitionFault.OffsetNotAvailable or PartitionFault.RemoteUnavailable);
 
     /// <summary>Whether the client is told to read on elsewhere; not where something else has to be told.</summary>
     public bool IsSentAway =>

@@ -22,6 +22,9 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     /// <summary>Whether the last read ran out of response memory.</summary>
     public bool IsThrottled { get; private set; }
 
+    /// <summary>Whether the last read returned no records, and some are being downloaded.</summary>
+    public bool AwaitsDownload { get; private set; }
+
     public int Count { get; private set; }
 
     public FetchPart this[int index] => _parts[index];
@@ -47,7 +50,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         IsThrottled = room == 0 && maxBytes > 0;
         long total = 0;
         int wasted = 0;
-        bool isDecided = false;
+        bool isDecided = false, isDownloading = false;
         for (int i = 0; i < Count; i++)
         {
             FetchPart part = _parts[i];
@@ -58,7 +61,8 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
                 part.Outcome = await part.Partition.ReadAsync(part.Position, most, total == 0, part.Slices);
                 total += part.Slices.Bytes;
                 IsThrottled |= part.Slices.IsThrottled;
-                if (reads && most < part.MaxBytes && total > 0 && part.Slices.Bytes == 0
+                isDownloading |= part.Outcome.Download is not null;
+                if (reads && most < part.MaxBytes && total > 0 && part.Slices.Bytes == 0 && !part.Outcome.IsRemote
                     && part.Position.Offset < part.Outcome.LastStable)
                 {
                     wasted++;
@@ -70,7 +74,8 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
 
         // Waiting cannot fill a response that memory limits. Whole batches rarely add up to the limit exactly.
         int enough = IsThrottled ? 1 : Math.Min(minBytes, room < maxBytes ? room / 2 : room);
-        return isDecided || total >= enough && (total > 0 || minBytes <= 0);
+        AwaitsDownload = isDownloading && total == 0;
+        return isDecided || (total >= enough && (total > 0 || minBytes <= 0) && !AwaitsDownload);
     }
 
     /// <summary>Whether some partition is to be answered so.</summary>

@@ -263,6 +263,7 @@ internal sealed class QueueService(
                 part.Delivery, records, bytes, limits.CompletesBatches);
             isBusy |= fault == PartitionFault.Busy;
             part.Error = fault == PartitionFault.Busy ? ErrorCode.None : FaultCode.OfRead(fault);
+            part.Message = part.Error == ErrorCode.None ? null : part.Delivery.RemoteError ?? part.Message;
             records -= part.Delivery.Acquisition.Count;
             bytes -= part.Delivery.Bytes;
 

@@ -51,6 +51,7 @@ public sealed class DynamicSettingsTests
             options.Topics with { OtherDefaults = options.Topics.OtherDefaults.Clear() },
             string.Join(',', options.Topics.OtherDefaults),
             options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds, options.Balancer,
+            options.RemoteLog,
         ];
     }
 }

@@ -18,9 +18,10 @@ internal sealed class RoutedWorld : IDisposable
     public static readonly CallContext Caller =
         new(Principal.Anonymous, "10.0.0.1", "test", "", default) { Timeout = TimeSpan.FromSeconds(20) };
 
-    public RoutedWorld(int seed = 1)
+    public RoutedWorld(int seed = 1, bool isTiered = false)
     {
-        World = new ClusterWorld(seed, new WorldOptions { HasNemesis = false, HasClients = false });
+        World = new ClusterWorld(
+            seed, new WorldOptions { HasNemesis = false, HasClients = false, HasTiering = isTiered });
         World.StartAll();
         Until(World.AllReady);
     }
@@ -77,7 +78,11 @@ internal sealed class RoutedWorld : IDisposable
     public Destination Create(string name, int partitions = 1, bool isQueue = true)
     {
         BrokerId first = World.Seats[0].Id;
-        var spec = new TopicWish(name, TopicId.Empty, partitions, 3, [], [new(QueueConfigs.IsQueue, $"{isQueue}")]);
+        KeyValuePair<string, string?>[] tiering = World.Bucket is null
+            ? []
+            : [new("remote.storage.enable", "true"), new("segment.bytes", "2048"), new("local.retention.bytes", "0")];
+        var spec = new TopicWish(
+            name, TopicId.Empty, partitions, 3, [], [new(QueueConfigs.IsQueue, $"{isQueue}"), .. tiering]);
         var topics = World.Seat(first).Node!.Access!.Services.TopicService;
         Assert.Equal(ErrorCode.None, Run(first, () => topics.CreateAsync(Caller, [spec], false))[0].Code);
         Until(() => World.Seats.All(seat => seat.Cluster!.Image.FindTopic(name) is { } topic

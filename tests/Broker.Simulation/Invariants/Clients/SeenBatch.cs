@@ -8,12 +8,17 @@ namespace Broker.Simulation.Invariants.Clients;
 public readonly record struct SeenBatch(
     Offset BaseOffset, Offset NextOffset, int Epoch, ulong Hash, ProducerId Producer, int FirstSequence)
 {
+    public long MaxTimestamp { get; init; }
+
     public static SeenBatch Of(ReadOnlySpan<byte> batch)
     {
         var header = RecordBatchHeader.Read(batch);
         return new SeenBatch(
             header.BaseOffset, header.NextOffset, header.LeaderEpoch, ClientBatch.HashOf(batch), header.ProducerId,
-            header.BaseSequence);
+            header.BaseSequence)
+        {
+            MaxTimestamp = header.MaxTimestamp,
+        };
     }
 
     public override string ToString() => $"{BaseOffset}–{NextOffset - 1} ({Hash:x16}, epoch {Epoch})";

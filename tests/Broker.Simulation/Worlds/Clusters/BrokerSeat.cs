@@ -105,7 +105,7 @@ internal sealed class BrokerSeat : Machine
         var time = new SimulatedTime(Queue, life);
         ILoggerFactory loggers = Queue.Trace.IsOn ? new TraceLoggers(Queue, Name) : NullLoggerFactory.Instance;
         _stop = new CancellationTokenSource();
-        var node = new BrokerNode(SeatOptions.Of(_world, Id), new BrokerEnvironment
+        var environment = new BrokerEnvironment
         {
             Time = time,
             Scheduler = new SimulatedScheduler(Queue, life),
@@ -117,7 +117,9 @@ internal sealed class BrokerSeat : Machine
             Random = new Random(Queue.Random.Next()),
             Loggers = loggers,
             Replicas = _world.HostOptions,
-        });
+        };
+        var node = new BrokerNode(
+            SeatOptions.Of(_world, Id), _world.Bucket?.Attach(environment, Id, life) ?? environment);
         _node = node;
         await RunAsync(node);
         Queue.After(1, Queue.World, "exits", () =>

@@ -22,6 +22,7 @@ internal sealed class ClusterNemesis(ClusterWorld world)
     {
         _faults.IsRunning = true;
         Next();
+        world.Bucket?.BeginFaults();
         if (world.HasLosses)
             LoseNext();
         if (world.HasFullDisks)
@@ -42,6 +43,7 @@ internal sealed class ClusterNemesis(ClusterWorld world)
     {
         _watching = 0;
         world.Losses.End();
+        world.Bucket?.Heal();
         world.Metadata.Mend();
         world.ClientNetwork.MendAll();
         _faults.Heal();

@@ -56,8 +56,8 @@ public sealed class ClusterWorld : World
         Faults = new ClusterNemesis(this);
         _groups = new GroupWatch(this);
         Network.FrameSent = _groups.Sent;
-        Invariants = new ClientInvariantSet(
-            Findings, Queue, (partition, token) => _seats.Count(seat => seat.IsFlushed(partition, token)));
+        Invariants = new ClientInvariantSet(Findings, Queue, FlushedCopies);
+        Bucket = options.HasTiering ? new SimulatedBucket(this) : null;
         Workload = new Workload(this);
         _downAt = [.. Enumerable.Repeat(long.MinValue / 2, brokers.Length + 1)];
         Queue.Happened = _ => Count();
@@ -118,6 +118,9 @@ public sealed class ClusterWorld : World
     internal TornTails? Tears { get; }
 
     internal DiskLosses Losses { get; }
+
+    /// <summary>Null without tiering.</summary>
+    internal SimulatedBucket? Bucket { get; }
 
     internal IReadOnlyList<KafkaClient> Clients => Workload.Clients;
 
@@ -257,6 +260,10 @@ public sealed class ClusterWorld : World
     // The simulator tore a survivor's tail, so the lost broker may hold the only copy (decision 0026).
     private bool NeedsEveryVoter(PartitionId id) =>
         ReplicasOf(id).Select(Seat).Any(seat => !seat.IsLost && Tears!.Excuses(id, seat.Id, seat.Lives));
+
+    // A batch may be evicted before its producer gets the response.
+    private int FlushedCopies(PartitionId partition, byte[] token) =>
+        Bucket?.Contains(token) == true ? _seats.Count : _seats.Count(seat => seat.IsFlushed(partition, token));
 
     private void Count()
     {

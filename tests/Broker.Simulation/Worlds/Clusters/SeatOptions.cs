@@ -20,16 +20,18 @@ internal static class SeatOptions
     {
         string voters = string.Join(',', world.Seats.Take(ClusterWorld.Voters).Select(
             seat => $"{seat.Id}@{SimulatedNetwork.AddressOf(seat.Id)}"));
+        string remote = world.Options.HasTiering ? SimulatedBucket.Settings : "";
         string json = string.Create(
             CultureInfo.InvariantCulture,
             $$"""
             {
-              "broker.id": {{id.Value}}, "data.dir": "/data", "balancer.enable": false,
+              "broker.id": {{id.Value}}, "data.dir": "/data", "balancer.enable": false, {{remote}}
               "listeners.client.bind": "{{ClientNetwork.AddressOf(id)}}",
               "peer.bind": "{{SimulatedNetwork.AddressOf(id)}}", "metadata.voters": "{{voters}}"
             }
             """);
         BrokerOptions loaded = BrokerOptionsLoader.Load("simulated", json, [], []);
+        loaded = world.Bucket?.Configure(loaded) ?? loaded;
         return loaded with
         {
             Rack = world.HasRacks ? RackOf(id) : null,

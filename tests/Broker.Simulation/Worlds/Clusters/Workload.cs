@@ -26,6 +26,7 @@ internal sealed class Workload
     private KeyedClient? _keyed;
     private ElectorClient? _elector;
     private FinalizerClient? _finalizer;
+    private LookUpClient? _lookUps;
     private bool _isOver;
     private bool _isSharing;
     private int _verifiers;
@@ -48,6 +49,8 @@ internal sealed class Workload
 
     /// <summary>Transactions that were answered as committed.</summary>
     public int Transfers => _transfers.Sum(transfers => transfers.Committed);
+
+    public int LookUps => _lookUps?.Checked ?? 0;
 
     public int Acknowledged => _producers.Sum(producer => producer.Acknowledged);
 
@@ -107,6 +110,8 @@ internal sealed class Workload
             BeginQueues();
         if (_world.Options.HasMoves)
             BeginMoves();
+        if (_world.Options.HasTiering)
+            BeginTiering();
 
         if (_world.Options.HasDrains)
         {
@@ -182,6 +187,14 @@ internal sealed class Workload
                 ? leader.Epoch.Value
                 : null);
         _running.Add(Queues.Run(() => _isOver));
+    }
+
+    private void BeginTiering()
+    {
+        var tiering = new TieringClient(Add("tiering"), () => _world.Metadata.Image, () => _isOver);
+        _running.Add(_clients[^1].Begin(tiering.RunAsync));
+        _lookUps = new LookUpClient(Add("lookups"), Choose, () => _isOver);
+        _running.Add(_clients[^1].Begin(_lookUps.RunAsync));
     }
 
     private void BeginMoves()
@@ -301,7 +314,10 @@ internal sealed class Workload
     private KafkaClient Add(string name)
     {
         var client = new KafkaClient(
-            name, _world.ClientNetwork, [.. _world.Seats.Select(seat => seat.Id)], _world.Findings);
+            name, _world.ClientNetwork, [.. _world.Seats.Select(seat => seat.Id)], _world.Findings)
+        {
+            MayReadRemotely = _world.Options.HasTiering,
+        };
         _clients.Add(client);
         return client;
     }

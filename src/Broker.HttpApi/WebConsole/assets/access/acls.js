@@ -17,13 +17,17 @@ import { badge, button, muted, needs, toast } from "../ui/widgets.js";
 
 const TYPES = {
     Topic: "Topic", Group: "Group or queue", TransactionalId: "Transactional id", Cluster: "Cluster",
-    Role: "Role membership",
+    Subject: "Schema subject", Role: "Role membership",
 };
+
+/** A subject's ACLs are stored as those of a topic with this prefix. */
+const SUBJECT = "subject:";
 
 /** @type {Record<string, string[]>} */
 const OPERATIONS = {
     Topic: ["Read", "Write", "Describe", "Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs", "All"],
     Group: ["Read", "Describe", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
+    Subject: ["Read", "Write", "Describe", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
     TransactionalId: ["Write", "Describe", "All"],
     Cluster: [
         "Describe", "Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs", "IdempotentWrite", "ClusterAction",
@@ -35,9 +39,15 @@ const OPERATIONS = {
 const isMembership = acl => acl.resourceType === "User" && acl.resourceName.startsWith("Role:");
 
 /** @param {Acl} acl */
+const resourceOf = ({ resourceType, resourceName }) => resourceType === "Topic" && resourceName.startsWith(SUBJECT)
+    ? { type: "Subject", name: resourceName.slice(SUBJECT.length) }
+    : { type: resourceType, name: resourceName };
+
+/** @param {Acl} acl */
 function describe(acl) {
     if (isMembership(acl)) return `${acl.principal} is a member of ${acl.resourceName}`;
-    const resource = `${acl.resourceType} ${acl.patternType === "Prefixed" ? "prefix " : ""}${acl.resourceName}`;
+    const { type, name } = resourceOf(acl);
+    const resource = `${type} ${acl.patternType === "Prefixed" ? "prefix " : ""}${name}`;
     const host = acl.host === "*" ? "" : ` from ${acl.host}`;
     return `${acl.permission} ${acl.principal} ${acl.operation} on ${resource}${host}`;
 }
@@ -51,9 +61,9 @@ function aclsOf({ type, name = "kafka-cluster", patternType, permission, host, .
     }
     const operations = OPERATIONS[type].filter(operation => operation in values);
     if (operations.length === 0) throw new Error("Select at least one operation.");
+    const [resourceType, resourceName] = type === "Subject" ? ["Topic", SUBJECT + name.trim()] : [type, name.trim()];
     return operations.map(operation => ({
-        principal, operation, resourceType: type, resourceName: name.trim(), patternType, permission,
-        host: host.trim() || "*",
+        principal, operation, resourceType, resourceName, patternType, permission, host: host.trim() || "*",
     }));
 }
 
@@ -109,8 +119,9 @@ export function aclList(lifetime, search) {
                 ["Principal", acl => acl.principal, "mono"],
                 ["Permission", acl => badge(acl.permission, acl.permission === "Allow" ? "good" : "bad")],
                 ["Operation", acl => isMembership(acl) ? "Member of" : acl.operation],
-                ["Resource type", acl => isMembership(acl) ? "Role" : acl.resourceType],
-                ["Resource", acl => [acl.resourceName, " ", acl.patternType === "Prefixed" && badge("Prefix")], "mono"],
+                ["Resource type", acl => isMembership(acl) ? "Role" : resourceOf(acl).type],
+                ["Resource", acl => [resourceOf(acl).name, " ", acl.patternType === "Prefixed" && badge("Prefix")],
+                    "mono"],
                 ["Client address", acl => acl.host === "*" ? muted("Any") : acl.host],
                 ["Actions", acl => button("Remove", () => removeAcl(refresh, acl),
                     { class: "danger", ...permission, "aria-label": `Remove: ${describe(acl)}` }), "number"],

@@ -73,14 +73,17 @@ export function restartReads() {
     reads = new AbortController();
 }
 
-/** @param {string} route @param {AbortSignal} signal @returns {Promise<any>} */
-export async function get(route, signal) {
+/**
+ * @param {string} route @param {AbortSignal} signal @param {(text: string) => any} parse
+ * @returns {Promise<any>}
+ */
+export async function get(route, signal, parse = JSON.parse) {
     const restarted = reads.signal;
     try {
         const limit = AbortSignal.any([signal, restarted, AbortSignal.timeout(TIMEOUT_MS)]);
-        return await (await request(route, { signal: limit })).json();
+        return parse(await (await request(route, { signal: limit })).text());
     } catch (error) {
-        if (restarted.aborted) return get(route, signal);
+        if (restarted.aborted) return get(route, signal, parse);
         throw error;
     }
 }
@@ -112,9 +115,10 @@ async function* chunks(response) {
 
 /**
  * The data of server-sent events. EventSource cannot send an Authorization header.
- * @param {string} route @param {AbortSignal} signal @returns {AsyncGenerator<any>}
+ * @param {string} route @param {AbortSignal} signal @param {(text: string) => any} parse
+ * @returns {AsyncGenerator<any>}
  */
-export async function* events(route, signal) {
+export async function* events(route, signal, parse = JSON.parse) {
     let pending = "";
     for await (const value of chunks(await request(route, { signal: AbortSignal.any([signal, reads.signal]) }))) {
         const blocks = (pending + value).split("\n\n");
@@ -122,7 +126,7 @@ export async function* events(route, signal) {
         for (const lines of blocks.map(block => block.split("\n"))) {
             const data = lines.filter(line => line.startsWith("data:")).map(line => line.slice(5)).join("\n");
             if (lines.includes("event: problem")) throw new ApiError(JSON.parse(data));
-            if (data) yield JSON.parse(data);
+            if (data) yield parse(data);
         }
     }
 }

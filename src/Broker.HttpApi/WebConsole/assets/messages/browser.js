@@ -16,6 +16,7 @@ import { sizeOf } from "./record.js";
 import { Search } from "./search.js";
 
 const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time", live: "Live tail" };
+const FIELDS_HELP = "Conditions on the value's JSON fields, or on $key, with = != < <= > >= or ~ (contains)";
 
 /** @param {Message[]} messages @param {Column<Message>[]} extraColumns @param {(message: Message) => void} open */
 const messageTable = (messages, extraColumns, open) => table(messages, each => `${each.partition} ${each.offset}`, [
@@ -31,11 +32,12 @@ const messageTable = (messages, extraColumns, open) => table(messages, each => `
 ]);
 
 /** @param {Search} search */
-function placeholder({ state, error, filter, criteria }) {
+function placeholder({ state, error, isFiltered, criteria }) {
     if (error) return null;
     if (state === "reading" || state === "connecting") return loading();
     if (state === "live") return empty("Waiting for records", "New records appear here as they are committed.");
-    return filter
+    if (state === "paused" && isFiltered) return empty("No matching records yet", "Continue to scan more records.");
+    return isFiltered
         ? empty("No matching records", criteria.start !== "oldest" && "Start from Oldest to search the whole topic.")
         : empty("No records", "Nothing is stored at this position.");
 }
@@ -101,6 +103,7 @@ export function messageBrowser(lifetime, name, { columns = [], actions, canProdu
             start === "time" && timeInput("time"),
             numberInput("Partition", "partition", { placeholder: "All", max: topic && topic.partitionCount - 1 }),
             input("Filter", "filter", { type: "search", placeholder: "Text in key, value or headers" }),
+            input("Fields", "fields", { placeholder: "total > 100 and city = Oslo", title: FIELDS_HELP }),
             h("button", {}, "Search"),
             h("div.row.actions", {},
                 button("Export", () => exportRecords(name, search)),

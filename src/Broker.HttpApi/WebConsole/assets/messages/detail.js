@@ -1,12 +1,13 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Message, Payload } from "./record.js" */
+import { path } from "../core/api.js";
 import { hexDump } from "../core/bytes.js";
 import { h, redraw } from "../core/dom.js";
 import { bytes, dateTime } from "../core/format.js";
 import { openDialog } from "../ui/dialog.js";
 import { LocalPages } from "../ui/paging.js";
 import { table } from "../ui/table.js";
-import { badge, button, card, download, muted } from "../ui/widgets.js";
+import { badge, button, card, download, link, muted } from "../ui/widgets.js";
 import { highlightJson, isJson } from "./json.js";
 import { excerpt, isBinary, lossyText } from "./record.js";
 
@@ -15,32 +16,41 @@ const MAX_SHOWN_BYTES = 100_000;
 /** @param {?Payload} payload */
 export function preview(payload, length = 200) {
     if (!payload?.bytes.length) return badge(payload ? "empty" : "null");
-    return isBinary(payload) ? [badge("hex"), " ", excerpt(payload, length)] : excerpt(payload, length);
+    if (payload.error) return [badge("not decoded", "warn"), " ", excerpt(payload, length)];
+    const isHex = !payload.schema && isBinary(payload);
+    return isHex ? [badge("hex"), " ", excerpt(payload, length)] : excerpt(payload, length);
 }
 
 /** @param {string} title @param {?Payload} payload @param {string} fileName */
 function payloadViewer(title, payload, fileName) {
     if (!payload?.bytes.length) return () => card(title, null, preview(payload));
 
-    const isCut = payload.bytes.length > MAX_SHOWN_BYTES;
-    const shown = isCut ? { bytes: payload.bytes.subarray(0, MAX_SHOWN_BYTES), text: null } : payload;
+    const { schema, error } = payload;
+    const isLong = payload.bytes.length > MAX_SHOWN_BYTES;
+    const isCut = isLong || (schema?.json.length ?? 0) > MAX_SHOWN_BYTES;
+    const shown = isLong ? { bytes: payload.bytes.subarray(0, MAX_SHOWN_BYTES), text: null } : payload;
     const formats = Object.entries({
+        ...schema ? { JSON: isCut ? schema.json.slice(0, MAX_SHOWN_BYTES) : highlightJson(schema.json) } : {},
         ...shown.text !== null && isJson(shown.text) ? { JSON: highlightJson(shown.text) } : {},
         Text: lossyText(shown),
         Hex: hexDump(shown.bytes),
     });
-    let selected = isBinary(payload) ? formats.length - 1 : 0;
+    let selected = !schema && isBinary(payload) ? formats.length - 1 : 0;
 
     return () => card(title, [
+        error && h("p.warn", {}, `Not decoded: ${error}`),
         h("pre", { tabindex: 0 }, formats[selected][1]),
         isCut && muted(`Showing the first ${bytes(MAX_SHOWN_BYTES)}. Download it to see the rest.`),
     ], [
+        schema && link(path`/schema/${schema.id}`, `Schema ${schema.id}`),
+        schema?.message && muted(schema.message),
         muted(bytes(payload.bytes.length)),
         ...formats.map(([name], index) => button(name, () => {
             selected = index;
             redraw();
         }, { "aria-pressed": `${index === selected}` })),
         button("Download", () => download([payload.bytes], fileName)),
+        schema && button("Download JSON", () => download([schema.json], `${fileName}.json`)),
     ]);
 }
 

@@ -2,11 +2,12 @@
 /** @import { Search } from "./search.js" */
 import { get, path, withQuery } from "../core/api.js";
 import { h, redraw } from "../core/dom.js";
+import { parseExact } from "../core/exact.js";
 import { bytes, count, plural } from "../core/format.js";
 import { openForm } from "../ui/dialog.js";
 import { numberInput, select } from "../ui/forms.js";
 import { download, muted, toast } from "../ui/widgets.js";
-import { decode, encode, matches } from "./record.js";
+import { DECODED, decode, encode } from "./record.js";
 
 /** The browser holds the whole file in memory. */
 const MAX_BYTES = 200_000_000;
@@ -24,17 +25,18 @@ export const exportMessage = (topic, message) =>
  * @param {string} topic @param {Search} search Its partition and filter apply. @param {number} limit
  * @param {AbortSignal} signal @param {(scanned: number) => void} progress
  */
-async function readAll(topic, { criteria, filter }, limit, signal, progress) {
+async function readAll(topic, { criteria, isFiltered, matches }, limit, signal, progress) {
     const file = { parts: /** @type {Blob[]} */ ([]), records: 0, isComplete: false };
     /** @type {import("../core/api.js").Query} */
     let position = { partition: criteria.partition, from: "earliest" };
     for (let size = 0, scanned = 0; !file.isComplete && file.records < limit && size < MAX_BYTES;) {
-        const page = await get(withQuery(path`/topics/${topic}/records`, { ...position, limit: BATCH }), signal);
+        const query = { ...position, ...isFiltered ? DECODED : {}, limit: BATCH };
+        const page = await get(withQuery(path`/topics/${topic}/records`, query), signal, parseExact);
         if (page.records.length === 0 && page.unavailable.length > 0) {
             throw new Error(`Nothing was saved: ${plural(page.unavailable.length, "partition")} cannot be read now.`);
         }
         /** @type {Message[]} */
-        const found = page.records.map(decode).filter((/** @type {Message} */ each) => matches(each, filter));
+        const found = page.records.map(decode).filter(matches);
         const taken = found.slice(0, limit - file.records);
         const part = jsonLines(taken);
         file.parts.push(part);

@@ -14,10 +14,10 @@ export function isJson(text) {
 }
 
 /**
- * Indents and colors valid JSON token by token. Parsing it would round 64-bit numbers and drop duplicate keys.
- * @param {string} text
+ * Indents valid JSON token by token. Parsing it would round 64-bit numbers and drop duplicate keys.
+ * @template T @param {string} text @param {(token: string, kind: string) => T} leaf
  */
-export function highlightJson(text) {
+function layOut(text, leaf) {
     let depth = 0;
     const newline = () => `\n${"  ".repeat(Math.min(depth, MAX_INDENT))}`;
     return [...text.match(TOKEN) ?? []].map((token, index, tokens) => {
@@ -27,7 +27,12 @@ export function highlightJson(text) {
             case ",": return token + newline();
             case ":": return ": ";
         }
-        const kind = tokens[index + 1] === ":" ? "name" : token.startsWith('"') ? "string" : "literal";
-        return h("span", { class: `json-${kind}` }, token);
+        return leaf(token, tokens[index + 1] === ":" ? "name" : token.startsWith('"') ? "string" : "literal");
     });
 }
+
+/** @param {string} text */
+export const indentJson = text => layOut(text, token => token).join("");
+
+/** @param {string} text */
+export const highlightJson = text => layOut(text, (token, kind) => h("span", { class: `json-${kind}` }, token));

@@ -1,12 +1,29 @@
 /** @import { Topic } from "../topics/topic.js" */
+/** @import { Values } from "../ui/forms.js" */
 import { path, send } from "../core/api.js";
 import { fromHex, toBase64 } from "../core/bytes.js";
 import { h } from "../core/dom.js";
+import { parseExact } from "../core/exact.js";
+import { hasSchemas } from "../shell/session.js";
 import { openForm } from "../ui/dialog.js";
 import { input, numberInput, optionalNumber, parsePairs, select, textArea } from "../ui/forms.js";
 import { toast } from "../ui/widgets.js";
 
 const FORMATS = { text: "Text", json: "JSON", hex: "Hex", base64: "Base64", tombstone: "Null (tombstone)" };
+const WITH_SCHEMA = { schema: "JSON with a schema" };
+
+/** @param {"key" | "value"} name @param {string} json @param {Values} values */
+const withSchema = (name, json, values) => ({
+    [name]: parseExact(json),
+    [`${name}Encoding`]: "schema",
+    [`${name}Subject`]: values[`${name}Subject`].trim() || undefined,
+    [`${name}Message`]: values[`${name}Message`].trim() || undefined,
+});
+
+/** @param {string} topic @param {"key" | "value"} name @param {string} label */
+const schemaFields = (topic, name, label) => h("div.pair", { key: `${name} schema` },
+    input(`${label} subject`, `${name}Subject`, { placeholder: `${topic}-${name}` }),
+    input(`${label} message (Protobuf)`, `${name}Message`, { placeholder: "The first" }));
 
 /** @param {string} format @param {string} value */
 function encode(format, value) {
@@ -21,19 +38,23 @@ function encode(format, value) {
 /** @param {Topic} topic @param {() => void} produced */
 export const produce = (topic, produced) => openForm({
     title: `Produce to ${topic.name}`,
-    fields: ({ format }) => [
+    fields: ({ format, keyFormat }) => [
         input("Key", "key", { placeholder: "None" }),
+        hasSchemas() && select("Key format", "keyFormat", { text: "Text", ...WITH_SCHEMA }),
+        keyFormat === "schema" && schemaFields(topic.name, "key", "Key"),
         textArea("Value", "value", { rows: 6, disabled: format === "tombstone" }),
         h("div.pair", {},
-            select("Format", "format", FORMATS),
+            select("Format", "format", { ...FORMATS, ...hasSchemas() ? WITH_SCHEMA : {} }),
             numberInput("Partition", "partition", { max: topic.partitionCount - 1, placeholder: "Automatic" })),
+        format === "schema" && schemaFields(topic.name, "value", "Value"),
         textArea("Headers, one per line", "headers", { rows: 2, placeholder: "name=value" }),
     ],
     action: "Produce",
-    submit: async ({ key, value, format, partition, headers }) => {
+    submit: async values => {
+        const { key, keyFormat, value, format, partition, headers } = values;
         const record = {
-            key: key || null,
-            ...encode(format, value),
+            ...key && keyFormat === "schema" ? withSchema("key", key, values) : { key: key || null },
+            ...format === "schema" ? withSchema("value", value, values) : encode(format, value),
             partition: optionalNumber(partition),
             headers: parsePairs(headers),
         };

@@ -1,12 +1,22 @@
 import { fromBase64, fromText, toBase64, toHex, toText } from "../core/bytes.js";
 
 /**
- * @typedef {{ bytes: Uint8Array<ArrayBuffer>, text: ?string }} Payload The text is null unless the bytes are UTF-8.
+ * @typedef {object} Payload
+ * @property {Uint8Array<ArrayBuffer>} bytes
+ * @property {?string} text Null unless the bytes are UTF-8.
+ * @property {{ id: number, json: string, message?: string }} [schema] The payload as its schema decodes it.
+ * @property {string} [error] Why a payload that starts like a schema id was not decoded.
+ */
+
+/**
  * @typedef {{ partition: number, offset: number, timestamp: number, key: ?Payload, value: ?Payload,
  *     headers: { key: string, value: ?Payload }[] }} Message
- * @typedef {{ partition: number, offset: number, timestamp: number, key: ?string, keyEncoding: string, value: ?string,
- *     valueEncoding: string, headers: { key: string, value: ?string, encoding: string }[] }} ApiRecord
+ * @typedef {{ partition: number, offset: number, timestamp: number,
+ *     headers: { key: string, value: ?string, encoding: string }[], [field: string]: any }} ApiRecord
  */
+
+/** The query parameters with which records arrive both decoded and as bytes. */
+export const DECODED = { encoding: "schema", original: true };
 
 /** @param {?string} data @param {string} encoding @returns {?Payload} */
 function payload(data, encoding) {
@@ -15,11 +25,26 @@ function payload(data, encoding) {
     return { bytes, text: toText(bytes) };
 }
 
+/** @param {ApiRecord} record @param {"key" | "value"} name @returns {?Payload} */
+function part(record, name) {
+    if (record[`${name}Encoding`] === "schema") {
+        const bytes = fromBase64(record[`${name}Original`]);
+        const json = JSON.stringify(record[name]);
+        const schema = { id: record[`${name}SchemaId`], json, message: record[`${name}Message`] };
+        return { bytes, text: toText(bytes), schema };
+    }
+    const plain = payload(record[name], record[`${name}Encoding`]);
+    const hasId = plain?.bytes[0] === 0 && plain.bytes.length >= 5 && plain.bytes.subarray(1, 5).some(Boolean);
+    return hasId ? { ...plain, error: record[`${name}Error`] } : plain;
+}
+
 /** @param {ApiRecord} record @returns {Message} */
 export const decode = record => ({
-    ...record,
-    key: payload(record.key, record.keyEncoding),
-    value: payload(record.value, record.valueEncoding),
+    partition: record.partition,
+    offset: record.offset,
+    timestamp: record.timestamp,
+    key: part(record, "key"),
+    value: part(record, "value"),
     headers: record.headers.map(({ key, value, encoding }) => ({ key, value: payload(value, encoding) })),
 });
 
@@ -42,7 +67,7 @@ export const encode = ({ partition, offset, timestamp, key, value, headers }) =>
 });
 
 /** @param {Message} message */
-const payloadsOf = ({ key, value, headers }) =>
+export const payloadsOf = ({ key, value, headers }) =>
     [key, value, ...headers.map(header => header.value)].filter(each => each !== null);
 
 /** @param {Message} message */
@@ -51,16 +76,12 @@ export const sizeOf = message => payloadsOf(message).reduce((sum, each) => sum +
 /** Binary formats such as Avro embed strings, so those are searched too. @param {Payload} payload */
 export const lossyText = ({ bytes, text }) => text ?? new TextDecoder().decode(bytes);
 
-/** @param {Message} message @param {string} filter In lower case. */
-export const matches = (message, filter) => !filter
-    || [...payloadsOf(message).map(lossyText), ...message.headers.map(header => header.key)]
-        .some(text => text.toLowerCase().includes(filter));
-
 /** @param {Payload} payload */
 export const isBinary = ({ bytes, text }) => text === null || bytes.subarray(0, 256).some(byte => byte < 9);
 
 /** @param {Payload} payload @param {number} length In characters. */
 export function excerpt(payload, length) {
-    const text = isBinary(payload) ? toHex(payload.bytes.subarray(0, length)) : lossyText(payload);
+    const text = payload.schema?.json
+        ?? (isBinary(payload) ? toHex(payload.bytes.subarray(0, length)) : lossyText(payload));
     return text.length > length ? `${text.slice(0, length)}…` : text;
 }

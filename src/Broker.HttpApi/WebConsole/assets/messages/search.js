@@ -3,14 +3,18 @@
 /** @import { ApiRecord, Message } from "./record.js" */
 import { events, get, path, statusOf, withQuery } from "../core/api.js";
 import { redraw } from "../core/dom.js";
+import { parseExact } from "../core/exact.js";
 import { plural } from "../core/format.js";
 import { sleep } from "../core/poll.js";
-import { decode, matches, sizeOf } from "./record.js";
+import { createFilter } from "./filter.js";
+import { DECODED, decode, sizeOf } from "./record.js";
 
 const PAGE_RECORDS = 100;
 const SCAN_BATCH = 1000;
 /** How many of the newest records a filter searches, over all partitions. */
 const NEWEST_WINDOW = 10_000;
+/** A forward scan pauses after this many records, however few of them match. */
+const SCAN_LIMIT = 100_000;
 const MAX_BYTES = 64 << 20;
 const TAIL_REDRAW_MS = 250;
 
@@ -23,6 +27,8 @@ export class Search {
     /** @type {unknown} */
     error;
     scanned = 0;
+    /** @type {(message: Message) => boolean} */
+    matches = () => false;
     /** @type {Message[]} Matches that were read beyond the current page. */
     #ahead = [];
     /** @type {Query} */
@@ -36,7 +42,7 @@ export class Search {
         this.#lifetime = lifetime;
         this.#route = path`/topics/${topic}`;
         this.criteria = criteria;
-        this.filter = criteria.filter?.toLowerCase() ?? "";
+        this.isFiltered = Boolean(criteria.filter || criteria.fields?.trim());
         this.resume();
     }
 
@@ -59,6 +65,7 @@ export class Search {
         this.error = undefined;
         redraw();
         try {
+            this.matches = createFilter(this.criteria.filter, this.criteria.fields);
             if (!this.#position.cursor) this.#position = await this.#start(signal);
             await (isLive ? this.#tail(signal) : this.#read(signal));
         } catch (error) {
@@ -76,17 +83,18 @@ export class Search {
         if (start !== "newest") return { partition, from: { oldest: "earliest", live: "latest" }[start] ?? offset };
 
         const share = Math.ceil(NEWEST_WINDOW / (partition ? 1 : (await get(this.#route, signal)).partitionCount));
-        return { partition, from: -(this.filter ? share : Math.min(share, PAGE_RECORDS)) };
+        return { partition, from: -(this.isFiltered ? share : Math.min(share, PAGE_RECORDS)) };
     }
 
     /** @param {AbortSignal} signal */
     async #read(signal) {
         const isFull = () => !this.isNewestFirst && this.messages.length >= PAGE_RECORDS;
-        const limit = this.filter || this.isNewestFirst ? SCAN_BATCH : PAGE_RECORDS;
+        const limit = this.isFiltered || this.isNewestFirst ? SCAN_BATCH : PAGE_RECORDS;
         if (isFull()) this.messages = this.#ahead.splice(0, PAGE_RECORDS);
         let caughtUp = false;
-        while (!caughtUp && !isFull()) {
-            const batch = await get(withQuery(`${this.#route}/records`, { ...this.#position, limit }), signal);
+        for (const end = this.scanned + SCAN_LIMIT; !caughtUp && !isFull() && this.scanned < end;) {
+            const route = withQuery(`${this.#route}/records`, { ...this.#position, ...DECODED, limit });
+            const batch = await get(route, signal, parseExact);
             this.#accept(batch);
 
             // Producers may write faster than a browser reads.
@@ -113,7 +121,8 @@ export class Search {
     /** @param {AbortSignal} signal */
     async #stream(signal) {
         try {
-            for await (const batch of events(withQuery(`${this.#route}/tail`, this.#position), signal)) {
+            const route = withQuery(`${this.#route}/tail`, { ...this.#position, ...DECODED });
+            for await (const batch of events(route, signal, parseExact)) {
                 signal.throwIfAborted();
                 this.state = "live";
                 this.error = undefined;
@@ -136,7 +145,7 @@ export class Search {
         }
 
         this.scanned += records.length;
-        const found = records.map(decode).filter(message => matches(message, this.filter));
+        const found = records.map(decode).filter(this.matches);
         if (!this.isNewestFirst) {
             this.messages.push(...found.splice(0, PAGE_RECORDS - this.messages.length));
             this.#ahead = found;

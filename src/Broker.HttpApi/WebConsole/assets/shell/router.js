@@ -11,6 +11,9 @@ import { homePage } from "../overview/home.js";
 import { overviewPage } from "../overview/overview.js";
 import { raftGroupPage } from "../raft/group.js";
 import { raftPage } from "../raft/list.js";
+import { subjectListPage } from "../schemas/list.js";
+import { schemaPage } from "../schemas/schema.js";
+import { subjectPage } from "../schemas/subject.js";
 import { topicListPage } from "../topics/list.js";
 import { topicPage } from "../topics/topic.js";
 import { empty } from "../ui/states.js";
@@ -41,6 +44,8 @@ function open(lifetime, [section, name, part]) {
         case "topics": return name ? topicPage(lifetime, name, part) : topicListPage(lifetime);
         case "groups": return name ? groupPage(lifetime, name) : groupListPage(lifetime, section);
         case "queues": return name ? queuePage(lifetime, name, part) : groupListPage(lifetime, section);
+        case "schemas": return name ? subjectPage(lifetime, name, part) : subjectListPage(lifetime);
+        case "schema": return name ? schemaPage(lifetime, name) : subjectListPage(lifetime);
         case "brokers": return name ? brokerPage(lifetime, name, part) : brokerListPage(lifetime);
         case "balancer": return balancerPage(lifetime);
         case "access": return accessPage(lifetime, name, part);

@@ -8,6 +8,10 @@ export const SECTIONS = [
     { name: "groups", label: "Groups", key: "g", icon: "M3 3h5v5H3zM12 3h5v5h-5zM3 12h5v5H3zM12 12h5v5h-5z" },
     { name: "queues", label: "Queues", key: "q", icon: "M3 5v10M7 5v10M11 10h7M15 7l3 3-3 3" },
     {
+        name: "schemas", label: "Schemas", key: "s",
+        icon: "M7 3C3 3 7 10 3 10c4 0 0 7 4 7M13 3c4 0 0 7 4 7-4 0 0 7-4 7",
+    },
+    {
         name: "brokers", label: "Brokers", key: "b", needs: ["Describe"],
         icon: "M3 3h14v6H3zM3 11h14v6H3zM5 6h2M5 14h2",
     },

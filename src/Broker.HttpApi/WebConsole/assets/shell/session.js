@@ -12,7 +12,7 @@ import { endSso, sso, startSso } from "./sso.js";
 
 /**
  * @typedef {{ principal: string, authenticated: boolean, broker: number, operations: string[],
- *     canCreateTopics: boolean }} Session
+ *     canCreateTopics: boolean, schemaRegistry: boolean }} Session
  */
 
 export const session = new Poll(new AbortController().signal, 3000, async signal => {
@@ -24,6 +24,8 @@ export const session = new Poll(new AbortController().signal, 3000, async signal
 
 /** What the user may do on the cluster resource. @returns {string[]} */
 export const clusterOperations = () => session.data?.operations ?? [];
+
+export const hasSchemas = () => session.data?.schemaRegistry === true;
 
 /** Reloading drops everything that the previous user could see. @param {string | null} authorization */
 function switchUser(authorization) {

@@ -3,7 +3,7 @@ import { h, redraw } from "../core/dom.js";
 import { button, muted } from "../ui/widgets.js";
 import { segments } from "./router.js";
 import { SECTIONS } from "./sections.js";
-import { clusterOperations, session, signIn, signOut } from "./session.js";
+import { clusterOperations, hasSchemas, session, signIn, signOut } from "./session.js";
 import { showShortcuts } from "./shortcuts.js";
 
 const THEME = "broker.theme";
@@ -21,7 +21,9 @@ function switchTheme() {
     redraw();
 }
 
-const sections = () => SECTIONS.filter(({ needs }) => needs?.some(each => clusterOperations().includes(each)) ?? true);
+const sections = () => SECTIONS
+    .filter(({ name }) => name !== "schemas" || hasSchemas())
+    .filter(({ needs }) => needs?.some(each => clusterOperations().includes(each)) ?? true);
 
 export const sidebar = () => h("aside.sidebar", {},
     h("div.brand", {}, h("img", { src: "assets/logo.svg", alt: "" }), "Broker"),

@@ -1,0 +1,155 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Restoring;
+using Broker.Tiering.Stores;
+
+namespace Broker.Cli.Commands.Backups;
+
+/// <summary><c>broker restore</c>: writes the data directory of one broker of a new cluster from a backup.</summary>
+internal sealed class RestoreCommand : BucketCommand
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
+
+    private readonly Option<string> _brokers = new("--brokers")
+    {
+        Description = "The ids of all new brokers, such as 1,2,3,4; the same on each. Default: the metadata voters",
+    };
+
+    private readonly Option<bool> _yes = new("--yes")
+    {
+        Description = "Restore. Without it, print the plan and change nothing",
+    };
+
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Take the prefix from a cluster that may still run, or abandon another unfinished restore",
+    };
+
+    public RestoreCommand()
+        : base("restore", "Restore a lost cluster from its bucket; run it on each new broker before the first start")
+    {
+        Options.Add(_brokers);
+        Options.Add(_yes);
+        Options.Add(_force);
+    }
+
+    protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
+    {
+        var request = new RestoreRequest
+        {
+            Point = bucket.Point,
+            Brokers = parsed.GetValue(_brokers) is { } ids ? CommonOptions.BrokerIds(ids, _brokers.Name) : [],
+            Force = parsed.GetValue(_force),
+        };
+        BrokerId self = bucket.Options.Id;
+        using IObjectStore store = Open(bucket.Options, null);
+        ClusterRestore restore = await ClusterRestore.PlanAsync(
+            bucket.Options, bucket.Environment, store, bucket.Archive.Store, request, token);
+        if (!bucket.IsJson)
+            PrintPlan(restore, self, store.Url);
+        if (parsed.GetValue(_yes))
+            await restore.RunAsync(ProgressPrinter(), token);
+
+        if (bucket.IsJson)
+        {
+            Json.Print(ToJson(restore, self));
+        }
+        else if (restore.IsComplete)
+        {
+            Console.WriteLine(
+                $"Broker {self} is restored as a part of cluster {restore.Plan.Record.Cluster}. Start the brokers once "
+                + "all of them are restored.");
+        }
+        else
+        {
+            if (restore.Objection is { } objection)
+                Console.WriteLine($"Warning: {objection}");
+            Console.WriteLine("Nothing was changed. To restore, repeat the command with --yes on each broker.");
+        }
+
+        return 0;
+    }
+
+    private static Action<RestoreProgress> ProgressPrinter()
+    {
+        var sinceLast = Stopwatch.StartNew();
+        return progress =>
+        {
+            if (sinceLast.Elapsed < ProgressInterval && progress.Replicas < progress.TotalReplicas)
+                return;
+            sinceLast.Restart();
+            Console.Error.WriteLine(
+                $"restored {progress.Replicas} of {progress.TotalReplicas} replicas, "
+                + $"{ByteText.Of(progress.Bytes)} of {ByteText.Of(progress.TotalBytes)}");
+        };
+    }
+
+    private static void PrintPlan(ClusterRestore restore, BrokerId self, string url)
+    {
+        RestorePlan plan = restore.Plan;
+        Print(plan.Point, plan.Original);
+        Console.WriteLine();
+        Console.WriteLine($"Restore plan of broker {self}");
+        Console.WriteLine($"  brokers:           {string.Join(',', plan.Record.Brokers)}");
+        Console.WriteLine($"  metadata voters:   {string.Join(',', plan.Record.Voters)}");
+        Console.WriteLine($"  download:          {ByteText.Of(restore.Bytes)}");
+        Console.WriteLine(plan.Record.Source.Length == 0
+            ? $"  store:             takes over {url}; the old cluster can no longer write there"
+            : $"  store:             writes to {url}; reads tiered history from {plan.Record.Source}");
+        Console.WriteLine();
+        TextTable.Print(
+            ["TOPIC", "PARTITIONS", "REPLICAS", "MIN.INSYNC", "HISTORY", "DOWNLOAD"],
+            TopicsOf(plan, self).Select(string[] (each) =>
+            [
+                each.New.Name,
+                $"{each.New.Partitions.Count}",
+                Change($"{FactorOf(each.Old)}", $"{FactorOf(each.New)}"),
+                Change(MinInSyncOf(each.Old) ?? "default", MinInSyncOf(each.New) ?? "default"),
+                each.New.Settings.IsTiered ? "read from the bucket" : "downloaded",
+                ByteText.Of(each.Bytes),
+            ]));
+        Console.WriteLine();
+        Console.WriteLine($"What was written after {Text(plan.Point.Time)} may be missing.");
+
+        static string Change(string before, string after) => before == after ? after : $"{after} (was {before})";
+    }
+
+    private static JsonObject ToJson(ClusterRestore restore, BrokerId self) => new()
+    {
+        ["point"] = ToJson(restore.Plan.Point, restore.Plan.Original),
+        ["broker"] = self.Value,
+        ["isRestored"] = restore.IsComplete,
+        ["cluster"] = restore.IsNew ? null : restore.Plan.Record.Cluster.ToString(),
+        ["brokers"] = restore.Plan.Record.Brokers.Select(id => id.Value).ToJson(),
+        ["voters"] = restore.Plan.Record.Voters.Select(id => id.Value).ToJson(),
+        ["downloadBytes"] = restore.Bytes,
+        ["needsForce"] = restore.IsComplete ? null : restore.Objection,
+        ["topics"] = TopicsOf(restore.Plan, self).Select(each => new JsonObject
+        {
+            ["name"] = each.New.Name,
+            ["partitions"] = each.New.Partitions.Count,
+            ["replicationFactor"] = FactorOf(each.New),
+            ["formerReplicationFactor"] = FactorOf(each.Old),
+            ["minInSyncReplicas"] = MinInSyncOf(each.New),
+            ["isTiered"] = each.New.Settings.IsTiered,
+            ["downloadBytes"] = each.Bytes,
+        }).ToJson(),
+    };
+
+    private static IEnumerable<(TopicImage Old, TopicImage New, long Bytes)> TopicsOf(RestorePlan plan, BrokerId self)
+    {
+        var bytes = plan.ReplicasOn(self).ToLookup(each => each.Topic.Name, each => plan.BytesOf(each.Id));
+        return plan.Image.Topics.Values.Select(
+            topic => (plan.Original.Topics[topic.Name], topic, bytes[topic.Name].Sum()));
+    }
+
+    private static int FactorOf(TopicImage topic) => topic.Partitions.Min(partition => partition.Target.Length);
+
+    private static string? MinInSyncOf(TopicImage topic) =>
+        topic.Configs.GetValueOrDefault(TopicConfigTable.MinInSyncReplicas);
+}

@@ -1,0 +1,55 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Model;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Stores;
+
+namespace Broker.Cli.Commands.Backups;
+
+/// <summary><c>broker backup verify</c>. Exits with 1 if an object is missing or corrupt.</summary>
+internal sealed class VerifyBackupCommand : BucketCommand
+{
+    private readonly Option<bool> _quick = new("--quick")
+    {
+        Description = "Check only that the data objects exist with their sizes, instead of downloading them",
+    };
+
+    public VerifyBackupCommand()
+        : base("verify", "Check every object that a restore of a backup point needs") => Options.Add(_quick);
+
+    protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
+    {
+        BackupPoint point = await bucket.Archive.ReadPointAsync(bucket.Point, token);
+        if (!bucket.IsJson)
+            Print(point, point.DecodeImage());
+
+        // A cluster that was restored with --from has tiered objects in the original's prefix.
+        using var store =
+            new OriginStore(Open(bucket.Options, bucket.Archive.Store.Url), url => Open(bucket.Options, url));
+        var verifier = new BackupVerifier(new BackupArchive(store), parsed.GetValue(_quick));
+        BackupReport report = await verifier.VerifyAsync(point, token);
+        bool isIntact = report.Problems.Count == 0;
+        if (bucket.IsJson)
+        {
+            Json.Print(new JsonObject
+            {
+                ["point"] = ToJson(point, point.DecodeImage()),
+                ["objects"] = report.Objects,
+                ["bytes"] = report.Bytes,
+                ["isIntact"] = isIntact,
+                ["problems"] = report.Problems.ToJson(),
+            });
+        }
+        else
+        {
+            Console.WriteLine();
+            foreach (string problem in report.Problems)
+                Console.WriteLine(problem);
+            string verdict = isIntact ? "no problems found" : $"{report.Problems.Count} MISSING OR CORRUPT";
+            Console.WriteLine($"{report.Objects} objects with {ByteText.Of(report.Bytes)} checked: {verdict}");
+        }
+
+        return isIntact ? 0 : 1;
+    }
+}

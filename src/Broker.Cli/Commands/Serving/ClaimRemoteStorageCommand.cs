@@ -1,0 +1,65 @@
+using System.CommandLine;
+using Broker.Cli.Input;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Tiering.Stores;
+
+namespace Broker.Cli.Commands.Serving;
+
+/// <summary><c>broker remote-storage claim</c>: transfers the configured prefix to a cluster.</summary>
+internal sealed class ClaimRemoteStorageCommand : Command
+{
+    private readonly ConfigOptions _config = new();
+
+    private readonly Option<string> _cluster = new("--cluster")
+    {
+        Description = "The id of the new owner, as 'broker cluster status' shows it",
+        Required = true,
+    };
+
+    private readonly Option<string?> _origin = new("--origin")
+    {
+        Description = "For a clone: the original's remote.storage.url, from which its older records are read",
+    };
+
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Take the prefix even if its owner seems to be running",
+    };
+
+    public ClaimRemoteStorageCommand()
+        : base("claim", "Make a cluster the only one that may write to remote.storage.url")
+    {
+        _config.AddTo(this);
+        Options.Add(_cluster);
+        Options.Add(_origin);
+        Options.Add(_force);
+        SetAction(RunAsync);
+    }
+
+    private async Task RunAsync(ParseResult parsed, CancellationToken stop)
+    {
+        if (!ClusterId.TryParse(parsed.GetValue(_cluster)!, out ClusterId cluster) || cluster.IsEmpty)
+            throw new UsageException("--cluster needs a cluster id of 22 characters; see 'broker cluster status'.");
+
+        BrokerOptions options = _config.Load(parsed, out _);
+        using IObjectStore store = ObjectStores.Open(options, TimeProvider.System, new Random());
+        if (!parsed.GetValue(_force) && (await StoreOwnership.ReadAsync(store, stop)).OrThrow() is { } owner
+            && !owner.IsTransfer && DateTimeOffset.UtcNow - owner.Renewed < 3 * StoreOwnership.RenewInterval)
+        {
+            throw new IOException($"Cluster {owner.Cluster} renewed its claim to {store.Url} at {owner.Renewed:u}, so "
+                + "it may be running. Stop it and wait three minutes, or pass --force.");
+        }
+
+        if (parsed.GetValue(_origin) is { } url)
+        {
+            using IObjectStore origin = ObjectStores.Open(options, TimeProvider.System, new Random(), url);
+            if (origin.Url == store.Url || (await StoreOwnership.ReadAsync(origin, stop)).OrThrow() is null)
+                throw new UsageException($"--origin needs another prefix that a cluster has used, not {origin.Url}.");
+            (await StoreOwnership.SetOriginAsync(store, origin.Url, stop)).ThrowIfFailed();
+        }
+
+        (await StoreOwnership.TransferAsync(store, cluster, stop)).ThrowIfFailed();
+        Console.WriteLine($"Transferred {store.Url} to cluster {cluster}.");
+    }
+}

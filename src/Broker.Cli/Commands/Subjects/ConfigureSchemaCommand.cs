@@ -1,0 +1,74 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Broker.Cli.Input;
+using Broker.Cli.Output;
+using Broker.Client.SchemaRegistry;
+
+namespace Broker.Cli.Commands.Subjects;
+
+/// <summary><c>broker schema configure [SUBJECT]</c>: the compatibility level and the mode.</summary>
+internal sealed class ConfigureSchemaCommand : SchemaCommand
+{
+    private const string Default = "default";
+
+    private readonly Argument<string?> _subject = OptionalSubject("Default: the whole registry");
+    private readonly Option<string?> _compatibility = new("--compatibility")
+    {
+        Description = "none, or backward, forward or full, each also with _transitive; default removes the setting",
+    };
+
+    private readonly Option<string?> _mode = new("--mode")
+    {
+        Description = "readwrite, readonly, readonly_override or import; default removes the setting",
+    };
+
+    public ConfigureSchemaCommand()
+        : base("configure", "Show or change the compatibility level and the mode")
+    {
+        Arguments.Add(_subject);
+        Options.Add(_compatibility);
+        Options.Add(_mode);
+    }
+
+    public static string NameOf(CompatibilityLevel? level) => JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{level}");
+
+    public static string NameOf(RegistryMode? mode) =>
+        mode == RegistryMode.ReadOnlyOverride ? "READONLY_OVERRIDE" : $"{mode}".ToUpperInvariant();
+
+    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    {
+        string? subject = parsed.GetValue(_subject);
+        CompatibilityLevel? level = Choice<CompatibilityLevel>(parsed, _compatibility);
+        RegistryMode? mode = Choice<RegistryMode>(parsed, _mode);
+        ISchemaRegistryClient registry = await connection.GetAsync(token);
+
+        // A read-only mode refuses the other change, so it starts after it and ends before it.
+        bool setsMode = parsed.GetValue(_mode) is not null;
+        bool locks = mode is RegistryMode.ReadOnly or RegistryMode.ReadOnlyOverride;
+        if (setsMode && !locks)
+            await registry.SetModeAsync(subject, mode, token: token);
+        if (parsed.GetValue(_compatibility) is not null)
+            await registry.SetCompatibilityAsync(subject, level, token);
+        if (locks)
+            await registry.SetModeAsync(subject, mode, token: token);
+
+        string levelName = NameOf(await registry.GetCompatibilityAsync(subject, token: token));
+        string modeName = NameOf(await registry.GetModeAsync(subject, token: token));
+        if (IsJson(parsed))
+            Json.Print(new JsonObject { ["subject"] = subject, ["compatibility"] = levelName, ["mode"] = modeName });
+        else
+            Console.WriteLine($"compatibility {levelName}, mode {modeName}");
+    }
+
+    private static T? Choice<T>(ParseResult parsed, Option<string?> option)
+        where T : struct, Enum
+    {
+        if (parsed.GetValue(option) is not { } text || text.Equals(Default, StringComparison.OrdinalIgnoreCase))
+            return null;
+        string word = string.Concat(text.Split('_', '-'));
+        return Enum.GetNames<T>().Contains(word, StringComparer.OrdinalIgnoreCase)
+            ? Enum.Parse<T>(word, ignoreCase: true)
+            : throw new UsageException($"{option.Name} {text}: use {option.Description}");
+    }
+}

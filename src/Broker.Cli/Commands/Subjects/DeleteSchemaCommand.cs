@@ -1,0 +1,68 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Input;
+using Broker.Cli.Output;
+using Broker.Client.SchemaRegistry;
+
+namespace Broker.Cli.Commands.Subjects;
+
+/// <summary><c>broker schema delete SUBJECT</c>.</summary>
+internal sealed class DeleteSchemaCommand : SchemaCommand
+{
+    private readonly Argument<string> _subject = new("subject") { Description = "The subject" };
+    private readonly Option<int?> _version = new("--version") { Description = "Default: all versions" };
+    private readonly Option<bool> _ifExists = new("--if-exists") { Description = "Succeed if it is already deleted" };
+    private readonly Option<bool> _permanent = new("--permanent")
+    {
+        Description = "Also remove the schemas: records that use them can no longer be decoded",
+    };
+
+    public DeleteSchemaCommand()
+        : base("delete", "Soft-delete a subject or one version; its schemas can still be read by id")
+    {
+        Arguments.Add(_subject);
+        Array.ForEach<Option>([_version, _permanent, _ifExists], Options.Add);
+    }
+
+    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    {
+        string subject = parsed.GetRequiredValue(_subject);
+        int? version = parsed.GetAtLeast(_version, 1);
+        bool isPermanent = parsed.GetValue(_permanent), ifExists = parsed.GetValue(_ifExists);
+        ISchemaRegistryClient registry = await connection.GetAsync(token);
+
+        // A registry deletes permanently only what is soft-deleted.
+        IReadOnlyList<int> deleted = await DeleteAsync(permanent: false, mayBeMissing: isPermanent || ifExists);
+        if (isPermanent)
+            deleted = await DeleteAsync(permanent: true, mayBeMissing: ifExists);
+
+        if (IsJson(parsed))
+        {
+            Json.Print(
+                new JsonObject { ["subject"] = subject, ["versions"] = deleted.ToJson(), ["permanent"] = isPermanent });
+        }
+        else
+        {
+            string how = isPermanent ? "permanently deleted" : "soft-deleted";
+            Console.WriteLine(deleted.Count == 0
+                ? $"{subject}: nothing to delete"
+                : $"{subject}: {how} version{(deleted.Count > 1 ? "s" : "")} {string.Join(", ", deleted)}");
+        }
+
+        async Task<IReadOnlyList<int>> DeleteAsync(bool permanent, bool mayBeMissing)
+        {
+            try
+            {
+                return version is null
+                    ? await registry.DeleteSubjectAsync(subject, permanent, token)
+                    : [await registry.DeleteVersionAsync(subject, version, permanent, token)];
+            }
+            catch (SchemaRegistryException e) when (mayBeMissing && e.ErrorCode
+                is SchemaErrorCodes.SubjectNotFound or SchemaErrorCodes.VersionNotFound
+                or SchemaErrorCodes.SubjectSoftDeleted or SchemaErrorCodes.VersionSoftDeleted)
+            {
+                return [];
+            }
+        }
+    }
+}

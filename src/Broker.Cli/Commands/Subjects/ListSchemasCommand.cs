@@ -1,0 +1,64 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Input;
+using Broker.Cli.Output;
+using Broker.Client.SchemaRegistry;
+
+namespace Broker.Cli.Commands.Subjects;
+
+/// <summary><c>broker schema list [SUBJECT]</c>.</summary>
+internal sealed class ListSchemasCommand : SchemaCommand
+{
+    private readonly Argument<string?> _subject = OptionalSubject("List this subject's versions");
+    private readonly Option<string?> _prefix = new("--prefix") { Description = "Only subjects that start with this" };
+    private readonly Option<bool> _deleted = new("--deleted") { Description = "Include what is soft-deleted" };
+
+    public ListSchemasCommand()
+        : base("list", "List the subjects, or the versions of one")
+    {
+        Arguments.Add(_subject);
+        Options.Add(_prefix);
+        Options.Add(_deleted);
+    }
+
+    protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
+    {
+        (string? subject, string? prefix) = (parsed.GetValue(_subject), parsed.GetValue(_prefix));
+        if (subject is not null && prefix is not null)
+            throw new UsageException("use either a subject or --prefix");
+        ISchemaRegistryClient registry = await connection.GetAsync(token);
+        if (subject is not null)
+        {
+            Print(await StoredVersion.ReadAsync(registry, subject, parsed.GetValue(_deleted), token), IsJson(parsed));
+            return;
+        }
+
+        List<string> names = [.. await registry.ListSubjectsAsync(prefix, parsed.GetValue(_deleted), token)];
+        names.Sort(StringComparer.Ordinal);
+        if (IsJson(parsed))
+            Json.Print(names.ToJson());
+        else
+            names.ForEach(Console.WriteLine);
+    }
+
+    private static void Print(List<StoredVersion> versions, bool isJson)
+    {
+        if (isJson)
+        {
+            Json.Print(versions.Select(each => new JsonObject
+            {
+                ["version"] = each.Entry.Version,
+                ["id"] = each.Entry.Id,
+                ["type"] = each.Entry.Schema.Type.Name(),
+                ["deleted"] = each.IsDeleted,
+            }));
+            return;
+        }
+
+        TextTable.Print(["VERSION", "ID", "TYPE", "STATE"], versions.Select(each => new[]
+        {
+            $"{each.Entry.Version}", $"{each.Entry.Id}", each.Entry.Schema.Type.Name(),
+            each.IsDeleted ? "deleted" : "active",
+        }));
+    }
+}

@@ -1,0 +1,45 @@
+using System.CommandLine;
+using Broker.Cli.Input;
+using Broker.Cli.Output;
+using Broker.Client;
+
+namespace Broker.Cli.Commands.Subjects;
+
+/// <summary>A command of <c>broker schema</c>.</summary>
+internal abstract class SchemaCommand : ClientCommand
+{
+    private readonly Option<string?> _registry = RegistryConnection.Option();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    protected SchemaCommand(string name, string description)
+        : base(name, description)
+    {
+        Options.Add(_registry);
+        Options.Add(_format);
+    }
+
+    public static Command Group() => new("schema", "List, register, check, delete and import schemas")
+    {
+        new ListSchemasCommand(),
+        new GetSchemaCommand(),
+        new RegisterSchemaCommand(),
+        new CheckSchemaCommand(),
+        new ConfigureSchemaCommand(),
+        new DeleteSchemaCommand(),
+        new ImportSchemasCommand(),
+    };
+
+    protected static Argument<string?> OptionalSubject(string description) =>
+        new("subject") { Description = description, Arity = ArgumentArity.ZeroOrOne };
+
+    protected bool IsJson(ParseResult parsed) => parsed.GetValue(_format) == OutputFormat.Json;
+
+    /// <summary>Validate all options before using the connection.</summary>
+    protected abstract Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token);
+
+    protected sealed override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        using RegistryConnection connection = RegistryOf(client, parsed.GetValue(_registry));
+        await RunAsync(connection, parsed, token);
+    }
+}

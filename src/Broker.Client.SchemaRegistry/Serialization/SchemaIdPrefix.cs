@@ -1,0 +1,25 @@
+using System.Buffers;
+using System.Buffers.Binary;
+
+namespace Broker.Client.SchemaRegistry.Serialization;
+
+/// <summary>Confluent's framing of a key or value: a zero byte and the big-endian schema id.</summary>
+internal static class SchemaIdPrefix
+{
+    public const int Size = 5;
+
+    public static void Write(int id, IBufferWriter<byte> output)
+    {
+        Span<byte> prefix = output.GetSpan(Size);
+        prefix[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(prefix[1..], id);
+        output.Advance(Size);
+    }
+
+    /// <exception cref="InvalidDataException">The data has no such prefix.</exception>
+    public static int Read(ReadOnlySpan<byte> data) =>
+        data is [0, _, _, _, _, ..] && BinaryPrimitives.ReadInt32BigEndian(data[1..]) is >= 0 and int id
+            ? id
+            : throw new InvalidDataException(
+                "the data does not start with a zero byte and a schema id; check that its producer uses the registry");
+}

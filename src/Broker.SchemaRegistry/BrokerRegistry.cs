@@ -1,0 +1,97 @@
+using System.Net;
+using System.Net.Sockets;
+using Broker.SchemaRegistry.Replication;
+using Broker.SchemaRegistry.Rest;
+using Broker.SchemaRegistry.Rules;
+using Broker.SchemaRegistry.Validation;
+using Broker.Server.Configuration;
+using Broker.Server.Health;
+using Broker.Server.Monitoring;
+using Broker.Server.Partitions;
+using Broker.Server.Routing.Schemas;
+using Broker.Server.Security;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.SchemaRegistry;
+
+/// <summary>Composes the registry of one run of a broker. It has no thread or state until it is first used.</summary>
+internal sealed class BrokerRegistry : ISchemaRegistry
+{
+    private readonly CancellationTokenSource _stop = new();
+    private readonly BrokerOptions _options;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly RestPipeline? _pipeline;
+    private readonly RestListener? _listener;
+    private volatile RegistryService? _service;
+    private Worker? _worker;
+
+    /// <param name="socket">Bound; null without the REST API.</param>
+    public BrokerRegistry(BrokerOptions options, HttpSecurity security, ILoggerFactory loggers, Socket? socket)
+    {
+        (_options, _time, _logger) = (options, security.Time, loggers.CreateLogger("Broker.SchemaRegistry"));
+        if (socket is null)
+            return;
+
+        Url = SchemaRegistrySettings.UrlOf(options, ((IPEndPoint)socket.LocalEndPoint!).Port);
+        _pipeline = new RestPipeline(options, security, Url, () => _service, _logger);
+        _listener = new RestListener(socket, options, security, _pipeline.RunAsync, loggers, _logger);
+    }
+
+    public Uri? Url { get; }
+
+    public RegistryService? Service => _service;
+
+    public ISchemaValidator Start(SchemaRegistryHost host)
+    {
+        long maxBytes = SchemaRegistrySettings.MaxBytesOf(_options);
+        var view = new RegistryView(host.Log, _time, _logger, _stop.Token);
+        var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20));
+        var validator = new SchemaValidator(view, parser, _time);
+        _worker = new Worker(host.Scheduler);
+        _service = new RegistryService(
+            view, new RegistryWriter(host.Log, view, _worker, maxBytes, _time, _stop.Token), _worker, parser,
+            new SubjectAccess(host.Authorizer, host.Audit), _time);
+        Observe(host.Meter, view, validator, maxBytes);
+        host.Health.Add("schema_registry_full", Severity.Warning, () => view.State.Bytes < maxBytes / 10 * 9
+            ? null
+            : $"the schema registry uses {view.State.Bytes} of {maxBytes} bytes. Permanently delete unused subjects, "
+                + $"or raise {SchemaRegistrySettings.MaxBytes.Key} and the brokers' memory");
+        host.Health.Add("schema_registry_unavailable", Severity.Warning, () => view.Problem is { } problem
+            ? $"the schema registry cannot read its log, so new schemas cannot be registered or validated: {problem}"
+            : null);
+        return validator;
+    }
+
+    public Task StopListeningAsync() => _listener?.StopAsync() ?? Task.CompletedTask;
+
+    public void Dispose()
+    {
+        _service = null;
+        _listener?.Dispose();
+        _stop.Cancel();
+        _worker?.Dispose();
+    }
+
+    private void Observe(BrokerMeter meter, RegistryView view, SchemaValidator validator, long maxBytes)
+    {
+        meter.Gauge(
+            "broker.schema.registry.versions", null, "Schema versions in this broker's copy of the registry.",
+            () => view.State.Versions.Count);
+        meter.Gauge(
+            "broker.schema.registry.used", "By", "Estimated memory of this broker's copy of the schema registry.",
+            () => view.State.Bytes);
+        meter.Gauge(
+            "broker.schema.registry.limit", "By", "The memory at which schema registrations are refused.",
+            () => maxBytes);
+        meter.Counter(
+            "broker.schema.rejected.records", "Records that failed schema validation.",
+            () => validator.RejectedRecords);
+        if (_pipeline is { } pipeline)
+        {
+            meter.Counters(
+                "broker.schema.registry.requests", null, "Requests to the schema registry, by status class.",
+                () => meter.By("status", pipeline.Responses));
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using Broker.Model;
+using Broker.SchemaRegistry.State;
+
+namespace Broker.SchemaRegistry.Rules;
+
+/// <summary>The changes of one batch, and the state that they would produce. One thread at a time.</summary>
+internal sealed class Draft
+{
+    /// <summary>The ids that a lost cluster is assumed to have assigned at most, beyond one per second.</summary>
+    public const int IdGap = 1_000_000;
+
+    private readonly List<Change> _changes = [];
+    private readonly long _maxBytes;
+
+    /// <param name="now">Unix seconds.</param>
+    public Draft(RegistryState state, ClusterId cluster, int recoveries, long now, long maxBytes)
+    {
+        // The gap grows with time, so that two restores of one backup do not assign the same ids either.
+        Head head = state.Head;
+        long gap = head.Cluster == cluster ? 0
+            : head.Cluster.IsEmpty ? (long)recoveries * IdGap
+            : IdGap + Math.Max(0, now - head.Time);
+        int lastId = (int)Math.Min(head.LastId + gap, int.MaxValue);
+        State = state.Apply(new(head with { LastId = lastId, Cluster = cluster, Time = now }));
+        _maxBytes = maxBytes;
+    }
+
+    public RegistryState State { get; private set; }
+
+    public bool IsEmpty => _changes.Count == 0;
+
+    /// <summary>An upper bound of the size of the changes in the log.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Runs one request's changes. If they throw or exceed the limit, none of them remains.</summary>
+    public T Run<T>(Func<Draft, T> plan)
+    {
+        (RegistryState before, int count, long bytes) = (State, _changes.Count, Bytes);
+        try
+        {
+            T result = plan(this);
+            return State.Bytes <= Math.Max(_maxBytes, before.Bytes) ? result : throw new RegistryException(
+                RegistryException.NotPermitted,
+                $"The registry is full: it may use {_maxBytes} bytes. Permanently delete unused subjects, or raise "
+                + "schema.registry.max.bytes and the brokers' memory.");
+        }
+        catch
+        {
+            (State, Bytes) = (before, bytes);
+            _changes.RemoveRange(count, _changes.Count - count);
+            throw;
+        }
+    }
+
+    public void Put(RegistryRecord record) => Add(new(record));
+
+    public void Remove(RegistryRecord record) => Add(new(record, IsRemoval: true));
+
+    public void UpdateHead(Head head) => State = State.Apply(new(head));
+
+    /// <summary>The records of the batch.</summary>
+    public (byte[] Key, byte[]? Value)[] Encode(Guid token) =>
+        [.. _changes.Append(new(State.Head with { Count = State.Count, Token = token })).Select(RegistryCodec.Encode)];
+
+    private void Add(Change change)
+    {
+        State = State.Apply(change);
+        Bytes += change.Record.Bytes;
+        _changes.Add(change);
+    }
+}

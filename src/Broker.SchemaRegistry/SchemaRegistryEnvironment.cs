@@ -1,0 +1,46 @@
+using System.Net.Sockets;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server;
+using Broker.Server.Network;
+
+namespace Broker.SchemaRegistry;
+
+/// <summary>Adds the schema registry to an embedded broker.</summary>
+public static class SchemaRegistryEnvironment
+{
+    /// <summary>
+    /// Returns an environment whose broker validates schemas, and serves the REST API at <c>schema.registry.bind</c> if
+    /// that is set.
+    /// </summary>
+    public static BrokerEnvironment WithSchemaRegistry(this BrokerEnvironment environment) =>
+        environment.WithSchemaRegistry(Listen);
+
+    /// <summary>The same, with the caller's own way to open the socket.</summary>
+    /// <param name="listen">Receives the configured address. The broker owns the listening socket it returns.</param>
+    public static BrokerEnvironment WithSchemaRegistry(
+        this BrokerEnvironment environment, Func<HostAndPort, Socket> listen) => environment with
+        {
+            OpenSchemaRegistry = (options, security, loggers) => new BrokerRegistry(
+                options, security, loggers, options.SchemaRegistry.Bind is { } bind ? listen(bind) : null),
+        };
+
+    /// <summary>Opens a listening socket as the registry does by default.</summary>
+    /// <exception cref="ListenerException">The address is in use or not local.</exception>
+    public static Socket Listen(HostAndPort bind)
+    {
+        Socket? socket = null;
+        try
+        {
+            socket = ListenSockets.Bind(bind);
+            socket.Listen();
+            return socket;
+        }
+        catch (SocketException refused)
+        {
+            socket?.Dispose();
+            throw new ListenerException(
+                $"schema.registry.bind: cannot bind {bind}: {ListenSockets.Explain(refused)}.", refused);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+using System.Text.Json;
+
+namespace Broker.Schemas;
+
+/// <summary>If the whole schema is "bytes", Confluent's serializers write the bytes without a length.</summary>
+internal sealed class AvroSchema : ParsedSchema
+{
+    private readonly AvroType _root;
+
+    private AvroSchema(AvroType root, string canonical, long modelBytes)
+        : base(SchemaFormat.Avro, canonical, root.IsNamed ? root.FullName : null, modelBytes) => _root = root;
+
+    public override string Normalized
+    {
+        get
+        {
+            using var json = new SchemaJson(new SchemaSource(null, Canonical));
+            return AvroPrinter.Print(json.Root, sorted: true);
+        }
+    }
+
+    public static AvroSchema Create(SchemaSource main, List<SchemaSource> references)
+    {
+        using var parser = new AvroParser();
+        var (root, json) = parser.Parse(main, references);
+        return new AvroSchema(root, AvroPrinter.Print(json, sorted: false), parser.Definitions.Bytes)
+        {
+            Warning = parser.Warning,
+        };
+    }
+
+    private protected override void Compare(ParsedSchema writer, Findings findings)
+    {
+        var written = ((AvroSchema)writer)._root;
+        new AvroCompatibility(findings).Compare(_root, written);
+        if (findings.Count == 0 && (_root.Kind == AvroKind.Bytes) != (written.Kind == AvroKind.Bytes))
+        {
+            findings.Add(FieldPath.Root, "a schema of only \"bytes\" has an encoding of its own. Use a new subject.");
+        }
+    }
+
+    private protected override Fault? Check(ReadOnlySpan<byte> payload, ref WorkBudget budget) =>
+        _root.Kind == AvroKind.Bytes ? null : AvroValidator.Check(_root, payload, ref budget);
+
+    private protected override void WriteJson(ReadOnlySpan<byte> payload, JsonOutput output)
+    {
+        if (_root.Kind == AvroKind.Bytes)
+        {
+            AvroToJson.WriteBytes(_root, payload, output);
+            return;
+        }
+
+        var reader = new ByteReader(payload);
+        AvroToJson.Write(_root, ref reader, output);
+    }
+
+    private protected override byte[] Encode(JsonElement value, string? messageName, WorkBudget budget)
+    {
+        byte[] encoded = new AvroFromJson(budget).Encode(_root, value, isDefault: false);
+        var reader = new ByteReader(encoded);
+        return _root.Kind == AvroKind.Bytes ? reader.Take(reader.ZigZag()).ToArray() : encoded;
+    }
+}

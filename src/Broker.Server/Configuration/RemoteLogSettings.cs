@@ -1,0 +1,68 @@
+using Broker.Server.Configuration.Live;
+
+namespace Broker.Server.Configuration;
+
+/// <summary>How the records of tiered topics are uploaded and deleted.</summary>
+internal sealed record RemoteLogOptions
+{
+    public int ObjectBytes { get; init; } = 8 << 20;
+
+    public TimeSpan UploadInterval { get; init; } = TimeSpan.FromMinutes(1);
+
+    public TimeSpan DeleteDelay { get; init; } = TimeSpan.FromMinutes(10);
+
+    public TimeSpan TaskInterval { get; init; } = TimeSpan.FromSeconds(30);
+
+    public int ConcurrentUploads { get; init; } = 4;
+
+    public long CopyBytesPerSecond { get; init; } = long.MaxValue;
+}
+
+/// <summary>The settings behind <see cref="RemoteLogOptions"/>.</summary>
+internal static class RemoteLogSettings
+{
+    private static readonly RemoteLogOptions Defaults = new();
+
+    private static readonly Setting<int> ObjectBytes = SettingKind.Integer(
+        "remote.log.object.bytes", Defaults.ObjectBytes, 1024, 64 << 20,
+        "A tiered partition uploads an object as soon as it has this many new bytes.");
+
+    private static readonly Setting<TimeSpan> UploadInterval = SettingKind.Milliseconds(
+        "remote.log.upload.interval.ms", (long)Defaults.UploadInterval.TotalMilliseconds, 10, int.MaxValue,
+        "After this long, fewer bytes are uploaded too. Small objects are merged later.");
+
+    private static readonly Setting<TimeSpan> DeleteDelay = SettingKind.Milliseconds(
+        "remote.log.delete.delay.ms", (long)Defaults.DeleteDelay.TotalMilliseconds, 0, int.MaxValue,
+        "The minimum time for which an unused object stays in remote storage, so that reads in flight can finish.");
+
+    private static readonly Setting<TimeSpan> TaskInterval = SettingKind.Milliseconds(
+        "remote.log.manager.task.interval.ms", (long)Defaults.TaskInterval.TotalMilliseconds, 10, int.MaxValue,
+        "How often leaders apply retention to remote storage.");
+
+    private static readonly Setting<int> ConcurrentUploads = SettingKind.Integer(
+        "remote.log.manager.copier.thread.pool.size", Defaults.ConcurrentUploads, 1, 256,
+        "How many objects a broker uploads at a time, as far as they fit into an eighth of the heap.");
+
+    private static readonly Setting<long> CopyRate = SettingKind.Long(
+        "remote.log.manager.copy.max.bytes.per.second", Defaults.CopyBytesPerSecond, 1, long.MaxValue,
+        "The rate at which a broker uploads the records of tiered topics.");
+
+    public static IReadOnlyList<SettingDefinition> All { get; } =
+        [ObjectBytes, UploadInterval, DeleteDelay, TaskInterval, ConcurrentUploads, CopyRate];
+
+    public static DynamicSetting DynamicCopyRate { get; } = DynamicSetting.Extended(
+        CopyRate,
+        (options, text) => CopyRate.Read(text) is long rate
+            ? options with { RemoteLog = options.RemoteLog with { CopyBytesPerSecond = rate } }
+            : null);
+
+    public static RemoteLogOptions Read(SettingValues values) => new()
+    {
+        ObjectBytes = values.Get(ObjectBytes),
+        UploadInterval = values.Get(UploadInterval),
+        DeleteDelay = values.Get(DeleteDelay),
+        TaskInterval = values.Get(TaskInterval),
+        ConcurrentUploads = values.Get(ConcurrentUploads),
+        CopyBytesPerSecond = values.Get(CopyRate),
+    };
+}

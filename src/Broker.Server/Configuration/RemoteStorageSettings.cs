@@ -1,0 +1,122 @@
+namespace Broker.Server.Configuration;
+
+/// <summary>Where the object store is and how to reach it. A text that is not set is null.</summary>
+internal sealed record RemoteStorageOptions
+{
+    public string? Url { get; init; }
+
+    public bool IsEnabled => Url is not null;
+
+    public string? Endpoint { get; init; }
+
+    public string? Region { get; init; }
+
+    public bool UsesPathStyle { get; init; } = true;
+
+    public string? AccessKey { get; init; }
+
+    public string? SecretKey { get; init; }
+
+    public string? ConnectionString { get; init; }
+
+    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    public int MaxConcurrentRequests { get; init; } = 32;
+
+    /// <summary>Leaves out the secrets.</summary>
+    public override string ToString() => Url ?? "off";
+}
+
+/// <summary>The settings of the object store that tiered storage and backups use.</summary>
+internal static class RemoteStorageSettings
+{
+    private static readonly RemoteStorageOptions Defaults = new();
+
+    // The URLs are validated in Check, whose errors do not quote them: a wrong one may contain credentials.
+    private static readonly Setting<string> Url = SettingKind.Text(
+        "remote.storage.url", "", $"{StoreLocation.Forms}, or empty",
+        "The store for [tiered storage](tiered-storage.md) and backups, the same on all brokers; empty: none.");
+
+    private static readonly Setting<string> Endpoint = SettingKind.Text(
+        "remote.storage.endpoint", "", "an http or https URL, or empty",
+        "The S3-compatible server, or the Azure account's blob endpoint for a managed identity.");
+
+    private static readonly Setting<TimeSpan> RequestTimeout = SettingKind.Milliseconds(
+        "remote.storage.request.timeout.ms", (long)Defaults.RequestTimeout.TotalMilliseconds, 100, 600_000,
+        "The timeout of one attempt, plus as much again for every 16 MiB. A request gets three attempts.");
+
+    private static readonly Setting<int> MaxConcurrentRequests = SettingKind.Integer(
+        "remote.storage.max.concurrent.requests", Defaults.MaxConcurrentRequests, 1, 1024,
+        "The most requests in flight, separately for reads, writes and lookups.");
+
+    private static readonly Setting<string> Region = SettingKind.Text(
+        "remote.storage.s3.region", "", "a region, or empty",
+        "Empty: `us-east-1` with an endpoint, otherwise the region of the AWS environment.");
+
+    private static readonly Setting<bool> PathStyle = SettingKind.Flag(
+        "remote.storage.s3.path.style", Defaults.UsesPathStyle,
+        "Whether requests to `remote.storage.endpoint` name the bucket in the path instead of the host.");
+
+    private static readonly Setting<string> AccessKey = SettingKind.Text(
+        "remote.storage.s3.access.key", "", "an access key id, or empty",
+        "Empty: the credentials of the AWS environment, such as an instance or pod role.");
+
+    private static readonly Setting<string> SecretKey = SettingKind.Text(
+        "remote.storage.s3.secret.key", "", "a secret, or empty", "The secret of that access key.");
+
+    private static readonly Setting<string> ConnectionString = SettingKind.Text(
+        "remote.storage.azure.connection.string", "", "a connection string, or empty",
+        "Holds an account key or a shared access signature. Empty: a managed or workload identity.");
+
+    public static IReadOnlyList<SettingDefinition> All { get; } =
+    [
+        Url, Endpoint, RequestTimeout, MaxConcurrentRequests, Region, PathStyle, AccessKey, SecretKey, ConnectionString,
+    ];
+
+    public static RemoteStorageOptions Read(SettingValues values) => new()
+    {
+        Url = NullIfEmpty(values.Get(Url)),
+        Endpoint = NullIfEmpty(values.Get(Endpoint))?.TrimEnd('/'),
+        RequestTimeout = values.Get(RequestTimeout),
+        MaxConcurrentRequests = values.Get(MaxConcurrentRequests),
+        Region = NullIfEmpty(values.Get(Region)),
+        UsesPathStyle = values.Get(PathStyle),
+        AccessKey = NullIfEmpty(values.Get(AccessKey)),
+        SecretKey = NullIfEmpty(values.Get(SecretKey)),
+        ConnectionString = NullIfEmpty(values.Get(ConnectionString)),
+    };
+
+    public static void Check(BrokerOptions broker, List<string> errors)
+    {
+        RemoteStorageOptions options = broker.RemoteStorage;
+        if (!options.IsEnabled)
+            return;
+
+        StoreLocation? location = StoreLocation.Parse(options.Url);
+        if (location is null)
+            errors.Add($"{Url.Key}: invalid value; expected: {StoreLocation.Forms}, without credentials or a query.");
+        if (options.Endpoint is { } endpoint && !(Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? uri)
+            && uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" }))
+        {
+            errors.Add($"{Endpoint.Key}: invalid value; expected: an HTTP(S) URL without credentials or a query.");
+        }
+
+        if ((options.AccessKey is null) != (options.SecretKey is null))
+            errors.Add($"{AccessKey.Key}: set both this and {SecretKey.Key}, or neither.");
+        if (location?.Kind == StoreKind.Azure && options.ConnectionString is null
+            && options.Endpoint?.StartsWith("https://", StringComparison.Ordinal) != true)
+        {
+            errors.Add($"{Url.Key}: Azure needs {ConnectionString.Key}, or for a managed identity {Endpoint.Key}, "
+                + "such as https://ACCOUNT.blob.core.windows.net.");
+        }
+
+        if (location?.Kind == StoreKind.Directory && IsInside(location.Prefix, broker.DataDirectory))
+            errors.Add($"{Url.Key}: the directory is inside data.dir; use one that outlives it and all brokers share.");
+    }
+
+    private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
+
+    private static bool IsInside(string path, string directory) =>
+        Path.GetRelativePath(directory, path) is var relative && !Path.IsPathRooted(relative)
+        && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
+}

@@ -1,0 +1,231 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Node;
+using Broker.Server.Queues;
+using Broker.Server.Transactions;
+using Broker.Storage;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>
+/// A broker's part in the rounds that the metadata leader runs. It executes one step of one round at a time, and ends a
+/// round whose leader has gone silent, so that no pause or pin outlasts it.
+/// </summary>
+internal sealed class BackupAgent(
+    IClusterView cluster, NodeReplicas replicas, UploadResources resources, TimeSpan maxPause, TimeProvider time)
+{
+    private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan UploadPoll = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(45);
+
+    private readonly Turns _turn = new(1);
+    private PointUploader? _uploader;
+    private Round? _round;
+    private long _calledAt;
+
+    /// <param name="stopping">The broker's; an upload outlasts the call that starts it.</param>
+    public async Task<BackupResponse> HandleAsync(BackupRequest request, CancellationToken stopping)
+    {
+        await _turn.EnterAsync(stopping);
+        try
+        {
+            if (request.Step == BackupStep.Begin)
+                return await BeginAsync(request, stopping);
+            if (_round is not { } round || round.Id != request.Round)
+                throw new BackupException("The round has timed out, or another broker has begun one.");
+
+            return request.Step switch
+            {
+                BackupStep.Pause => await PauseAsync(round),
+                BackupStep.Cut => await CutAsync(round, request.Stage),
+                BackupStep.Resume => Resume(round),
+                BackupStep.Terms => Report(replicas.Host.Replicas.Select(TermOf)),
+                BackupStep.Upload => await PollUploadAsync(round),
+                _ => await EndAsync(),
+            };
+        }
+        catch (IOException failure)
+        {
+            await EndAsync();
+            return new BackupResponse { Error = failure.Message };
+        }
+        finally
+        {
+            _calledAt = time.GetTimestamp();
+            _turn.Leave();
+        }
+    }
+
+    /// <summary>Call it periodically, and with <paramref name="isStopping"/> after the broker's token fired.</summary>
+    public async Task ExpireAsync(bool isStopping)
+    {
+        await _turn.EnterAsync(CancellationToken.None);
+        try
+        {
+            if (isStopping || time.GetElapsedTime(_calledAt) > RoundTimeout)
+                await EndAsync();
+        }
+        finally
+        {
+            _turn.Leave();
+        }
+    }
+
+    private static BackupResponse Report(IEnumerable<ReplicaReport?> reports) =>
+        new() { Reports = [.. reports.OfType<ReplicaReport>()] };
+
+    private ReplicaReport? TermOf(Replica replica) => replica.Status is { Abstains: false } status
+        ? new ReplicaReport(cluster.Self, replica.Id, status.Term)
+        : null;
+
+    private async Task<BackupResponse> BeginAsync(BackupRequest request, CancellationToken stopping)
+    {
+        await EndAsync();
+        if (_uploader?.Number != request.Number || (_uploader.Previous?.Number ?? 0) != request.Previous)
+        {
+            BackupPoint? previous =
+                request.Previous == 0 ? null : await resources.Archive.ReadPointAsync(request.Previous, stopping);
+            _uploader = new PointUploader(resources, request.Number, previous);
+        }
+
+        _round = new Round(request.Round, _uploader, CancellationTokenSource.CreateLinkedTokenSource(stopping));
+        return Report(replicas.Host.Replicas.Where(replica => replica.Status.IsLeaderReady).Select(TermOf));
+    }
+
+    private async Task<BackupResponse> PauseAsync(Round round)
+    {
+        Task pause = round.Resumed.Task.WithinAsync(maxPause, time, CancellationToken.None);
+        replicas.Transactions.Pause.Until(pause);
+        while (true)
+        {
+            List<(ReplicaReport Report, bool IsDrained)> coordinators = Coordinators();
+            if (coordinators.TrueForAll(each => each.IsDrained))
+                return Report(coordinators.Select(each => each.Report));
+            if (pause.IsCompleted)
+            {
+                throw new BackupException(
+                    "Transaction markers were not written within backup.max.pause.ms. Check for unavailable "
+                    + "partitions and slow disks.");
+            }
+
+            await Task.Delay(DrainPoll, time, round.Ending.Token);
+        }
+    }
+
+    private BackupResponse Resume(Round round)
+    {
+        BackupResponse response = Report(Coordinators().Select(each => each.Report));
+        round.Resumed.TrySetResult();
+        return response;
+    }
+
+    private List<(ReplicaReport Report, bool IsDrained)> Coordinators()
+    {
+        List<(ReplicaReport, bool)> led = [];
+        foreach (TransactionCoordinator each in replicas.Transactions.All())
+        {
+            if (each.CountCommits() is { } count && replicas.Host.Find(each.Id)?.Status.Configuration is { } members)
+                led.Add((new(cluster.Self, each.Id, count.Term, members, count.Commits), count.IsDrained));
+        }
+
+        return led;
+    }
+
+    private async Task<BackupResponse> CutAsync(Round round, CutStage stage)
+    {
+        ClusterImage image = cluster.Image;
+        Replica[] due = [.. replicas.Host.Replicas.Where(
+            replica => replica.Status.IsLeaderReady && !round.Cuts.ContainsKey(replica.Id) && IsDue(replica.Id))];
+        var cuts = new PartitionCut?[due.Length];
+        try
+        {
+            await Waiting.AllAsync(due.Select(async (replica, i) =>
+            {
+                if (replicas.Partitions.Find(replica.Id) is not { } partition)
+                    return;
+                PartitionBackup? previous = round.Uploader.Previous?.Partitions.GetValueOrDefault(replica.Id);
+                ShareReplica? share = replicas.Queues.Replicas.Find(replica.Id);
+                cuts[i] = await PartitionCut.TakeAsync(replica, partition, share, previous, time, round.Ending.Token);
+            }));
+        }
+        finally
+        {
+            foreach (PartitionCut cut in cuts.OfType<PartitionCut>())
+                round.Cuts.Add(cut.Replica.Id, cut);
+        }
+
+        return Report(cuts.OfType<PartitionCut>().Select(
+            cut => new ReplicaReport(cluster.Self, cut.Replica.Id, cut.Status.Term, cut.Status.Configuration)));
+
+        bool IsDue(PartitionId id) => image.FindTopic(id.Topic)?.Name switch
+        {
+            null or InternalTopics.TransactionState => false,
+            InternalTopics.ConsumerOffsets => stage == CutStage.Offsets,
+            var name when InternalTopics.IsInternal(name) => stage == CutStage.Schemas,
+            _ => stage == CutStage.Records
+                || (stage == CutStage.Queues && replicas.Queues.Replicas.Find(id)?.Led().Length > 0),
+        };
+    }
+
+    private async Task<BackupResponse> PollUploadAsync(Round round)
+    {
+        round.Upload ??= UploadAsync(round);
+        return await round.Upload.WithinAsync(UploadPoll, time, round.Ending.Token)
+            ? await round.Upload
+            : new BackupResponse { IsPending = true };
+    }
+
+    private static async Task<BackupResponse> UploadAsync(Round round)
+    {
+        PartitionCut[] changed = [.. round.Cuts.Values.Where(cut => cut.Snapshot is not null)];
+        List<PartitionBackup> uploaded = [];
+        await Concurrently.ForEachAsync(changed, round.Uploader.Width, async cut =>
+        {
+            try
+            {
+                PartitionBackup backup = await round.Uploader.UploadAsync(cut, cut.Snapshot!, round.Ending.Token);
+                lock (uploaded)
+                    uploaded.Add(backup);
+            }
+            catch (StorageException)
+            {
+                // The log has changed or is gone. The leader decides whether the point still needs it.
+                cut.Dispose();
+            }
+        });
+        return new BackupResponse
+        {
+            Uploaded = [.. uploaded],
+            Unchanged = [.. round.Cuts.Where(each => each.Value.Snapshot is null).Select(each => each.Key)],
+        };
+    }
+
+    private async Task<BackupResponse> EndAsync()
+    {
+        if (_round is { } round)
+        {
+            _round = null;
+            round.Resumed.TrySetResult();
+            round.Ending.Cancel();
+
+            // Waits for the upload however it ends, since the next round pins the same logs.
+            await Waiting.FirstAsync(round.Upload ?? Task.CompletedTask);
+            foreach (PartitionCut cut in round.Cuts.Values)
+                cut.Dispose();
+            round.Ending.Dispose();
+        }
+
+        return new BackupResponse();
+    }
+
+    private sealed record Round(Guid Id, PointUploader Uploader, CancellationTokenSource Ending)
+    {
+        public TaskCompletionSource Resumed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public SortedDictionary<PartitionId, PartitionCut> Cuts { get; } = [];
+
+        public Task<BackupResponse>? Upload { get; set; }
+    }
+}

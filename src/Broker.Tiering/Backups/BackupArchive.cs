@@ -1,0 +1,90 @@
+using System.Globalization;
+using Broker.Model;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>
+/// The backup points and their objects under <c>backup/</c> of a store. Thread-safe. A failure of the store is a
+/// <see cref="StoreException"/>, and a missing or corrupt object a <see cref="BackupException"/>.
+/// </summary>
+internal sealed class BackupArchive(IObjectStore store)
+{
+    private const string Points = "backup/points/";
+
+    public IObjectStore Store => store;
+
+    public static string KeyOf(long point) => string.Create(CultureInfo.InvariantCulture, $"{Points}{point:D12}");
+
+    /// <summary>Ascending.</summary>
+    public async Task<List<(long Number, DateTimeOffset Written)>> ListPointsAsync(CancellationToken cancellation)
+    {
+        List<(long, DateTimeOffset)> points = [];
+        foreach (ObjectInfo each in (await store.ListAllAsync(Points, cancellation)).OrThrow())
+        {
+            if (long.TryParse(each.Key[Points.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out long n))
+                points.Add((n, each.Modified));
+        }
+
+        return points;
+    }
+
+    /// <summary>0 if there is no point.</summary>
+    public async Task<long> LatestNumberAsync(CancellationToken cancellation) =>
+        await ListPointsAsync(cancellation) is [.., var latest] ? latest.Number : 0;
+
+    /// <summary>Null if the point is missing or corrupt.</summary>
+    public async Task<BackupPoint?> FindPointAsync(long number, CancellationToken cancellation)
+    {
+        StoreResult<byte[]> read = await store.GetAsync(KeyOf(number), cancellation);
+        return read.Status == StoreStatus.NotFound ? null : PointCodec.Decode(read.OrThrow(), NameOf(KeyOf(number)));
+    }
+
+    /// <param name="number">Null for the latest point.</param>
+    public async Task<BackupPoint> ReadPointAsync(long? number, CancellationToken cancellation)
+    {
+        long wanted = number ?? await LatestNumberAsync(cancellation);
+        if (number is null && wanted == 0)
+        {
+            throw new BackupException(
+                $"{store.Url} has no backup point. Check remote.storage.url; a cluster writes its first point within "
+                + "backup.interval.ms of its start.");
+        }
+
+        return await FindPointAsync(wanted, cancellation) ?? throw new BackupException(
+            $"Backup point {NameOf(KeyOf(wanted))} is missing or corrupt. Choose another one with --point; "
+            + "'broker backup list' shows them.");
+    }
+
+    /// <summary>Fails if another point has this number.</summary>
+    public async Task WritePointAsync(BackupPoint point, CancellationToken cancellation) =>
+        (await store.CreateAsync(KeyOf(point.Number), PointCodec.Encode(point), cancellation)).ThrowIfFailed();
+
+    /// <param name="bytes">Must not be changed afterwards.</param>
+    public async Task<BackupObject> WriteAsync(
+        long point, Guid id, ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        var stored = new BackupObject(point, id, bytes.Length, Crc32C.Compute(bytes.Span));
+        (await store.PutAsync(stored.Key, bytes, cancellation)).ThrowIfFailed();
+        return stored;
+    }
+
+    public async Task<byte[]> ReadAsync(BackupObject stored, CancellationToken cancellation)
+    {
+        StoreResult<byte[]> read = await store.GetAsync(stored.Key, cancellation);
+        if (read.Status == StoreStatus.NotFound)
+            throw new BackupException($"Backup object {NameOf(stored.Key)} is missing.");
+
+        byte[] bytes = read.OrThrow();
+        return bytes.Length == stored.Length && Crc32C.Compute(bytes) == stored.Checksum
+            ? bytes
+            : throw new BackupException($"Backup object {NameOf(stored.Key)} is corrupt.");
+    }
+
+    public async Task<PartitionSnapshot> ReadSnapshotAsync(PartitionBackup partition, CancellationToken cancellation) =>
+        PartitionSnapshot.Decode(
+            partition.SnapshotObject is { } stored ? await ReadAsync(stored, cancellation) : partition.Snapshot)
+        ?? throw new BackupException($"The snapshot of {partition.Id} has an unsupported format: upgrade.");
+
+    public string NameOf(string key) => $"{store.Url}/{key}";
+}

@@ -1,0 +1,88 @@
+using Broker.Server.Configuration;
+using Broker.Server.Health;
+using Broker.Server.Monitoring;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>Reports backups in the log, in health and in metrics. Only the metadata leader reports the age.</summary>
+internal sealed partial class BackupMonitor(
+    BackupOptions options, Func<bool> isLeader, TimeProvider time, ILogger logger)
+{
+    /// <summary>Covers a start or a failover.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
+    private readonly DateTimeOffset _started = time.GetUtcNow();
+    private long _latest;
+    private long _points;
+    private long _failures;
+    private long _uploaded;
+    private volatile string? _failure;
+    private volatile string? _sweepFailure;
+    private bool _hasWarned;
+
+    /// <summary>The time of this cluster's latest point; the Unix epoch if none is known.</summary>
+    public DateTimeOffset Latest => DateTimeOffset.FromUnixTimeMilliseconds(Volatile.Read(ref _latest));
+
+    private TimeSpan Age => time.GetUtcNow() - (Latest > DateTimeOffset.UnixEpoch ? Latest : _started);
+
+    private bool IsOverdue => isLeader() && Age > options.Interval + Grace;
+
+    public void Register(HealthConditions health, BrokerMeter meter)
+    {
+        health.Add("backup_overdue", Severity.Warning, () => !IsOverdue ? null
+            : $"No backup point for {(long)Age.TotalSeconds} s. "
+                + (_failure ?? "The upload is slow. Check the store, or raise backup.interval.ms."));
+        health.Add("backup_cleanup_failing", Severity.Warning, () => isLeader() && _sweepFailure is { } failure
+            ? $"Old backup points cannot be deleted, so the bucket grows. {failure}"
+            : null);
+        meter.Gauges(
+            "broker.backup.age", "s", "The age of the latest backup point; only on the metadata leader.",
+            () => isLeader() ? [meter.Measure((long)Age.TotalSeconds)] : []);
+        meter.Counter("broker.backup.points", "Backup points written.", () => Volatile.Read(ref _points));
+        meter.Counter("broker.backup.failures", "Failed attempts at a point.", () => Volatile.Read(ref _failures));
+        meter.Counters(
+            "broker.backup.uploaded", "By", "Bytes uploaded for backups.",
+            () => [meter.Measure(Volatile.Read(ref _uploaded))]);
+    }
+
+    public void Learn(DateTimeOffset latest)
+    {
+        if (latest > Latest)
+            Volatile.Write(ref _latest, latest.ToUnixTimeMilliseconds());
+    }
+
+    public void Uploaded(long bytes) => Interlocked.Add(ref _uploaded, bytes);
+
+    public void Succeeded(BackupPoint point)
+    {
+        Learn(point.Time);
+        bool isFirst = Interlocked.Increment(ref _points) == 1;
+        LogWritten(logger, isFirst || _hasWarned ? LogLevel.Information : LogLevel.Debug, point.Number);
+        (_failure, _hasWarned) = (null, false);
+    }
+
+    // Elections and new topics fail single attempts, which is normal.
+    public void Failed(string reason)
+    {
+        Interlocked.Increment(ref _failures);
+        _failure = reason;
+        bool warns = IsOverdue && !_hasWarned;
+        _hasWarned |= warns;
+        LogFailed(logger, warns ? LogLevel.Warning : LogLevel.Debug, reason);
+    }
+
+    public void Swept(string? failure) => _sweepFailure = failure;
+
+    public void LogMissing(string name) => LogMissing(logger, name);
+
+    [LoggerMessage(EventId = 4600, Message = "Wrote backup point {Number}")]
+    private static partial void LogWritten(ILogger log, LogLevel level, long number);
+
+    [LoggerMessage(EventId = 4601, Message = "Cannot write a backup point, retrying. {Reason}")]
+    private static partial void LogFailed(ILogger log, LogLevel level, string reason);
+
+    [LoggerMessage(4602, LogLevel.Error,
+        "Backup object {Name} is missing or truncated. The next backup point uploads everything again")]
+    private static partial void LogMissing(ILogger log, string name);
+}

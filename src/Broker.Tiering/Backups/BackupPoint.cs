@@ -1,0 +1,95 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Globalization;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Storage;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>A consistent state of the whole cluster.</summary>
+/// <param name="Number">Counts from 1 in a prefix, across restores.</param>
+/// <param name="Time">The point holds everything that was acknowledged before this cluster time.</param>
+/// <param name="Metadata">The metadata image, as <see cref="ImageCodec"/> encodes it.</param>
+/// <param name="Partitions">All partitions of the image, except those of the transaction coordinators.</param>
+internal sealed record BackupPoint(
+    long Number,
+    DateTimeOffset Time,
+    ClusterId Cluster,
+    byte[] Metadata,
+    ImmutableSortedDictionary<PartitionId, PartitionBackup> Partitions)
+{
+    public IEnumerable<BackupObject> Objects => Partitions.Values.SelectMany(partition => partition.Objects);
+
+    public ClusterImage DecodeImage()
+    {
+        try
+        {
+            return ImageCodec.Decode(new ReadOnlySequence<byte>(Metadata));
+        }
+        catch (Exception failure) when (failure is MetadataRecordException or NewerVersionException)
+        {
+            throw new BackupException($"Cannot read the metadata of backup point {Number}: {failure.Message}", failure);
+        }
+    }
+}
+
+/// <summary>One partition in a backup point: a snapshot, and the entries up to the snapshot's checkpoint.</summary>
+internal sealed record PartitionBackup
+{
+    public required PartitionId Id { get; init; }
+
+    /// <summary>The first entry to restore from chunks. Earlier ones are deleted, tiered or in segments.</summary>
+    public required LogIndex First { get; init; }
+
+    /// <summary>The checkpoint's entry.</summary>
+    public required LogIndex Last { get; init; }
+
+    public required Term LastTerm { get; init; }
+
+    public required Offset EndOffset { get; init; }
+
+    /// <summary>Local entries were left out because they are tiered, so the topic must be restored as tiered.</summary>
+    public bool OmitsTiered { get; init; }
+
+    /// <summary>The producers with an open transaction, which a restore aborts.</summary>
+    public ImmutableArray<ProducerId> OpenProducers { get; init; } = [];
+
+    /// <summary>The encoded <see cref="PartitionSnapshot"/>, unless it is in <see cref="SnapshotObject"/>.</summary>
+    public byte[] Snapshot { get; init; } = [];
+
+    public BackupObject? SnapshotObject { get; init; }
+
+    /// <summary>The compacted segments that the snapshot lists.</summary>
+    public ImmutableArray<SegmentCopy> Segments { get; init; } = [];
+
+    /// <summary>Contiguous and ascending. The first may start before <see cref="First"/>.</summary>
+    public ImmutableArray<LogChunk> Chunks { get; init; } = [];
+
+    public IEnumerable<BackupObject> Objects => Segments.SelectMany(segment => segment.Objects)
+        .Concat(Chunks.Select(chunk => chunk.Object))
+        .Concat(SnapshotObject is { } snapshot ? [snapshot] : []);
+
+    public long Bytes => Objects.Sum(each => (long)each.Length);
+}
+
+/// <summary>Consecutive entry frames, exactly as they were replicated.</summary>
+internal sealed record LogChunk(LogIndex First, LogIndex Last, Term LastTerm, BackupObject Object);
+
+/// <summary>A segment file, split at frame boundaries.</summary>
+internal sealed record SegmentCopy(BaseSegment Segment, ImmutableArray<BackupObject> Objects);
+
+/// <summary>An immutable object of a backup.</summary>
+/// <param name="Point">The first backup point that can refer to it.</param>
+/// <param name="Checksum">CRC-32C of the whole object.</param>
+internal readonly record struct BackupObject(long Point, Guid Id, int Length, uint Checksum)
+{
+    public const string Prefix = "backup/data/";
+
+    public string Key => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Point:D12}/{Id:N}");
+
+    /// <summary>Null if the key is not that of a backup object.</summary>
+    public static long? PointOf(string key) =>
+        key.Split('/') is ["backup", "data", var point, _]
+        && long.TryParse(point, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
+}

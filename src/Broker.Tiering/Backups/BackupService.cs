@@ -1,0 +1,247 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Node;
+using Broker.Server.Partitions.Reading;
+using Broker.Tiering.Restoring;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>Runs a broker's backup agent, and writes the backup points while the broker leads the metadata.</summary>
+internal sealed class BackupService : IBackupCluster
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BarrierTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
+
+    private readonly TieringHost _host;
+    private readonly BackupOptions _options;
+    private readonly TimeProvider _time;
+    private readonly BackupArchive _archive;
+    private readonly BackupHorizon _horizon;
+    private readonly BackupMonitor _monitor;
+    private readonly Random _random;
+    private BackupAgent _agent = null!;
+    private CancellationToken _stopping;
+    private BackupPoint? _latest;
+
+    // Points up to this one refer to an object that the store has lost, so the next one reuses nothing.
+    private long _incompleteUpTo;
+    private long _rewrittenAt;
+
+    public BackupService(TieringHost host, IObjectStore store)
+    {
+        (_host, _options, _time) = (host, host.Options.Backup, host.Environment.Time);
+        _archive = new BackupArchive(store);
+        _horizon = new BackupHorizon(_archive);
+        _random = new Random(_options.IsEnabled ? host.Environment.Random.Next() : 0);
+        _monitor = new BackupMonitor(
+            _options, () => IsLeader, _time, host.Environment.Loggers.CreateLogger("Broker.Backup"));
+    }
+
+    /// <summary>Null if backups are off.</summary>
+    public BackupHorizon? Horizon => _options.IsEnabled ? _horizon : null;
+
+    private bool IsLeader => _host.Control.Watch.Leadership.Leader == _host.Options.Id;
+
+    /// <summary>Call it once the broker's replicas are open.</summary>
+    public void Start()
+    {
+        if (!_options.IsEnabled)
+            return;
+
+        _monitor.Register(_host.Parts.Health, _host.Parts.Metrics.Meter);
+        _host.Work.Add(ServeAsync);
+        _host.Work.Add(LeadAsync);
+        _host.Work.Add(TrackHorizonAsync);
+    }
+
+    async Task<ClusterImage> IBackupCluster.ReadImageAsync(CancellationToken cancellation) =>
+        await _host.Control.View.BarrierAsync(BarrierTimeout, cancellation) && IsLeader
+            ? _host.Control.View.Image
+            : throw new BackupException("The metadata quorum has no stable leader.");
+
+    async Task<BackupResponse> IBackupCluster.CallAsync(
+        BrokerId broker, BackupRequest request, CancellationToken cancellation)
+    {
+        if (broker == _host.Options.Id)
+            return await _agent.HandleAsync(request, cancellation);
+
+        PeerReply reply = await _host.Parts.Peers.Mesh.CallAsync(
+            broker, PeerMethods.Backup, request.Encode(), CallTimeout, cancellation);
+        return reply.IsOk
+            ? BackupResponse.Decode(reply.Body, broker)
+            : new BackupResponse
+            {
+                Error = $"The call failed ({reply.Status}). Check that it runs with the same remote.storage.url and "
+                    + "backup.enable.",
+            };
+    }
+
+    private async Task ServeAsync(CancellationToken stopping)
+    {
+        using var disk = new DiskReads(_host.Environment.Scheduler, 1, "backup");
+        int width = (int)Math.Clamp(_host.Options.Resources.HeapBytes / 32 / ChunkPlan.ChunkBytes, 2, 16);
+        var resources = new UploadResources(_archive, disk, width, NewId, _monitor.Uploaded);
+        _agent = new BackupAgent(_host.Control.View, _host.Replicas, resources, _options.MaxPause, _time);
+        _stopping = stopping;
+        _host.Parts.Peers.Mesh.Handle(PeerMethods.Backup, HandleAsync);
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(5 * Poll, _time, stopping);
+                await _agent.ExpireAsync(isStopping: false);
+            }
+        }
+        finally
+        {
+            await _agent.ExpireAsync(isStopping: true);
+        }
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> HandleAsync(
+        PeerIdentity caller, ReadOnlyMemory<byte> body, CancellationToken token)
+    {
+        var request = BackupRequest.Decode(body);
+        _monitor.Learn(request.Latest);
+        try
+        {
+            return (await _agent.HandleAsync(request, _stopping)).Encode();
+        }
+        catch (OperationCanceledException)
+        {
+            return new BackupResponse { Error = "It is shutting down." }.Encode();
+        }
+    }
+
+    private async Task TrackHorizonAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(_options.Interval / 2, _time, stopping);
+            await _horizon.RefreshAsync(stopping);
+        }
+    }
+
+    private async Task LeadAsync(CancellationToken stopping)
+    {
+        TimeSpan period = _options.Interval / 2;
+        TimeSpan retry = FirstRetry;
+        Task sweep = Task.CompletedTask;
+        try
+        {
+            for (TimeSpan wait = Min(period, Poll); ;)
+            {
+                await Task.Delay(wait, _time, stopping);
+                long begun = _time.GetTimestamp();
+                if (!IsLeader)
+                {
+                    (wait, retry, _latest) = (Min(period, Poll), FirstRetry, null);
+                }
+                else if (await TryWritePointAsync(stopping) is { } point)
+                {
+                    if (sweep.IsCompleted)
+                    {
+                        await sweep;
+                        sweep = SweepAsync(point, stopping);
+                    }
+
+                    // Even late points leave transactions some time between pauses.
+                    (wait, retry) = (period - Min(_time.GetElapsedTime(begun), period * 0.9), FirstRetry);
+                }
+                else
+                {
+                    (wait, retry) = (Min(retry, period), Min(2 * retry, period));
+                }
+            }
+        }
+        finally
+        {
+            await Waiting.FirstAsync(sweep);
+        }
+    }
+
+    private async Task<BackupPoint?> TryWritePointAsync(CancellationToken stopping)
+    {
+        try
+        {
+            if (_host.Control.View.Image.Level < FeatureLevel.Backups)
+                throw new BackupException("Backups need a newer feature level: run 'broker cluster finalize'.");
+
+            long latest = await _archive.LatestNumberAsync(stopping);
+            if (_latest?.Number != latest)
+                _latest = latest == 0 ? null : await _archive.FindPointAsync(latest, stopping);
+            if (_latest?.Cluster == _host.Control.View.Image.ClusterId)
+                _monitor.Learn(_latest.Time);
+            else if (_latest is not null)
+                await RequireSuccessorAsync(_latest, stopping);
+
+            BackupPoint? previous = Volatile.Read(ref _incompleteUpTo) > _rewrittenAt ? null : _latest;
+            var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest);
+            BackupPoint point = await new BackupRound(this, request, previous, _time).RunAsync(stopping);
+
+            // The conditional write alone would let a stalled former leader reuse the number of a deleted point.
+            if (await _archive.LatestNumberAsync(stopping) != latest)
+                throw new BackupException("Another metadata leader has written a backup point meanwhile.");
+            await _archive.WritePointAsync(point, stopping);
+            if (previous is null)
+                _rewrittenAt = latest;
+            _monitor.Succeeded(point);
+            return _latest = point;
+        }
+        catch (IOException failure)
+        {
+            _monitor.Failed(failure.Message);
+            return null;
+        }
+    }
+
+    // The points of a cluster that started empty would soon replace the only backups of a lost one. A restored or
+    // recovered cluster has a new id too, but continues the same data.
+    private async Task RequireSuccessorAsync(BackupPoint latest, CancellationToken stopping)
+    {
+        ClusterImage image = await ((IBackupCluster)this).ReadImageAsync(stopping);
+        if (latest.Partitions.IsEmpty || latest.Partitions.Keys.Any(id => IsKnown(id.Topic))
+            || (await new RestoreLog(_archive.Store).LatestAsync(stopping))?.Cluster == image.ClusterId)
+        {
+            return;
+        }
+
+        throw new BackupException(
+            $"{_archive.Store.Url} holds the backups of cluster {latest.Cluster}, which new points would replace. To "
+            + "get its data back, run 'broker restore' with empty data directories. Otherwise use another "
+            + "remote.storage.url, or delete backup/ there.");
+
+        bool IsKnown(TopicId topic) => image.FindTopic(topic) is not null || image.DeletedTopics.ContainsKey(topic);
+    }
+
+    private async Task SweepAsync(BackupPoint latest, CancellationToken stopping)
+    {
+        try
+        {
+            if (await BackupSweep.RunAsync(_archive, latest, _options.RetainedPoints, stopping) is { } key)
+            {
+                _monitor.LogMissing(_archive.NameOf(key));
+                Volatile.Write(ref _incompleteUpTo, latest.Number);
+            }
+
+            _monitor.Swept(null);
+        }
+        catch (IOException failure)
+        {
+            _monitor.Swept(failure.Message);
+        }
+    }
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private Guid NewId()
+    {
+        lock (_random)
+            return RandomGuid.Next(_random);
+    }
+}

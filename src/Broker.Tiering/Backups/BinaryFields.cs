@@ -1,0 +1,95 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using Broker.Model;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>The little-endian fields and the envelope that backup objects and peer calls are made of.</summary>
+internal static class BinaryFields
+{
+    // Magic, the CRC-32C of all that follows, and the format version.
+    private const int EnvelopeSize = 12;
+    private const uint Magic = 0x4B414242; // "BBAK"
+    private const int Version = 1;
+
+    public static byte[] Encode(Action<BinaryWriter> write)
+    {
+        var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        write(writer);
+        return bytes.ToArray();
+    }
+
+    public static BinaryReader Reader(ReadOnlyMemory<byte> bytes) => new(new MemoryStream(bytes.ToArray()));
+
+    public static byte[] Seal(Action<BinaryWriter> write)
+    {
+        byte[] bytes = Encode(writer =>
+        {
+            writer.Write(Magic);
+            writer.Write(0u);
+            writer.Write(Version);
+            write(writer);
+        });
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(4), Crc32C.Compute(bytes.AsSpan(8)));
+        return bytes;
+    }
+
+    /// <summary>Null if the bytes are corrupt.</summary>
+    /// <exception cref="BackupException">A newer version wrote them.</exception>
+    public static BinaryReader? Unseal(byte[] bytes, string name)
+    {
+        if (bytes.Length < EnvelopeSize || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(4)) != Crc32C.Compute(bytes.AsSpan(8)))
+        {
+            return null;
+        }
+
+        int version = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(8));
+        return version == Version
+            ? new BinaryReader(new MemoryStream(bytes, EnvelopeSize, bytes.Length - EnvelopeSize))
+            : throw new BackupException($"{name} has format {version}, but {Version} is supported: upgrade.");
+    }
+
+    public static void WriteGuid(this BinaryWriter writer, Guid value) => writer.Write(value.ToByteArray());
+
+    public static Guid ReadGuid(this BinaryReader reader) => new(reader.ReadBytes(16));
+
+    public static void WriteTime(this BinaryWriter writer, DateTimeOffset time) =>
+        writer.Write(time.ToUnixTimeMilliseconds());
+
+    public static DateTimeOffset ReadTime(this BinaryReader reader) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(reader.ReadInt64());
+
+    public static void WriteBlob(this BinaryWriter writer, byte[] bytes)
+    {
+        writer.Write7BitEncodedInt(bytes.Length);
+        writer.Write(bytes);
+    }
+
+    public static byte[] ReadBlob(this BinaryReader reader) => reader.ReadBytes(reader.Read7BitEncodedInt());
+
+    public static void WriteList<T>(this BinaryWriter writer, IEnumerable<T> items, Action<T> write)
+    {
+        T[] all = [.. items];
+        writer.Write7BitEncodedInt(all.Length);
+        Array.ForEach(all, write);
+    }
+
+    public static ImmutableArray<T> ReadList<T>(this BinaryReader reader, Func<T> read) =>
+        [.. Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => read())];
+
+    public static void WritePartitionId(this BinaryWriter writer, PartitionId id)
+    {
+        writer.WriteGuid(id.Topic.Value);
+        writer.Write7BitEncodedInt(id.Index);
+    }
+
+    public static PartitionId ReadPartitionId(this BinaryReader reader) =>
+        new(new TopicId(reader.ReadGuid()), reader.Read7BitEncodedInt());
+
+    public static void WriteIndex(this BinaryWriter writer, LogIndex index) =>
+        writer.Write7BitEncodedInt64(index.Value);
+
+    public static LogIndex ReadIndex(this BinaryReader reader) => new(reader.Read7BitEncodedInt64());
+}

@@ -1,0 +1,89 @@
+using System.Collections.Immutable;
+using Broker.Model;
+using Broker.Storage;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>The stored form of a <see cref="BackupPoint"/>: its fields in the order of their declaration.</summary>
+internal static class PointCodec
+{
+    public static byte[] Encode(BackupPoint point) => BinaryFields.Seal(writer =>
+    {
+        writer.Write(point.Number);
+        writer.WriteTime(point.Time);
+        writer.WriteGuid(point.Cluster.Value);
+        writer.WriteBlob(point.Metadata);
+        writer.WriteList(point.Partitions.Values, partition => Write(writer, partition));
+    });
+
+    /// <summary>Null if the bytes are corrupt.</summary>
+    public static BackupPoint? Decode(byte[] bytes, string name)
+    {
+        using BinaryReader? reader = BinaryFields.Unseal(bytes, name);
+        return reader is null ? null : new BackupPoint(
+            reader.ReadInt64(),
+            reader.ReadTime(),
+            new ClusterId(reader.ReadGuid()),
+            reader.ReadBlob(),
+            reader.ReadList(() => ReadPartition(reader)).ToImmutableSortedDictionary(each => each.Id, each => each));
+    }
+
+    public static void Write(BinaryWriter writer, PartitionBackup partition)
+    {
+        writer.WritePartitionId(partition.Id);
+        writer.WriteIndex(partition.First);
+        writer.WriteIndex(partition.Last);
+        writer.Write(partition.LastTerm.Value);
+        writer.Write(partition.EndOffset.Value);
+        writer.Write(partition.OmitsTiered);
+        writer.WriteList(partition.OpenProducers, producer => writer.Write(producer.Value));
+        writer.WriteBlob(partition.Snapshot);
+        writer.Write(partition.SnapshotObject is not null);
+        if (partition.SnapshotObject is { } snapshot)
+            Write(writer, snapshot);
+        writer.WriteList(partition.Segments, copy =>
+        {
+            writer.WriteIndex(copy.Segment.FirstIndex);
+            writer.Write(copy.Segment.Generation);
+            writer.Write(copy.Segment.Length);
+            writer.Write(copy.Segment.Checksum);
+            writer.WriteList(copy.Objects, each => Write(writer, each));
+        });
+        writer.WriteList(partition.Chunks, chunk =>
+        {
+            writer.WriteIndex(chunk.First);
+            writer.WriteIndex(chunk.Last);
+            writer.Write(chunk.LastTerm.Value);
+            Write(writer, chunk.Object);
+        });
+    }
+
+    public static PartitionBackup ReadPartition(BinaryReader reader) => new()
+    {
+        Id = reader.ReadPartitionId(),
+        First = reader.ReadIndex(),
+        Last = reader.ReadIndex(),
+        LastTerm = new Term(reader.ReadInt32()),
+        EndOffset = new Offset(reader.ReadInt64()),
+        OmitsTiered = reader.ReadBoolean(),
+        OpenProducers = reader.ReadList(() => new ProducerId(reader.ReadInt64())),
+        Snapshot = reader.ReadBlob(),
+        SnapshotObject = reader.ReadBoolean() ? ReadObject(reader) : null,
+        Segments = reader.ReadList(() => new SegmentCopy(
+            new BaseSegment(reader.ReadIndex(), reader.ReadInt32(), reader.ReadInt64(), reader.ReadUInt32()),
+            reader.ReadList(() => ReadObject(reader)))),
+        Chunks = reader.ReadList(() => new LogChunk(
+            reader.ReadIndex(), reader.ReadIndex(), new Term(reader.ReadInt32()), ReadObject(reader))),
+    };
+
+    private static void Write(BinaryWriter writer, BackupObject stored)
+    {
+        writer.Write7BitEncodedInt64(stored.Point);
+        writer.WriteGuid(stored.Id);
+        writer.Write(stored.Length);
+        writer.Write(stored.Checksum);
+    }
+
+    private static BackupObject ReadObject(BinaryReader reader) =>
+        new(reader.Read7BitEncodedInt64(), reader.ReadGuid(), reader.ReadInt32(), reader.ReadUInt32());
+}

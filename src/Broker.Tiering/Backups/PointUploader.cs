@@ -1,0 +1,205 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Partitions.Reading;
+using Broker.Storage;
+
+namespace Broker.Tiering.Backups;
+
+/// <summary>What all uploads of a broker share.</summary>
+/// <param name="Width">The most objects in memory and in flight.</param>
+/// <param name="NewId">Thread-safe.</param>
+/// <param name="Uploaded">Counts bytes.</param>
+internal sealed record UploadResources(
+    BackupArchive Archive, DiskReads Disk, int Width, Func<Guid> NewId, Action<long> Uploaded);
+
+/// <summary>
+/// Uploads a broker's part of one backup point. It remembers its objects, so the attempts at a point add up even if
+/// none has the time to upload everything. One upload at a time per partition.
+/// </summary>
+/// <param name="previous">The point whose objects can be reused.</param>
+internal sealed class PointUploader(UploadResources resources, long number, BackupPoint? previous)
+{
+    private const int MaxInlineSnapshot = 1 << 10;
+
+    private readonly ConcurrentDictionary<PartitionId, Uploaded> _uploaded = new();
+    private readonly Turns _turns = new(resources.Width);
+
+    public long Number => number;
+
+    public BackupPoint? Previous => previous;
+
+    public int Width => resources.Width;
+
+    /// <exception cref="StorageException">Neither tier has the entries of the cut any more.</exception>
+    public async Task<PartitionBackup> UploadAsync(PartitionCut cut, LogBase snapshot, CancellationToken cancellation)
+    {
+        PartitionBackup outline = cut.Outline;
+        Uploaded known = _uploaded.GetOrAdd(outline.Id, id => new Uploaded(previous?.Partitions.GetValueOrDefault(id)));
+        known.Segments.RemoveAll(copy => !snapshot.Segments.Contains(copy.Segment));
+        known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf);
+
+        // An idle partition would keep tiered records in its first chunk for good, for the sake of a manifest entry.
+        if (outline.OmitsTiered && cut.Manifest?.End == outline.EndOffset)
+            known.Chunks.RemoveAll(chunk => chunk.First < outline.First);
+        foreach (BaseSegment segment in snapshot.Segments.Except([.. known.Segments.Select(copy => copy.Segment)]))
+            known.Segments.Add(await CopyAsync(cut.Replica.Log, segment, cancellation));
+        EvictedEntries? evicted = cut.Evictable is { } range ? new(resources.Archive.Store, cut, range) : null;
+        foreach ((LogIndex first, LogIndex last) in ChunkPlan.Gaps([.. known.Chunks], outline.First, outline.Last))
+            await UploadEntriesAsync(cut, evicted, first, last, known, cancellation);
+        cut.Dispose();
+
+        byte[] state = new PartitionSnapshot(snapshot, cut.Manifest).Encode();
+        bool isInline = state.Length <= MaxInlineSnapshot;
+        return outline with
+        {
+            Snapshot = isInline ? state : [],
+            SnapshotObject = isInline ? null : await PutAsync(state, cancellation),
+            Segments = [.. known.Segments.OrderBy(copy => copy.Segment.FirstIndex)],
+            Chunks = [.. known.Chunks],
+        };
+    }
+
+    private static (byte[] Frames, LogIndex Last, Term LastTerm) ReadFrames(
+        PartitionCut cut, LogIndex first, LogIndex last)
+    {
+        using var slices = new LogSlices();
+        ReadOutcome outcome = cut.Replica.Log.ReadFrames(first, last, ChunkPlan.ChunkBytes, cut.Truncations, slices);
+        if (outcome != ReadOutcome.Ok || slices.Entries == 0)
+            throw new StorageException($"Entry {first} of {cut.Replica.Id} cannot be read: {outcome}.");
+
+        byte[] frames = GC.AllocateUninitializedArray<byte>((int)slices.Bytes);
+        int at = 0;
+        foreach (ReadOnlyMemory<byte> piece in slices.Pieces)
+        {
+            piece.CopyTo(frames.AsMemory(at));
+            at += piece.Length;
+        }
+
+        return (frames, slices.Frames[^1].Index, slices.Frames[^1].Term);
+    }
+
+    private static ReadOnlyMemory<byte> ReadSegment(PartitionLog log, BaseSegment segment, long position)
+    {
+        const int PieceBytes = 512 << 10;
+        var bytes = new ArrayBufferWriter<byte>((int)Math.Min(segment.Length - position, ChunkPlan.ChunkBytes));
+        while (position + bytes.WrittenCount < segment.Length && bytes.WrittenCount < ChunkPlan.ChunkBytes - PieceBytes)
+        {
+            if (log.ReadPiece(segment, position + bytes.WrittenCount) is not { IsEmpty: false } piece)
+                throw new StorageException($"The segment at entry {segment.FirstIndex} of {log.Group} is gone.");
+            bytes.Write(piece.Span);
+        }
+
+        return bytes.WrittenMemory;
+    }
+
+    private async Task<SegmentCopy> CopyAsync(PartitionLog log, BaseSegment segment, CancellationToken cancellation)
+    {
+        SortedDictionary<long, BackupObject> parts = [];
+        long position = 0;
+        await PipelineAsync(() => position < segment.Length, () => resources.Disk.RunAsync(ReadNext), cancellation);
+        return new SegmentCopy(segment, [.. parts.Values]);
+
+        (ReadOnlyMemory<byte>, Action<BackupObject>) ReadNext()
+        {
+            long start = position;
+            ReadOnlyMemory<byte> bytes = ReadSegment(log, segment, start);
+            position += bytes.Length;
+            return (bytes, stored => parts.Add(start, stored));
+        }
+    }
+
+    private async Task UploadEntriesAsync(
+        PartitionCut cut, EvictedEntries? evicted, LogIndex next, LogIndex last, Uploaded known,
+        CancellationToken cancellation)
+    {
+        try
+        {
+            await PipelineAsync(() => next <= last, ReadNextAsync, cancellation);
+        }
+        finally
+        {
+            known.Chunks.Sort((one, other) => one.First.CompareTo(other.First));
+        }
+
+        async Task<(ReadOnlyMemory<byte>, Action<BackupObject>)> ReadNextAsync()
+        {
+            LogIndex first = next;
+            (byte[] frames, LogIndex end, Term term) = await ReadEitherTierAsync(first);
+            next = end + 1;
+            cut.Pin.KeepFrom(next);
+            return (frames, stored => known.Chunks.Add(new LogChunk(first, end, term, stored)));
+        }
+
+        async Task<(byte[], LogIndex, Term)> ReadEitherTierAsync(LogIndex first)
+        {
+            try
+            {
+                return await resources.Disk.RunAsync(() => ReadFrames(cut, first, last));
+            }
+            catch (StorageException) when (evicted is not null && first < cut.Replica.Log.SendableIndex)
+            {
+                // Under disk pressure, eviction ignores the pin.
+                return await evicted.ReadAsync(first, last, cancellation);
+            }
+        }
+    }
+
+    /// <summary>Reads objects in order and uploads them concurrently.</summary>
+    /// <param name="readNext">Its calls run one at a time, and so do the actions that it returns.</param>
+    private async Task PipelineAsync(
+        Func<bool> hasMore,
+        Func<Task<(ReadOnlyMemory<byte> Bytes, Action<BackupObject> Stored)>> readNext,
+        CancellationToken cancellation)
+    {
+        List<Task> puts = [];
+        var gate = new Lock();
+        while (hasMore() && !puts.Exists(put => put.IsCompleted && !put.IsCompletedSuccessfully))
+        {
+            puts.RemoveAll(put => put.IsCompletedSuccessfully);
+            var read = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            puts.Add(StepAsync(read));
+            if (!await read.Task)
+                break;
+        }
+
+        await Waiting.AllAsync(puts);
+
+        async Task StepAsync(TaskCompletionSource<bool> read)
+        {
+            bool hasTurn = false;
+            try
+            {
+                await _turns.EnterAsync(cancellation);
+                hasTurn = true;
+                (ReadOnlyMemory<byte> bytes, Action<BackupObject> stored) = await readNext();
+                read.SetResult(true);
+                BackupObject uploaded = await PutAsync(bytes, cancellation);
+                lock (gate)
+                    stored(uploaded);
+            }
+            finally
+            {
+                read.TrySetResult(false);
+                if (hasTurn)
+                    _turns.Leave();
+            }
+        }
+    }
+
+    private async Task<BackupObject> PutAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        BackupObject stored = await resources.Archive.WriteAsync(number, resources.NewId(), bytes, cancellation);
+        resources.Uploaded(bytes.Length);
+        return stored;
+    }
+
+    private sealed class Uploaded(PartitionBackup? previous)
+    {
+        public List<SegmentCopy> Segments { get; } = [.. previous?.Segments ?? ImmutableArray<SegmentCopy>.Empty];
+
+        public List<LogChunk> Chunks { get; set; } = [.. previous?.Chunks ?? ImmutableArray<LogChunk>.Empty];
+    }
+}

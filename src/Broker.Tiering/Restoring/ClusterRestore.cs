@@ -1,0 +1,334 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Server.Node;
+using Broker.Server.Recovery;
+using Broker.Storage;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Restoring;
+
+internal sealed record RestoreRequest
+{
+    /// <summary>Null for the latest.</summary>
+    public long? Point { get; init; }
+
+    /// <summary>The brokers that get replicas, besides the metadata voters.</summary>
+    public IReadOnlyList<BrokerId> Brokers { get; init; } = [];
+
+    /// <summary>Overrides <see cref="ClusterRestore.Objection"/>.</summary>
+    public bool Force { get; init; }
+}
+
+internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas, long Bytes, long TotalBytes);
+
+// The steps, each durable before the next. A repeated command continues from the marker.
+//   1. create or join the record in the bucket
+//   2. store the record as a marker in the data directory, which keeps the broker from starting
+//   3. transfer the prefix to the new cluster, which fences the old one, and mark that in the bucket
+//   4. write the replicas, then the metadata log and the cluster id
+//   5. mark this broker as finished in the bucket, and delete the marker
+
+/// <summary>Plans and runs the restore of one stopped broker. Not thread-safe.</summary>
+internal sealed class ClusterRestore
+{
+    private const int Width = 4;
+
+    /// <summary>A running cluster renews its claim every minute.</summary>
+    private static readonly TimeSpan SilenceOfLostCluster = TimeSpan.FromMinutes(3);
+
+    private readonly BrokerOptions _options;
+    private readonly BrokerEnvironment _environment;
+    private readonly IObjectStore _store;
+    private readonly BackupArchive _source;
+    private readonly RestoreLog _restores;
+    private readonly RestoreRequest _request;
+    private readonly RecoveryFiles _files;
+    private readonly string _root;
+
+    private ClusterRestore(
+        BrokerOptions options,
+        BrokerEnvironment environment,
+        IObjectStore store,
+        IObjectStore source,
+        RestoreRequest request)
+    {
+        (_options, _environment, _store, _request) = (options, environment, store, request);
+        (_source, _restores) = (new BackupArchive(source), new RestoreLog(store));
+        _root = Path.GetFullPath(options.DataDirectory);
+        _files = new RecoveryFiles(environment.Files, _root);
+    }
+
+    public RestorePlan Plan { get; private set; } = null!;
+
+    /// <summary>No broker has begun this restore yet, so its cluster id is not final.</summary>
+    public bool IsNew { get; private set; }
+
+    /// <summary>This data directory is already restored.</summary>
+    public bool IsComplete { get; private set; }
+
+    /// <summary>Why the restore needs <see cref="RestoreRequest.Force"/>; null if it does not.</summary>
+    public string? Objection { get; private set; }
+
+    /// <summary>What this broker downloads.</summary>
+    public long Bytes => Plan.ReplicasOn(_options.Id).Sum(each => Plan.BytesOf(each.Id));
+
+    private string Source => _source.Store.Url == _store.Url ? "" : _source.Store.Url;
+
+    /// <summary>Changes nothing in the stores, and creates no data directory.</summary>
+    /// <param name="store">The new cluster's own.</param>
+    /// <param name="source">Holds the backup; the same as <paramref name="store"/>, except for a copy.</param>
+    /// <exception cref="IOException">The restore is impossible, or would destroy or mix data.</exception>
+    public static async Task<ClusterRestore> PlanAsync(
+        BrokerOptions options,
+        BrokerEnvironment environment,
+        IObjectStore store,
+        IObjectStore source,
+        RestoreRequest request,
+        CancellationToken cancellation)
+    {
+        var restore = new ClusterRestore(options, environment, store, source, request);
+        await restore.PlanAsync(cancellation);
+        return restore;
+    }
+
+    /// <param name="report">Called often, one call at a time, on any thread.</param>
+    public async Task RunAsync(Action<RestoreProgress> report, CancellationToken cancellation)
+    {
+        while (!IsComplete)
+        {
+            if (Objection is not null && !_request.Force)
+                throw new BackupException(Objection);
+            CheckSpace();
+            if (!IsNew || await _restores.TryCreateAsync(Plan.Record, cancellation))
+            {
+                await RestoreDirectoryAsync(report, cancellation);
+                (IsNew, IsComplete) = (false, true);
+            }
+            else
+            {
+                await PlanAsync(cancellation);
+            }
+        }
+    }
+
+    private async Task PlanAsync(CancellationToken cancellation)
+    {
+        ImmutableArray<BrokerId> voters = [.. _options.MetadataVoters.Select(voter => voter.Id).Order()];
+        ImmutableArray<BrokerId> brokers = [.. voters.Union(_request.Brokers).Order()];
+        if (!brokers.Contains(_options.Id))
+        {
+            throw new BackupException(
+                $"Broker {_options.Id} is not a metadata voter. Name it in --brokers on every broker, or start it with "
+                + "an empty data directory after the restore.");
+        }
+
+        // The claim is read first: a broker that restores concurrently creates the record before it changes the claim.
+        StoreClaim? claim = (await StoreOwnership.ReadAsync(_store, cancellation)).OrThrow();
+        RestoreRecord? last = await _restores.LatestAsync(cancellation);
+        RestoreRecord? begun = FindBegun(last);
+        if (begun is not null && !IsComplete && await _restores.IsAbandonedAsync(begun, cancellation))
+            throw Abandoned();
+
+        RestoreRecord? open = begun ?? (last is not null && await IsOpenAsync(last, cancellation) ? last : null);
+        bool matches = open is not null && open.Source == Source && (_request.Point ?? open.Point) == open.Point
+            && open.Brokers.SequenceEqual(brokers) && open.Voters.SequenceEqual(voters);
+        if (IsComplete && (!matches || await _source.FindPointAsync(open!.Point, cancellation) is null))
+        {
+            throw new BackupException(
+                $"{_root} belongs to the restored cluster {begun!.Cluster}. Start the broker, or change data.dir for "
+                + "another restore.");
+        }
+
+        if (begun is not null && !matches)
+            throw new BackupException($"{Describe(begun)} To start over, empty {_root} and add --force.");
+
+        BackupPoint point = await _source.ReadPointAsync(matches ? open!.Point : _request.Point, cancellation);
+        (IsNew, Objection) = (!matches, null);
+        if (matches)
+        {
+            Plan = new RestorePlan(open!, point);
+            if (!IsComplete && claim is not null && claim.Cluster != Plan.Record.Cluster && MayBeRunning(claim))
+                Objection = DescribeRunning(claim);
+            return;
+        }
+
+        if (Source.Length > 0)
+            await RequireUnusedAsync(claim, last, cancellation);
+        RestoreRecord? origin = await new RestoreLog(_source.Store).LatestAsync(cancellation);
+        DateTimeOffset now = _environment.Time.GetUtcNow();
+        int generation = 1 + Math.Max(last?.Generation ?? 0, origin?.Generation ?? 0);
+        var cluster = ClusterId.New(_environment.Random);
+        Plan = new RestorePlan(new(generation, cluster, now, Source, point.Number, brokers, voters), point);
+        if (open is not null)
+        {
+            Objection = $"{Describe(open)} To abandon it, add --force.";
+        }
+        else if (claim is { } owner && MayBeRunning(owner))
+        {
+            // The --force that a late broker shares with the others must not replace the cluster that they run.
+            if (owner.Cluster == last?.Cluster && last.Brokers.Contains(_options.Id)
+                && !await _restores.HasFinishedAsync(last, _options.Id, cancellation))
+            {
+                throw new BackupException(
+                    $"The restored cluster {owner.Cluster} already runs without broker {_options.Id}. Start this "
+                    + "broker with an empty data directory.");
+            }
+
+            Objection = DescribeRunning(owner);
+        }
+    }
+
+    private bool MayBeRunning(StoreClaim owner) => _environment.Time.GetUtcNow() - owner.Renewed < SilenceOfLostCluster;
+
+    private string DescribeRunning(StoreClaim owner) =>
+        $"Cluster {owner.Cluster} used {_store.Url} in the last 3 minutes and may still be running. To replace one of "
+        + "its brokers, start that with an empty data directory. For a drill, use --from with another "
+        + "remote.storage.url. If the cluster is lost, add --force.";
+
+    private BackupException Abandoned() => new(
+        $"This restore was abandoned: another cluster or restore has used {_store.Url} since it began. To start over, "
+        + $"empty {_root} and the data directories of the other new brokers.");
+
+    /// <summary>The restore that has written this data directory; null if the directory is unused.</summary>
+    private RestoreRecord? FindBegun(RestoreRecord? last)
+    {
+        IFileSystem files = _environment.Files;
+        DataDirectory.Verify(files, _root, _options.Id);
+        if (!files.FileExists(Path.Combine(_root, "meta.json")))
+            return null;
+
+        using DataDirectory directory = OpenDirectory();
+        if (_files.TryRead(RecoveryFiles.Restoring) is { } marker)
+        {
+            var begun = RestoreRecord.Decode(marker, _files.PathOf(RecoveryFiles.Restoring));
+            return begun.Cluster == last?.Cluster ? begun : throw new BackupException(
+                $"{_root} holds a part of a restore that was abandoned, or is in another store. Empty the directory.");
+        }
+
+        IsComplete = !directory.Cluster.IsEmpty && directory.Cluster == last?.Cluster;
+        bool isUnused = directory.Cluster.IsEmpty && directory.Partitions().Count == 0;
+        return IsComplete ? last : isUnused ? null : throw new BackupException(
+            $"{_root} holds data of cluster {directory.Cluster}, which a restore would destroy. Change data.dir.");
+    }
+
+    // A broker that has finished may have voted since, and must not get the restore's state a second time.
+    private async Task<bool> IsOpenAsync(RestoreRecord record, CancellationToken cancellation)
+    {
+        if (await _restores.IsAbandonedAsync(record, cancellation))
+            return false;
+
+        var archive = new BackupArchive(_store);
+        long latest = await archive.LatestNumberAsync(cancellation);
+        if (latest > 0 && (await archive.FindPointAsync(latest, cancellation))?.Cluster == record.Cluster)
+            return false;
+
+        int finished = 0;
+        foreach (BrokerId broker in record.Brokers)
+        {
+            if (!await _restores.HasFinishedAsync(record, broker, cancellation))
+                continue;
+            if (broker == _options.Id)
+                return false;
+            finished++;
+        }
+
+        return finished < record.Brokers.Length;
+    }
+
+    private async Task RequireUnusedAsync(StoreClaim? claim, RestoreRecord? last, CancellationToken cancellation)
+    {
+        bool isClaimed = claim is { } owner && owner.Cluster != last?.Cluster;
+        if (isClaimed || await new BackupArchive(_store).LatestNumberAsync(cancellation) > 0)
+        {
+            throw new BackupException(
+                $"{_store.Url} holds another cluster's data, which would mix with the copy of {Source}. Set "
+                + "remote.storage.url to an unused prefix.");
+        }
+    }
+
+    private void CheckSpace()
+    {
+        string existing = _root;
+        while (!_environment.Files.DirectoryExists(existing) && Path.GetDirectoryName(existing) is { } parent)
+            existing = parent;
+        long free = _environment.Files.AvailableBytes(existing);
+        if (!_files.Exists(RecoveryFiles.Restoring) && Bytes + _options.DiskReserveBytes > free)
+        {
+            throw new BackupException(
+                $"Broker {_options.Id} needs {ByteText.Of(Bytes + _options.DiskReserveBytes)} in {_root}, but only "
+                + $"{ByteText.Of(free)} is free. Use a larger disk, or more --brokers.");
+        }
+    }
+
+    private async Task RestoreDirectoryAsync(Action<RestoreProgress> report, CancellationToken cancellation)
+    {
+        RestoreRecord record = Plan.Record;
+        using DataDirectory directory = OpenDirectory();
+        if (!directory.Cluster.IsEmpty && !_files.Exists(RecoveryFiles.Restoring))
+            throw new BackupException($"{_root} has joined cluster {directory.Cluster} meanwhile.");
+
+        // The prefix may have changed hands since the plan. Only the current restore may fence its owner.
+        StoreClaim? claim = (await StoreOwnership.ReadAsync(_store, cancellation)).OrThrow();
+        if ((await _restores.LatestAsync(cancellation))?.Cluster != record.Cluster
+            || await _restores.IsAbandonedAsync(record, cancellation))
+        {
+            throw Abandoned();
+        }
+
+        if (claim is not null && claim.Cluster != record.Cluster && MayBeRunning(claim) && !_request.Force)
+            throw new BackupException(DescribeRunning(claim));
+
+        _files.Write(RecoveryFiles.Restoring, record.Encode());
+        if (record.Source.Length > 0)
+            (await StoreOwnership.SetOriginAsync(_store, record.Source, cancellation)).ThrowIfFailed();
+        if (claim?.Cluster != record.Cluster)
+            (await StoreOwnership.TransferAsync(_store, record.Cluster, cancellation)).ThrowIfFailed();
+        await _restores.MarkTransferredAsync(record, cancellation);
+
+        await RestoreReplicasAsync(directory, report, cancellation);
+        IMetadataStore metadata = _environment.RequireMetadataStore();
+        metadata.Replace(directory.MetadataPath, _options.Id, directory.First, Plan.Metadata);
+        directory.ReplaceCluster(record.Cluster);
+        await _restores.FinishAsync(record, _options.Id, cancellation);
+        _files.Delete(RecoveryFiles.Restoring);
+    }
+
+    private async Task RestoreReplicasAsync(
+        DataDirectory directory, Action<RestoreProgress> report, CancellationToken cancellation)
+    {
+        (TopicImage Topic, PartitionId Id)[] replicas = [.. Plan.ReplicasOn(_options.Id)];
+        var progress = new RestoreProgress(0, replicas.Length, 0, Bytes);
+        var gate = new Lock();
+        BrokerOptions options = DerivedDefaults.Apply(_options, _environment.Limits);
+        using var storage = new NodeStorage(directory, _environment, options);
+        var restore = new ReplicaRestore(Plan, _source, directory, storage.Resources, bytes => Advance(0, bytes));
+        await Concurrently.ForEachAsync(replicas, Width, async replica =>
+        {
+            cancellation.ThrowIfCancellationRequested();
+            await restore.RestoreAsync(replica.Topic, replica.Id, cancellation);
+            Advance(1, 0);
+        });
+        storage.Power.Stop();
+
+        void Advance(int finished, long bytes)
+        {
+            lock (gate)
+            {
+                progress = progress with { Replicas = progress.Replicas + finished, Bytes = progress.Bytes + bytes };
+                report(progress);
+            }
+        }
+    }
+
+    private static string Describe(RestoreRecord record) =>
+        $"A restore of point {record.Point}{(record.Source.Length > 0 ? " from " + record.Source : "")} to the brokers "
+        + $"{string.Join(',', record.Brokers)} with the metadata voters {string.Join(',', record.Voters)} has begun. "
+        + "Use the same on every broker.";
+
+    private DataDirectory OpenDirectory() =>
+        DataDirectory.Open(_environment.Files, _root, _options.Id, _environment.Random);
+}

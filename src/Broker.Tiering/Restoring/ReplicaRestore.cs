@@ -1,0 +1,176 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol.Records;
+using Broker.Raft;
+using Broker.Replication;
+using Broker.Server.Partitions;
+using Broker.Server.Reconciliation;
+using Broker.Storage;
+using Broker.Tiering.Backups;
+using Members = Broker.Raft.Configuration;
+
+namespace Broker.Tiering.Restoring;
+
+/// <summary>
+/// Writes the replicas of a stopped broker from a backup point. All replicas of a partition get identical entries: the
+/// backup's, then the new members in a new term, then an abort marker for each open transaction.
+/// </summary>
+/// <param name="downloaded">Counts bytes.</param>
+internal sealed class ReplicaRestore(
+    RestorePlan plan, BackupArchive archive, DataDirectory directory, LogResources resources, Action<long> downloaded)
+{
+    private const int ReadAhead = 4;
+
+    /// <summary>Durable on return. An interrupted replica starts over, and a finished one is kept.</summary>
+    public async Task RestoreAsync(TopicImage topic, PartitionId id, CancellationToken cancellation)
+    {
+        PartitionImage placed = topic.Partitions[id.Index];
+        if (resources.Journal.Get(id) is { IsTakenIn: true } known && known.Term == placed.Term)
+        {
+            downloaded(plan.BytesOf(id));
+            return;
+        }
+
+        if (resources.FileSystem.DirectoryExists(directory.PartitionPath(id)))
+            Open(topic, id).Delete();
+
+        PartitionBackup? backup = plan.Point.Partitions.GetValueOrDefault(id);
+        using (PartitionLog log = backup is null ? Open(topic, id) : await DownloadAsync(topic, backup, cancellation))
+        {
+            AppendMembers(log, placed);
+            foreach (ProducerId producer in backup?.OpenProducers ?? [])
+                AppendAbort(log, placed.Term, producer);
+            Write(log);
+            log.Close();
+        }
+
+        using (PartitionLog log = Open(topic, id))
+        {
+            if (log.Damage is not null || log.LastTerm != placed.Term)
+                throw new StorageException($"{directory.PartitionPath(id)} is corrupt. Check the disk.");
+            log.AcceptLoss(placed.Term, isTakenIn: true);
+        }
+
+        resources.Journal.Flush();
+    }
+
+    private async Task<PartitionLog> DownloadAsync(
+        TopicImage topic, PartitionBackup backup, CancellationToken cancellation)
+    {
+        LogBase snapshot = (await archive.ReadSnapshotAsync(backup, cancellation)).Base;
+        downloaded(backup.SnapshotObject?.Length ?? 0);
+        PartitionLog log = Open(topic, backup.Id);
+        try
+        {
+            foreach (SegmentCopy copy in backup.Segments)
+            {
+                long position = 0;
+                await ReadAllAsync(copy.Objects, bytes =>
+                {
+                    if (!log.Stage(copy.Segment, position, bytes))
+                        throw new BackupException($"A compacted segment of {topic.Name} is corrupt in the backup.");
+                    position += bytes.Length;
+                }, cancellation);
+            }
+
+            if (backup.First > backup.Last)
+                BeginAt(backup.EndOffset);
+            await ReadAllAsync(backup.Chunks.Select(chunk => chunk.Object), AppendChunk, cancellation);
+            return log.LastIndex == backup.Last && log.NextOffset == backup.EndOffset
+                ? log
+                : throw new BackupException($"The backup of {topic.Name}-{backup.Id.Index} is incomplete.");
+        }
+        catch
+        {
+            log.Dispose();
+            throw;
+        }
+
+        // A snapshot takes effect when the log is opened.
+        void BeginAt(Offset offset)
+        {
+            log.BeginAnewFrom(snapshot with { NextOffset = offset });
+            log.Dispose();
+            log = Open(topic, backup.Id);
+        }
+
+        void AppendChunk(byte[] frames)
+        {
+            SharedBuffer buffer = SharedBuffer.Rent(frames.Length);
+            frames.CopyTo(buffer.Span);
+            for (int at = 0; at < frames.Length;)
+            {
+                if (EntryFrame.TryRead(buffer, at, frames.Length - at, out LogEntry entry) != FrameStatus.Ok)
+                    throw new BackupException($"The backup of {topic.Name} has an unsupported entry: upgrade.");
+                at += entry.Length;
+                if (entry.Index == backup.First)
+                    BeginAt(entry.Offset);
+                if (entry.Index >= backup.First)
+                    log.Append(entry);
+            }
+
+            buffer.Release();
+            Write(log);
+        }
+    }
+
+    private async Task ReadAllAsync(
+        IEnumerable<BackupObject> objects, Action<byte[]> take, CancellationToken cancellation)
+    {
+        Queue<Task<byte[]>> reads = new();
+        using IEnumerator<BackupObject> next = objects.GetEnumerator();
+        while (true)
+        {
+            while (reads.Count < ReadAhead && next.MoveNext())
+                reads.Enqueue(archive.ReadAsync(next.Current, cancellation));
+            if (!reads.TryDequeue(out Task<byte[]>? read))
+                return;
+
+            byte[] bytes = await read;
+            take(bytes);
+            downloaded(bytes.Length);
+        }
+    }
+
+    private static void AppendMembers(PartitionLog log, PartitionImage placed)
+    {
+        Members members = Members.Of(VoterSet.Of(placed.Replicas.AsSpan()));
+        int size = ConfigurationCodec.SizeOf(members);
+        SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + size);
+        ConfigurationCodec.Encode(members, buffer.Span[EntryFrame.HeaderSize..]);
+        log.Append(EntryFrame.Seal(buffer, 0, size, new EntryHeader
+        {
+            Index = log.LastIndex + 1,
+            Term = placed.Term,
+            Kind = EntryKind.Configuration,
+            Offset = log.NextOffset,
+            MaxTimestamp = -1,
+            Mark = default,
+        }));
+        buffer.Release();
+    }
+
+    // The highest epoch fences the producer for good.
+    private void AppendAbort(PartitionLog log, Term term, ProducerId producer)
+    {
+        byte[] batch = new TransactionMarker(IsCommit: false, CoordinatorEpoch: term.Value)
+            .ToBatch(producer, short.MaxValue, plan.Record.Time.ToUnixTimeMilliseconds());
+        SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + batch.Length);
+        batch.CopyTo(buffer.Span[EntryFrame.HeaderSize..]);
+        var point = new AppendPoint(log.LastIndex + 1, term, log.NextOffset, default, InSyncReplicas: 0);
+        log.Append(ProduceProposal.Seal(buffer, 0, batch.Length, RecordBatchHeader.Read(batch), point));
+        buffer.Release();
+    }
+
+    private static void Write(PartitionLog log)
+    {
+        while (log.HasPending)
+        {
+            if (log.WritePending() is { Status: not WriteStatus.Ok } failed)
+                throw failed.Error ?? new StorageException($"Cannot write the log of {log.Group}: {failed.Status}");
+        }
+    }
+
+    private PartitionLog Open(TopicImage topic, PartitionId id) => PartitionLog.Open(
+        resources, directory.MakePartition(id), id, directory.Incarnation, ReplicaPort.OptionsOf(topic.Settings));
+}

@@ -1,0 +1,72 @@
+using System.Globalization;
+using Broker.Model;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Restoring;
+
+/// <summary>
+/// The restores into a prefix, under <c>backup/restores/</c>. The first broker creates a record, the others join it,
+/// and each adds a mark when it has finished. Another mark follows the transfer of the prefix.
+/// </summary>
+internal sealed class RestoreLog(IObjectStore store)
+{
+    private const string Prefix = "backup/restores/";
+    private const string RecordName = "/record";
+    private const string TransferredName = "/transferred";
+
+    public async Task<RestoreRecord?> LatestAsync(CancellationToken cancellation)
+    {
+        string? key = (await store.ListAllAsync(Prefix, cancellation)).OrThrow().Select(each => each.Key)
+            .LastOrDefault(each => each.EndsWith(RecordName, StringComparison.Ordinal));
+        return key is null
+            ? null
+            : RestoreRecord.Decode((await store.GetAsync(key, cancellation)).OrThrow(), $"{store.Url}/{key}");
+    }
+
+    /// <summary>False if another broker has created a record of this generation first.</summary>
+    public async Task<bool> TryCreateAsync(RestoreRecord record, CancellationToken cancellation)
+    {
+        StoreResult result = await store.CreateAsync(FolderOf(record) + RecordName, record.Encode(), cancellation);
+        if (result.Status != StoreStatus.AlreadyExists)
+            result.ThrowIfFailed();
+        return result.IsOk;
+    }
+
+    /// <summary>Whether another cluster has taken the prefix back from this restore, or went on using it.</summary>
+    public async Task<bool> IsAbandonedAsync(RestoreRecord record, CancellationToken cancellation)
+    {
+        // The mark is read first, so that the claim cannot be from before the transfer.
+        bool wasTransferred = await ExistsAsync(FolderOf(record) + TransferredName, cancellation);
+        StoreClaim? claim = (await StoreOwnership.ReadAsync(store, cancellation)).OrThrow();
+        if (claim is null || claim.Cluster == record.Cluster)
+            return false;
+        if (wasTransferred)
+            return true;
+
+        // The transfer follows the record at once, unless the command was interrupted. Both times are the store's.
+        ObjectInfo created = (await store.HeadAsync(FolderOf(record) + RecordName, cancellation)).OrThrow();
+        return claim.Renewed - created.Modified > StoreOwnership.RenewInterval;
+    }
+
+    public async Task MarkTransferredAsync(RestoreRecord record, CancellationToken cancellation) =>
+        (await store.PutAsync(FolderOf(record) + TransferredName, record.Encode(), cancellation)).ThrowIfFailed();
+
+    public Task<bool> HasFinishedAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
+        ExistsAsync(MarkOf(record, broker), cancellation);
+
+    public async Task FinishAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
+        (await store.PutAsync(MarkOf(record, broker), record.Encode(), cancellation)).ThrowIfFailed();
+
+    private static string FolderOf(RestoreRecord record) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Prefix}{record.Generation:D6}");
+
+    private static string MarkOf(RestoreRecord record, BrokerId broker) => $"{FolderOf(record)}/broker-{broker}";
+
+    private async Task<bool> ExistsAsync(string key, CancellationToken cancellation)
+    {
+        StoreResult<ObjectInfo> found = await store.HeadAsync(key, cancellation);
+        if (found.Status != StoreStatus.NotFound)
+            found.Outcome.ThrowIfFailed();
+        return found.IsOk;
+    }
+}

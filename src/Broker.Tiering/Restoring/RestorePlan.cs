@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Tiering.Backups;
+
+namespace Broker.Tiering.Restoring;
+
+/// <summary>The new cluster: a pure function of a backup point and a <see cref="RestoreRecord"/>.</summary>
+internal sealed class RestorePlan
+{
+    // The lost cluster went on after the point, and clients remember its epochs and producer ids. The floors also
+    // separate two restores of the same point.
+    private const int TermGap = 10_000;
+    private const int TermFloor = 1_000_000;
+    private const long ProducerIdGap = 1_000_000_000_000;
+    private const long ProducerIdFloor = 10_000_000_000_000;
+    private const long IndexGap = 1_000_000;
+
+    private readonly long _index;
+    private int _placed;
+
+    public RestorePlan(RestoreRecord record, BackupPoint point)
+    {
+        (Record, Point, Original) = (record, point, point.DecodeImage());
+        _index = Original.Index + IndexGap;
+        Image = Original with
+        {
+            Index = _index,
+            ClusterId = record.Cluster,
+            NextProducerId = Math.Max(Original.NextProducerId + ProducerIdGap, record.Generation * ProducerIdFloor),
+            RemoteStorageClaim = null,
+            Brokers = Original.Brokers.Clear(),
+            BrokerConfigs =
+                Original.BrokerConfigs.RemoveRange(Original.BrokerConfigs.Keys.Where(id => id != BrokerId.None)),
+            Topics = Original.Topics.SetItems(
+                [.. Original.Topics.Values.Select(topic => KeyValuePair.Create(topic.Name, Place(topic)))]),
+        };
+    }
+
+    public RestoreRecord Record { get; }
+
+    public BackupPoint Point { get; }
+
+    /// <summary>The image in the backup.</summary>
+    public ClusterImage Original { get; }
+
+    public ClusterImage Image { get; }
+
+    public StoredMetadata Metadata => new(Image, (long)Record.Generation * TermFloor, Record.Voters);
+
+    public IEnumerable<(TopicImage Topic, PartitionId Id)> ReplicasOn(BrokerId broker) =>
+        ConsistentCut.PartitionsOf(Image).Where(each => each.Topic.Partitions[each.Id.Index].Replicas.Contains(broker));
+
+    /// <summary>What a replica downloads.</summary>
+    public long BytesOf(PartitionId id) => Point.Partitions.GetValueOrDefault(id)?.Bytes ?? 0;
+
+    private TopicImage Place(TopicImage topic)
+    {
+        ImmutableArray<BrokerId> brokers = Record.Brokers;
+        bool keepsReplicas = Original.Brokers.Keys.SequenceEqual(brokers);
+        List<PartitionImage> partitions = [];
+        foreach (PartitionImage old in topic.Partitions)
+        {
+            Term last = Point.Partitions.GetValueOrDefault(new(topic.Id, partitions.Count))?.LastTerm ?? Term.Zero;
+            int term = Math.Max(Math.Max(last.Value, old.Term.Value) + TermGap, checked(Record.Generation * TermFloor));
+            bool keeps = keepsReplicas && old.Target.All(brokers.Contains);
+            ImmutableArray<BrokerId> replicas = keeps
+                ? old.Target
+                : [.. Enumerable.Range(_placed++, Math.Min(old.Target.Length, brokers.Length))
+                    .Select(place => brokers[place % brokers.Length])];
+            var placed = new PartitionImage(replicas, BrokerId.None, new Term(term), [], _index);
+            partitions.Add(placed with { IsPinned = keeps && old.IsPinned });
+        }
+
+        // Throttles name replicas of the lost cluster.
+        ImmutableSortedDictionary<string, string> configs = topic.Configs
+            .Remove(TopicConfigTable.LeaderThrottledReplicas).Remove(TopicConfigTable.FollowerThrottledReplicas);
+        int fewest = partitions.Min(partition => partition.Replicas.Length);
+        string? minInSync = configs.GetValueOrDefault(TopicConfigTable.MinInSyncReplicas)
+            ?? Original.ConfigsOf(BrokerId.None).GetValueOrDefault(TopicConfigTable.MinInSyncReplicas);
+        if (fewest < topic.Partitions.Min(partition => partition.Target.Length)
+            && int.TryParse(minInSync, CultureInfo.InvariantCulture, out int required) && required > fewest)
+        {
+            configs = configs.SetItem(TopicConfigTable.MinInSyncReplicas, $"{fewest}");
+        }
+
+        return new TopicImage(topic.Id, topic.Name, PartitionTable.Of(partitions), configs);
+    }
+}

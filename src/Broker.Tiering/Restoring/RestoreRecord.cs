@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using Broker.Model;
+using Broker.Tiering.Backups;
+
+namespace Broker.Tiering.Restoring;
+
+/// <summary>The choices of one restore. Every broker derives identical logs and metadata from them.</summary>
+/// <param name="Generation">Greater than that of every earlier restore of this data.</param>
+/// <param name="Cluster">The new cluster's id.</param>
+/// <param name="Source">The URL of the backup; empty if it is the new cluster's own.</param>
+/// <param name="Brokers">Ascending, like <paramref name="Voters"/>.</param>
+internal sealed record RestoreRecord(
+    int Generation,
+    ClusterId Cluster,
+    DateTimeOffset Time,
+    string Source,
+    long Point,
+    ImmutableArray<BrokerId> Brokers,
+    ImmutableArray<BrokerId> Voters)
+{
+    public static RestoreRecord Decode(byte[] bytes, string name)
+    {
+        using BinaryReader reader = BinaryFields.Unseal(bytes, name)
+            ?? throw new BackupException($"{name} is corrupt. Delete it, and restore all brokers again.");
+        return new RestoreRecord(
+            reader.ReadInt32(),
+            new ClusterId(reader.ReadGuid()),
+            reader.ReadTime(),
+            reader.ReadString(),
+            reader.ReadInt64(),
+            reader.ReadList(() => new BrokerId(reader.ReadInt32())),
+            reader.ReadList(() => new BrokerId(reader.ReadInt32())));
+    }
+
+    public byte[] Encode() => BinaryFields.Seal(writer =>
+    {
+        writer.Write(Generation);
+        writer.WriteGuid(Cluster.Value);
+        writer.WriteTime(Time);
+        writer.Write(Source);
+        writer.Write(Point);
+        writer.WriteList(Brokers, broker => writer.Write(broker.Value));
+        writer.WriteList(Voters, broker => writer.Write(broker.Value));
+    });
+}

@@ -1,0 +1,44 @@
+using Broker.Metadata;
+using Broker.Model;
+
+namespace Broker.Tiering.Stores;
+
+/// <summary>How the latest claim in a prefix relates to the one in a cluster's metadata.</summary>
+internal enum ClaimStanding
+{
+    /// <summary>They are the same.</summary>
+    Held,
+
+    /// <summary>The metadata has the next claim, which is not in the store yet.</summary>
+    Pending,
+
+    /// <summary>The prefix is unused, or was transferred to this cluster.</summary>
+    Claimable,
+
+    /// <summary>The cluster has owned a prefix, but this one has no claims.</summary>
+    Missing,
+
+    /// <summary>Another cluster, or another copy of this one, owns the prefix.</summary>
+    Foreign,
+}
+
+internal static class ClaimRules
+{
+    public static ClaimStanding Compare(StoreClaim? stored, RemoteStorageClaimed? own, ClusterId cluster)
+    {
+        if (stored is null)
+        {
+            return own is null ? ClaimStanding.Claimable
+                : own.Generation == 1 ? ClaimStanding.Pending
+                : ClaimStanding.Missing;
+        }
+
+        if (stored.IsTransfer && stored.Cluster != cluster)
+            return ClaimStanding.Foreign;
+        if (own?.Generation == stored.Generation && own.Token == stored.Token)
+            return ClaimStanding.Held;
+        if (own?.Generation == stored.Generation + 1 && own.PreviousToken == stored.Token)
+            return ClaimStanding.Pending;
+        return stored.IsTransfer ? ClaimStanding.Claimable : ClaimStanding.Foreign;
+    }
+}

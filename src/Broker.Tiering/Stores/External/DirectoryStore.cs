@@ -1,0 +1,268 @@
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Storage;
+using Microsoft.Win32.SafeHandles;
+
+namespace Broker.Tiering.Stores.External;
+
+/// <summary>
+/// One file per object, under a directory that several processes may share. An object is flushed under a temporary
+/// name and then renamed. Every call has a thread of its own, so a hung mount cannot block the thread pool.
+/// </summary>
+internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(location)
+{
+    private const int MaxThreads = 16;
+
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromHours(1);
+    private static readonly TimeSpan DisposeTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly string _root = location.Prefix;
+    private readonly PosixFileSystem _files = new();
+    private readonly Turns _threads = new(MaxThreads);
+    private int _running;
+    private int _isDisposed;
+    private volatile bool _hasSeenRoot;
+    private volatile bool _isPrepared;
+
+    private string Temporary => Path.Combine(_root, ".tmp");
+
+    /// <summary>Waits for the calls in flight, so that the directory can be deleted afterwards.</summary>
+    public override void Dispose()
+    {
+        bool isFirst = Interlocked.Exchange(ref _isDisposed, 1) == 0;
+        if (SpinWait.SpinUntil(() => Volatile.Read(ref _running) == 0, DisposeTimeout) && isFirst)
+            _files.Dispose();
+    }
+
+    protected override Task WriteAsync(
+        string key, ReadOnlyMemory<byte> data, bool onlyIfAbsent, CancellationToken cancellation) =>
+        RunAsync(() => Write(key, data.Span, onlyIfAbsent, cancellation), cancellation);
+
+    protected override Task<byte[]> ReadAsync(string key, long offset, int? length, CancellationToken cancellation) =>
+        RunAsync(() => Read(key, offset, length), cancellation);
+
+    protected override Task<ObjectInfo> DescribeAsync(string key, CancellationToken cancellation) => RunAsync(
+        () =>
+        {
+            using SafeFileHandle file = Open(key);
+            return new ObjectInfo(key, RandomAccess.GetLength(file), File.GetLastWriteTimeUtc(file));
+        },
+        cancellation);
+
+    protected override Task<ObjectPage> ListPageAsync(
+        string prefix, string? pageToken, CancellationToken cancellation) => RunAsync(
+        () =>
+        {
+            ObjectPage page = ObjectPage.Of(Walk(prefix[..(prefix.LastIndexOf('/') + 1)], prefix, pageToken ?? ""));
+            CheckRoot();
+            return page;
+        },
+        cancellation);
+
+    protected override Task RemoveAsync(string key, CancellationToken cancellation) =>
+        RunAsync(() => Remove(key, cancellation), cancellation);
+
+    protected override StoreResult? Explain(Exception failure) =>
+        failure is UnauthorizedAccessException || failure.InnerException is UnauthorizedAccessException
+            ? new StoreResult(StoreStatus.Denied, failure.Message)
+            : null;
+
+    private async Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellation)
+    {
+        await _threads.EnterAsync(cancellation);
+        try
+        {
+            const TaskCreationOptions OwnThread =
+                TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
+            return await Task.Factory.StartNew(() => Run(work), cancellation, OwnThread, TaskScheduler.Default);
+        }
+        finally
+        {
+            _threads.Leave();
+        }
+    }
+
+    private T Run<T>(Func<T> work)
+    {
+        Interlocked.Increment(ref _running);
+        try
+        {
+            ObjectDisposedException.ThrowIf(Volatile.Read(ref _isDisposed) != 0, this);
+            CheckRoot();
+            return work();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _running);
+        }
+    }
+
+    /// <summary>The first write creates the directory. One that disappears later is an outage.</summary>
+    private void CheckRoot()
+    {
+        bool wasSeen = _hasSeenRoot;
+        if (Directory.Exists(_root))
+            _hasSeenRoot = true;
+        else if (wasSeen || File.Exists(_root))
+            throw Failure(StoreStatus.Unavailable, $"{_root} is not a directory, or is not mounted");
+    }
+
+    private bool Write(string key, ReadOnlySpan<byte> data, bool onlyIfAbsent, CancellationToken cancellation)
+    {
+        Prepare();
+        string temporary = Path.Combine(Temporary, Guid.NewGuid().ToString("N"));
+        try
+        {
+            using (IFile file = _files.Open(temporary, FileMode.CreateNew))
+            {
+                file.Write(data, 0);
+                file.Flush();
+                file.DropCacheBehind(0, data.Length);
+            }
+
+            bool isWritten = Publish(temporary, Path.Combine(_root, key), onlyIfAbsent, cancellation);
+
+            // Also if the object existed: its writer may have stopped before it flushed the name.
+            for (string? parent = key; (parent = Path.GetDirectoryName(parent)) is not null;)
+                _files.FlushDirectory(Path.Combine(_root, parent));
+            return isWritten ? true : throw Failure(StoreStatus.AlreadyExists, "the object exists");
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
+    }
+
+    // File.Move cannot refuse an existing target atomically, and a directory must not be pruned in between.
+    private bool Publish(string temporary, string path, bool onlyIfAbsent, CancellationToken cancellation)
+    {
+        using IDisposable held = LockNames(cancellation);
+        if (onlyIfAbsent && File.Exists(path))
+            return false;
+
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.Move(temporary, path, overwrite: true);
+        return true;
+    }
+
+    private IDisposable LockNames(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (_files.TryLock(Path.Combine(_root, ".lock")) is { } held)
+                return held;
+            Thread.Sleep(1);
+        }
+    }
+
+    private void Prepare()
+    {
+        if (_isPrepared && Directory.Exists(Temporary))
+            return;
+
+        List<string> parents = [];
+        for (string path = _root; !Directory.Exists(path) && Path.GetDirectoryName(path) is { } parent; path = parent)
+            parents.Add(parent);
+        Directory.CreateDirectory(Temporary);
+        _hasSeenRoot = true;
+        parents.ForEach(_files.FlushDirectory);
+        foreach (FileInfo file in new DirectoryInfo(Temporary).GetFiles())
+        {
+            if (file.Exists && DateTime.UtcNow - file.LastWriteTimeUtc > AbandonedAfter)
+                file.Delete();
+        }
+
+        _isPrepared = true;
+    }
+
+    private byte[] Read(string key, long offset, int? length)
+    {
+        using SafeFileHandle file = Open(key);
+        byte[] bytes = NewBuffer(Math.Clamp(RandomAccess.GetLength(file) - offset, 0, length ?? long.MaxValue), length);
+        for (int done = 0; done < bytes.Length;)
+        {
+            int read = RandomAccess.Read(file, bytes.AsSpan(done), offset + done);
+            done += read > 0 ? read : throw new EndOfStreamException("the file became shorter");
+        }
+
+        return bytes;
+    }
+
+    private SafeFileHandle Open(string key)
+    {
+        try
+        {
+            return File.OpenHandle(Path.Combine(_root, key), share: FileShare.ReadWrite | FileShare.Delete);
+        }
+        catch (IOException failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
+        {
+            CheckRoot();
+            throw Failure(StoreStatus.NotFound, "no such object");
+        }
+    }
+
+    /// <param name="directory">Empty, or a key prefix that ends with a slash.</param>
+    private IEnumerable<ObjectInfo> Walk(string directory, string prefix, string after)
+    {
+        IEnumerable<(string Key, FileSystemInfo Entry)> entries = EntriesOf(directory)
+            .Select(entry => (Key: directory + entry.Name + (entry is DirectoryInfo ? "/" : ""), Entry: entry))
+            .Where(each => each.Entry.Name[0] != '.' && each.Key.StartsWith(prefix, StringComparison.Ordinal))
+            .OrderBy(each => each.Key, StringComparer.Ordinal);
+        foreach ((string key, FileSystemInfo entry) in entries)
+        {
+            bool isAfter = string.CompareOrdinal(key, after) > 0;
+            if (entry is FileInfo file)
+            {
+                if (isAfter && new FileInfo(file.FullName) is { Exists: true } found)
+                    yield return new ObjectInfo(key, found.Length, found.LastWriteTimeUtc);
+            }
+            else if (isAfter || after.StartsWith(key, StringComparison.Ordinal))
+            {
+                foreach (ObjectInfo nested in Walk(key, prefix, after))
+                    yield return nested;
+            }
+        }
+    }
+
+    private FileSystemInfo[] EntriesOf(string directory)
+    {
+        try
+        {
+            return new DirectoryInfo(Path.Combine(_root, directory)).GetFileSystemInfos();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            CheckRoot();
+            return [];
+        }
+    }
+
+    // Not flushed: after a power loss an object may reappear, as an orphan.
+    private bool Remove(string key, CancellationToken cancellation)
+    {
+        if (!_hasSeenRoot)
+            return false;
+
+        try
+        {
+            File.Delete(Path.Combine(_root, key));
+        }
+        catch (DirectoryNotFoundException)
+        {
+            CheckRoot();
+            return false;
+        }
+
+        using IDisposable held = LockNames(cancellation);
+        for (string? parent = key; (parent = Path.GetDirectoryName(parent)) is { Length: > 0 };)
+        {
+            string path = Path.Combine(_root, parent);
+            if (!Directory.Exists(path) || Directory.EnumerateFileSystemEntries(path).Any())
+                break;
+            Directory.Delete(path);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,292 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Tiering.Stores;
+
+/// <summary>
+/// Determines whether this broker may write to the prefix. The metadata leader extends a chain of claims: it commits a
+/// random token, then creates the next claim object with it. Of two clusters, or two copies of one, only one can
+/// create that object. A process writes only after a claim that lists it, so a copy must win such a race first.
+/// </summary>
+internal sealed partial class StoreOwnership(
+    IObjectStore store,
+    IMetadataLog log,
+    MetadataWatch watch,
+    BrokerId self,
+    ProcessIncarnation process,
+    TimeProvider time,
+    Random random,
+    ILogger logger)
+{
+    public static readonly TimeSpan RenewInterval = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan CheckInterval = RenewInterval / 2;
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(5);
+
+    // A confirmation expires long before the claim after it can be pruned.
+    private static readonly TimeSpan ConfirmationLifetime = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan ClaimLifetime = TimeSpan.FromMinutes(30);
+
+    private readonly Turns _refreshing = new(1);
+    private readonly Pulse _changed = new();
+    private volatile State _state = new(0, time.GetTimestamp(), null);
+    private long? _renewedAt;
+
+    public bool IsOwner => _state.Generation > 0;
+
+    /// <summary>Why this broker may not write, and the remedy. Null also while it briefly waits for a claim.</summary>
+    public string? Problem => _state switch
+    {
+        { Generation: > 0 } => null,
+        { Refusal: { } refusal } => refusal,
+        var state when time.GetElapsedTime(state.Since) > CheckInterval => Unconfirmed,
+        _ => null,
+    };
+
+    private string Unconfirmed =>
+        $"the metadata leader has not claimed {store.Url} for this broker yet. Check that it can reach the store, and "
+        + "that all brokers have the same remote.storage.url";
+
+    private bool Leads => log.Leadership.Leader == self;
+
+    /// <summary>The claim that applies to a prefix; null if it has none.</summary>
+    public static async Task<StoreResult<StoreClaim?>> ReadAsync(IObjectStore store, CancellationToken cancellation)
+    {
+        StoreResult<List<ObjectInfo>> claims = await OwnerObjects.ListAsync(store, cancellation);
+        return claims.IsOk
+            ? await OwnerObjects.ReadLatestAsync(store, claims.Value, cancellation)
+            : claims.Outcome.As<StoreClaim?>();
+    }
+
+    /// <summary>
+    /// Gives a prefix to a cluster. No write of the previous owner succeeds from then on. May be repeated.
+    /// </summary>
+    public static async Task<StoreResult> TransferAsync(
+        IObjectStore store, ClusterId newOwner, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            StoreResult<List<ObjectInfo>> claims = await OwnerObjects.ListAsync(store, cancellation);
+            if (!claims.IsOk)
+                return claims.Outcome;
+
+            long next = claims.Value is [.., var latest] ? OwnerObjects.GenerationOf(latest) + 1 : 1;
+            StoreResult result = await OwnerObjects.CreateAsync(store, next, newOwner, 0, cancellation);
+            if (result.Status != StoreStatus.AlreadyExists)
+                return result;
+        }
+    }
+
+    /// <summary>Lets the owner of a prefix read the objects that it lacks from another prefix.</summary>
+    public static Task<StoreResult> SetOriginAsync(
+        IObjectStore newStore, string sourceUrl, CancellationToken cancellation) =>
+        newStore.CreateAsync(OwnerObjects.Origin, OwnerObjects.Encode(sourceUrl), cancellation);
+
+    /// <summary>Succeeds if this broker may start a write. Waits briefly for the first claim after a start.</summary>
+    public async Task<StoreResult> AdmitAsync(CancellationToken cancellation)
+    {
+        if (!IsOwner)
+            await _changed.UntilAsync(() => IsOwner || Problem is not null, MetadataTimeout, time, cancellation);
+        return IsOwner ? StoreResult.Ok : NotOwner();
+    }
+
+    /// <summary>Asks the store, and succeeds if no other cluster had taken the prefix when this was called.</summary>
+    public async Task<StoreResult> VerifyAsync(CancellationToken cancellation)
+    {
+        for (int left = 4; left > 0 && _state is { Generation: > 0 } state; left--)
+        {
+            StoreResult<ObjectInfo> next =
+                await store.HeadAsync(OwnerObjects.KeyOf(state.Generation + 1), cancellation);
+            if (next.Status is not (StoreStatus.Ok or StoreStatus.NotFound))
+                return next.Outcome;
+            if (!next.IsOk && time.GetElapsedTime(state.Since) < ConfirmationLifetime)
+                return StoreResult.Ok;
+
+            await _refreshing.EnterAsync(cancellation);
+            try
+            {
+                if (ReferenceEquals(_state, state)
+                    && await RefreshAsync(cancellation) is { IsOk: false, Status: not StoreStatus.NotOwner } failed)
+                {
+                    return failed.Outcome;
+                }
+            }
+            finally
+            {
+                _refreshing.Leave();
+            }
+        }
+
+        return NotOwner();
+    }
+
+    /// <summary>Follows the claims, which also probes the store. On the metadata leader, renews them.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        TimeSpan retry = FirstRetry;
+        while (true)
+        {
+            (bool, bool, long?, int) before = SituationAt(watch.Image);
+            bool isSettled = await StepAsync(stop);
+            bool hasChanged = await watch.UntilAsync(
+                image => SituationAt(image) != before, isSettled ? CheckInterval : retry, stop);
+            retry = isSettled || hasChanged ? FirstRetry : retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
+        }
+    }
+
+    private static bool ListsAllProcesses(ClusterImage image) => image.RemoteStorageClaim is { } claim
+        && image.Brokers.Values.All(broker => claim.Processes.Contains(broker.Process));
+
+    private (bool Leads, bool MustRenew, long? Sequence, int Level) SituationAt(ClusterImage image) =>
+        (Leads, Leads && !ListsAllProcesses(image), image.RemoteStorageClaim?.Sequence, image.Level);
+
+    /// <summary>Returns true if nothing needs to be done soon.</summary>
+    private async Task<bool> StepAsync(CancellationToken stop)
+    {
+        if (watch.Image.Level < FeatureLevel.RemoteStorageClaims)
+        {
+            Refuse($"remote storage needs feature level {FeatureLevel.RemoteStorageClaims}. Finish the upgrade with "
+                + "`broker cluster finalize`");
+            return true;
+        }
+
+        StoreResult<Survey> refreshed;
+        await _refreshing.EnterAsync(stop);
+        try
+        {
+            refreshed = await RefreshAsync(stop);
+        }
+        finally
+        {
+            _refreshing.Leave();
+        }
+
+        if (!refreshed.IsOk || !Leads)
+            return refreshed.IsOk && IsOwner;
+
+        Survey survey = refreshed.Value;
+        bool isDue = _renewedAt is not { } at || time.GetElapsedTime(at) >= RenewInterval;
+        if (survey.Standing == ClaimStanding.Pending)
+            await PublishAsync(survey, stop);
+        else if (survey.Standing == ClaimStanding.Held && !isDue && ListsAllProcesses(survey.Image))
+            return IsOwner;
+        else if (survey.Standing is ClaimStanding.Held or ClaimStanding.Claimable)
+            await ProposeAsync(survey, stop);
+        return false;
+    }
+
+    private async Task ProposeAsync(Survey survey, CancellationToken stop)
+    {
+        var claim = new RemoteStorageClaimed(
+            (survey.Image.RemoteStorageClaim?.Sequence ?? 0) + 1,
+            (survey.Latest?.Generation ?? 0) + 1,
+            random.NextInt64(1, long.MaxValue),
+            survey.Latest?.Token ?? 0,
+            [.. survey.Image.Brokers.Values.Select(broker => broker.Process)]);
+        if ((await log.ProposeAsync(log.Leadership.Term, [claim], stop)).Status == ProposeStatus.Committed)
+            _renewedAt = time.GetTimestamp();
+    }
+
+    private async Task PublishAsync(Survey survey, CancellationToken stop)
+    {
+        RemoteStorageClaimed claim = survey.Image.RemoteStorageClaim!;
+        if (!(await OwnerObjects.CreateAsync(store, claim.Generation, survey.Image.ClusterId, claim.Token, stop)).IsOk)
+            return;
+
+        foreach (ObjectInfo old in survey.Claims
+            .TakeWhile(each => survey.Latest!.Renewed - each.Modified > ClaimLifetime).Take(4))
+        {
+            await store.DeleteAsync(old.Key, stop);
+        }
+    }
+
+    /// <summary>Compares the store with the metadata, and updates the state. One call at a time.</summary>
+    private async Task<StoreResult<Survey>> RefreshAsync(CancellationToken cancellation)
+    {
+        long began = time.GetTimestamp();
+        long? sequence = watch.Image.RemoteStorageClaim?.Sequence;
+        StoreResult<List<ObjectInfo>> claims = await OwnerObjects.ListAsync(store, cancellation);
+        if (!claims.IsOk)
+            return claims.Outcome.As<Survey>();
+
+        StoreResult<StoreClaim?> latest = await OwnerObjects.ReadLatestAsync(store, claims.Value, cancellation);
+        if (latest.Status == StoreStatus.Invalid)
+            Refuse($"{latest.Error}. If no other cluster uses the prefix, run {ClaimCommand(watch.Image)}");
+        if (!latest.IsOk)
+            return latest.Outcome.As<Survey>();
+
+        var survey = new Survey(claims.Value, latest.Value, watch.Image);
+        if (survey.Standing is ClaimStanding.Foreign or ClaimStanding.Missing)
+        {
+            // The image may lag, or the chain may have grown since the listing.
+            if (!await watch.BarrierAsync(MetadataTimeout, cancellation))
+                return NotOwner().As<Survey>();
+            survey = survey with { Image = watch.Image };
+            if (survey.Standing is ClaimStanding.Foreign or ClaimStanding.Missing)
+            {
+                if (survey.Image.RemoteStorageClaim?.Sequence != sequence)
+                    return NotOwner().As<Survey>();
+                Refuse(Explain(survey));
+                return StoreResult.Of(survey);
+            }
+        }
+
+        bool mayWrite = survey.Standing == ClaimStanding.Held
+            ? IsOwner || survey.Image.RemoteStorageClaim!.Processes.Contains(process)
+            : IsOwner && survey is { Standing: ClaimStanding.Pending, Latest.IsTransfer: false };
+        if (mayWrite && !IsOwner)
+            LogOwner(logger, store.Url);
+        if (mayWrite || _state is not { Generation: 0, Refusal: null })
+            Enter(new State(mayWrite ? survey.Latest!.Generation : 0, began, null));
+        return StoreResult.Of(survey);
+    }
+
+    private static string ClaimCommand(ClusterImage image) =>
+        $"`broker remote-storage claim --cluster={image.ClusterId}`";
+
+    private string Explain(Survey survey) => survey.Latest switch
+    {
+        null => $"{store.Url} lacks the objects that this cluster wrote. Check remote.storage.url and any mount. To "
+            + $"start over without them, run {ClaimCommand(survey.Image)}",
+        { Cluster: var owner } when owner == survey.Image.ClusterId =>
+            $"{store.Url} belongs to another copy of this cluster, or the data directories are older than it. Use "
+            + $"another remote.storage.url, or stop that copy and run {ClaimCommand(survey.Image)}",
+        { Cluster: var owner } => $"{store.Url} belongs to cluster {owner}. Use another remote.storage.url, or stop "
+            + $"that cluster and run {ClaimCommand(survey.Image)}",
+    };
+
+    private void Refuse(string refusal)
+    {
+        if (_state.Refusal != refusal)
+            LogRefused(logger, refusal);
+        Enter(new State(0, time.GetTimestamp(), refusal));
+    }
+
+    private void Enter(State state)
+    {
+        _state = state;
+        _changed.Fire();
+    }
+
+    private StoreResult NotOwner() => new(StoreStatus.NotOwner, _state.Refusal ?? Unconfirmed);
+
+    [LoggerMessage(LogLevel.Information, "This cluster owns the remote storage at {Url}.")]
+    private static partial void LogOwner(ILogger logger, string url);
+
+    [LoggerMessage(LogLevel.Warning, "Nothing is uploaded or backed up: {Reason}.")]
+    private static partial void LogRefused(ILogger logger, string reason);
+
+    /// <param name="Generation">Of the latest claim, if it lets this process write; otherwise zero.</param>
+    /// <param name="Since">The timestamp of the confirmation, or of the start of the wait for one.</param>
+    private sealed record State(long Generation, long Since, string? Refusal);
+
+    private sealed record Survey(List<ObjectInfo> Claims, StoreClaim? Latest, ClusterImage Image)
+    {
+        public ClaimStanding Standing => ClaimRules.Compare(Latest, Image.RemoteStorageClaim, Image.ClusterId);
+    }
+}

@@ -1,0 +1,24 @@
+using Broker.Server;
+using Broker.Server.Node;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering;
+
+/// <summary>Adds tiered storage and continuous backup to an embedded broker.</summary>
+public static class TieringEnvironment
+{
+    /// <summary>Returns an environment whose broker uses the store at <c>remote.storage.url</c>, if set.</summary>
+    public static BrokerEnvironment WithTiering(this BrokerEnvironment environment) =>
+        environment.WithWrappedTiering(store => store);
+
+    /// <param name="open">Opens the store at a URL, in place of the real one.</param>
+    internal static BrokerEnvironment WithTiering(
+        this BrokerEnvironment environment, Func<string, IObjectStore> open) =>
+        environment.WithTieringStarter(host => new TieringNode(host, open));
+
+    /// <param name="wrap">Wraps each real store, below the timeouts and retries.</param>
+    internal static BrokerEnvironment WithWrappedTiering(
+        this BrokerEnvironment environment, Func<IObjectStore, IObjectStore> wrap) =>
+        environment.WithTieringStarter(host => new TieringNode(
+            host, url => wrap(ObjectStores.OpenPlain(host.Options.RemoteStorage with { Url = url }))));
+}

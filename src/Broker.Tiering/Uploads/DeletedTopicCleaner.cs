@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Tiering.Objects;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Uploads;
+
+/// <summary>
+/// On the metadata leader, deletes the objects of the topics that the metadata lists as deleted. A topic that is merely
+/// unknown is only logged: a restore or recovery may have forgotten it.
+/// </summary>
+internal sealed class DeletedTopicCleaner(UploadResources shared)
+{
+    private static readonly TimeSpan BarrierTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly RetriedTask _task = new(shared.Time, (failure, isFirst) =>
+    {
+        if (isFirst)
+            UploadLog.TopicCleanupFailed(shared.Logger, failure.Message);
+    });
+
+    private ImmutableDictionary<TopicId, long>? _seen;
+    private Func<bool>? _isDue;
+    private bool _hasLoggedForgotten;
+
+    public Task Running => _task.Running;
+
+    public void Tick(CancellationToken cancellation)
+    {
+        if (!_task.IsReady())
+            return;
+
+        ImmutableDictionary<TopicId, long> deleted = shared.Cluster.Image.DeletedTopics;
+        if (_isDue is null && !deleted.IsEmpty && deleted != _seen)
+            (_seen, _isDue) = (deleted, shared.Grace.Begin());
+        if (_isDue?.Invoke() == true)
+            _task.Start(CleanAsync, cancellation);
+        else if (!_hasLoggedForgotten && RecoveryPlan.RecoveriesOf(shared.Cluster.Image) > 0)
+            _task.Start(LogForgottenAsync, cancellation);
+    }
+
+    private async Task LogForgottenAsync(CancellationToken cancellation)
+    {
+        List<ObjectInfo> markers = (await shared.Store.ListAllAsync(RemoteKeys.Markers, cancellation)).OrThrow();
+
+        // With older metadata than the listing, a new topic would look forgotten.
+        if (!await shared.Cluster.BarrierAsync(BarrierTimeout, cancellation))
+            return;
+
+        ClusterImage image = shared.Cluster.Image;
+        foreach (ObjectInfo marker in markers)
+        {
+            if (RemoteKeys.ParseMarker(marker.Key) is { } topic && image.FindTopic(topic) is null
+                && !image.DeletedTopics.ContainsKey(topic))
+            {
+                UploadLog.TopicForgotten(shared.Logger, RemoteKeys.PrefixOf(topic), marker.Key);
+            }
+        }
+
+        _hasLoggedForgotten = true;
+    }
+
+    private async Task CleanAsync(CancellationToken cancellation)
+    {
+        await shared.Collector.DeleteTopicsAsync(_seen!.ContainsKey, cancellation);
+        _isDue = null;
+    }
+}

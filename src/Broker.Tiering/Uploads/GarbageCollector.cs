@@ -1,0 +1,93 @@
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Partitions.Remote;
+using Broker.Tiering.Manifests;
+using Broker.Tiering.Objects;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Uploads;
+
+/// <summary>Deletes the objects that nothing refers to. Throws if the store fails. Thread-safe.</summary>
+internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
+{
+    private const int ConcurrentDeletes = 8;
+
+    private long _deleted;
+
+    public long Deleted => Volatile.Read(ref _deleted);
+
+    /// <summary>
+    /// Deletes what a committed manifest proves to be garbage, however old that manifest is. Memory does not grow with
+    /// the partition, since the listing and the manifest are both in offset order.
+    /// </summary>
+    /// <returns>How many objects were listed.</returns>
+    public async Task<long> SweepAsync(PartitionId id, RemoteManifest manifest, CancellationToken cancellation)
+    {
+        await using IAsyncEnumerator<RemoteEntry> live = pages
+            .WalkAsync(id, manifest.Entries, entry => entry.Next > manifest.Start, cancellation)
+            .GetAsyncEnumerator(cancellation);
+        bool hasLive = await live.MoveNextAsync();
+        List<RemoteEntry> referenced = [];
+        long count = 0;
+        await foreach (IReadOnlyList<ObjectInfo> listed in store.ListPagesAsync(RemoteKeys.PrefixOf(id), cancellation))
+        {
+            List<string> garbage = [];
+            foreach (ObjectInfo info in listed)
+            {
+                if (RemoteKeys.Parse(info.Key) is not { } found)
+                    continue;
+
+                // A store that lists out of order must not make a referenced object look like garbage.
+                if (referenced is [var passed, ..] && found.First < passed.First)
+                    continue;
+
+                for (; hasLive && live.Current.First <= found.First; hasLive = await live.MoveNextAsync())
+                {
+                    referenced.RemoveAll(entry => entry.First < live.Current.First);
+                    referenced.Add(live.Current);
+                }
+
+                if (IsCollectable(found, manifest) && !referenced.Exists(entry => RemoteKeys.Of(id, entry) == info.Key))
+                    garbage.Add(info.Key);
+            }
+
+            count += listed.Count;
+            await DeleteAsync(garbage, cancellation);
+        }
+
+        return count;
+    }
+
+    /// <summary>Deletes the objects of those topics that have uploaded and are now deleted.</summary>
+    public async Task DeleteTopicsAsync(Func<TopicId, bool> isDeleted, CancellationToken cancellation)
+    {
+        foreach (ObjectInfo marker in (await store.ListAllAsync(RemoteKeys.Markers, cancellation)).OrThrow())
+        {
+            if (RemoteKeys.ParseMarker(marker.Key) is not { } topic || !isDeleted(topic))
+                continue;
+
+            string prefix = RemoteKeys.PrefixOf(topic);
+            await foreach (IReadOnlyList<ObjectInfo> listed in store.ListPagesAsync(prefix, cancellation))
+                await DeleteAsync(listed.Select(info => info.Key), cancellation);
+            await DeleteAsync([marker.Key], cancellation);
+        }
+    }
+
+    // A later version may list an object that was uploaded for it. An object of another lineage may hold records that
+    // a restore or recovery gave up, so it stays until retention passes it.
+    private static bool IsCollectable(RemoteEntry found, RemoteManifest manifest) => found.Lineage == manifest.Lineage
+        ? found.Version <= manifest.Version
+        : found.First >= manifest.Floor && found.Next <= manifest.Start;
+
+    private async Task DeleteAsync(IEnumerable<string> keys, CancellationToken cancellation)
+    {
+        foreach (string[] group in keys.Chunk(ConcurrentDeletes))
+        {
+            await Waiting.AllAsync(group.Select(async key =>
+            {
+                (await store.DeleteAsync(key, cancellation)).ThrowIfFailed();
+                Interlocked.Increment(ref _deleted);
+            }));
+        }
+    }
+}

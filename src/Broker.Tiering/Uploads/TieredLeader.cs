@@ -1,0 +1,227 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Remote;
+using Broker.Server.Timing;
+using Broker.Tiering.Manifests;
+
+namespace Broker.Tiering.Uploads;
+
+/// <summary>
+/// Decides what the leader of a tiered partition does next, during one term. Manifest changes, retention and garbage
+/// collection run independently, so that none can hold up another. A new leader needs only the committed manifest.
+/// </summary>
+internal sealed class TieredLeader : IDisposable
+{
+    private static readonly TimeSpan RetirePause = TimeSpan.FromSeconds(1);
+
+    /// <summary>A sweep lists the whole partition, so larger partitions are swept less often.</summary>
+    private static readonly TimeSpan SweepPausePerObject = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>An upload that is this overdue is stuck, even if no request has failed.</summary>
+    private static readonly TimeSpan MaxOverdue = TimeSpan.FromMinutes(5);
+
+    private readonly Replica _replica;
+    private readonly Partition _partition;
+    private readonly Term _term;
+    private readonly UploadResources _shared;
+    private readonly ManifestWriter _writer;
+    private readonly RetriedTask _changes;
+    private readonly RetriedTask _merges;
+    private readonly RetriedTask _retention;
+    private readonly RetriedTask _sweeps;
+    private readonly CancellationTokenSource _ended = new();
+
+    // The first offset that waited, and since when. Only Tick and the properties use them.
+    private (Offset Offset, long Since)? _waiting;
+    private long _mergedVersion;
+    private bool _isFirstTick = true;
+
+    // Records below it are uploaded without waiting for a full object.
+    private Offset _flushTo;
+    private (RemoteManifest Manifest, Func<bool> IsDue)? _garbage;
+    private TimeSpan _sweepPause;
+
+    /// <param name="aged">A manifest whose grace period passed before this term, if there is one.</param>
+    public TieredLeader(
+        Replica replica, Partition partition, Term term, RemoteManifest? aged, UploadResources shared, Random random)
+    {
+        if (aged is not null)
+            _garbage = (aged, static () => true);
+        (_replica, _partition, _term, _shared) = (replica, partition, term, shared);
+        _writer = new ManifestWriter(replica, partition, term, shared, random);
+        _changes = shared.NewTask(replica.Id, "uploading to remote storage");
+        _merges = shared.NewTask(replica.Id, "merging remote objects");
+        _retention = shared.NewTask(replica.Id, "applying retention to remote storage");
+        _sweeps = shared.NewTask(replica.Id, "deleting unused remote objects");
+    }
+
+    /// <summary>The stable bytes that are not uploaded.</summary>
+    public long LagBytes => Uploads ? _writer.BytesFrom(_writer.NextOffset) : 0;
+
+    /// <summary>How long records have waited without any being uploaded.</summary>
+    public TimeSpan Wait => _waiting is { } waiting ? _shared.Time.GetElapsedTime(waiting.Since) : TimeSpan.Zero;
+
+    public bool IsStuck => Wait > _shared.Options.UploadInterval + (_changes.IsFailing ? TimeSpan.Zero : MaxOverdue);
+
+    /// <summary>Whether a lost manifest was rebuilt without some records, which have not been deleted since.</summary>
+    public bool IsIncomplete => Manifest is { IsRetired: false } manifest && manifest.Floor > _replica.Log.DeletedBelow;
+
+    public long RemoteBytes => Manifest?.BytesBetween(_partition.Replica.LogStart, new Offset(long.MaxValue)) ?? 0;
+
+    private RemoteManifest? Manifest => _partition.Remote.Manifest;
+
+    private bool Uploads => _partition.Settings is { IsTiered: true, IsCopyDisabled: false };
+
+    /// <summary>The manifest has a gap or is a lost cluster's, so objects that it omits may be needed.</summary>
+    private bool NeedsRepair => _partition.Settings.IsTiered && (_writer.HasGap
+        || (Manifest is { Entries.IsEmpty: false } manifest && manifest.Cluster != _shared.Cluster.Image.ClusterId));
+
+    public bool IsFor(Replica replica, Term term) => replica == _replica && term == _term;
+
+    /// <summary>Starts what is due. Does not block.</summary>
+    public void Tick()
+    {
+        TrackWait();
+        if (_changes.IsReady() && _merges.Running.IsCompleted)
+            StartChange();
+        if (_retention.IsReady(_shared.Options.TaskInterval) && _partition.HasEvicted)
+            _retention.Start(ExpireAsync, _ended.Token);
+        if (_sweeps.IsReady(_sweepPause) && Manifest is not null && !NeedsRepair)
+            StartSweep();
+    }
+
+    /// <summary>Cancels what is running, and completes when it has ended.</summary>
+    public async Task EndAsync()
+    {
+        _ended.Cancel();
+        await Waiting.AllAsync([_changes.Running, _merges.Running, _retention.Running, _sweeps.Running]);
+        Dispose();
+    }
+
+    public void Dispose() => _ended.Dispose();
+
+    private void TrackWait()
+    {
+        Offset next = _writer.NextOffset;
+        if (!_partition.Settings.IsTiered || !(_writer.HasGap || (Uploads && _partition.LastStable > next)))
+            _waiting = null;
+        else if (_waiting is not { } waiting || (waiting.Offset != next && !_changes.IsFailing))
+            _waiting = (next, _shared.Time.GetTimestamp());
+    }
+
+    private void StartChange()
+    {
+        // A new leader does not know how long records have waited, and must not restart their timer.
+        if (_isFirstTick || Wait >= _shared.Options.UploadInterval)
+            (_flushTo, _isFirstTick) = (_partition.LastStable, false);
+
+        (TopicSettings settings, RemoteManifest? manifest) = (_partition.Settings, Manifest);
+        bool isReady = manifest is { IsRetired: false } && manifest.Cluster == _shared.Cluster.Image.ClusterId;
+        if (NeedsRepair || (settings.IsTiered && !isReady && _waiting is not null))
+        {
+            _changes.Start(_writer.BeginAsync, _ended.Token);
+        }
+        else if (manifest is not { IsRetired: false })
+        {
+            return;
+        }
+        else if (settings is { IsTiered: false, DeletesOnDisable: true })
+        {
+            if (_changes.IsReady(RetirePause))
+                _changes.Start(_writer.RetireAsync, _ended.Token);
+        }
+        else if (isReady && IsMergeDue(manifest))
+        {
+            _merges.Start(_writer.MergeAsync, _ended.Token);
+        }
+        else if (isReady && IsUploadDue())
+        {
+            _changes.Start(UploadAsync, _ended.Token);
+        }
+        else if (HasDeletedEntries(manifest) && _changes.IsReady(_shared.Options.TaskInterval))
+        {
+            _changes.Start(_writer.TrimAsync, _ended.Token);
+        }
+    }
+
+    /// <summary>Considers each version once, and only while no full object or full disk is waiting.</summary>
+    private bool IsMergeDue(RemoteManifest manifest)
+    {
+        if (manifest.Version == _mergedVersion || !Uploads || !_merges.IsReady() || _replica.HasFullMember
+            || LagBytes >= _shared.Options.ObjectBytes)
+        {
+            return false;
+        }
+
+        _mergedVersion = manifest.Version;
+        return MergePolicy.Find(manifest, _partition.Settings, _shared.Options.ObjectBytes) is not null;
+    }
+
+    private bool IsUploadDue() => LagBytes is > 0 and long lag && (lag >= _shared.Options.ObjectBytes || MustFlush());
+
+    private bool MustFlush() => _writer.NextOffset < _flushTo || _replica.HasFullMember;
+
+    private bool HasDeletedEntries(RemoteManifest manifest) =>
+        _replica.Log.DeletedBelow is var deleted && deleted > manifest.Start
+        && manifest.Entries is [var first, ..] && (first.IsPage || first.Next <= deleted);
+
+    private async Task UploadAsync(CancellationToken cancellation)
+    {
+        // Bounded, so that the backoff of earlier failures also ends for a partition that never catches up.
+        const int MaxRounds = 16;
+        for (int round = 0; round < MaxRounds && IsUploadDue(); round++)
+            await _writer.UploadAsync(MustFlush(), cancellation);
+    }
+
+    private async Task ExpireAsync(CancellationToken cancellation)
+    {
+        TopicSettings settings = _partition.Settings;
+        if (Manifest is not { } manifest || !settings.Deletes || settings is { RetentionMs: < 0, RetentionBytes: < 0 })
+        {
+            _partition.Remote.ExpiredBelow = Offset.Zero;
+            return;
+        }
+
+        long olderThan = settings.RetentionMs < 0 ? -1 : _shared.Time.ExpiryNow() - settings.RetentionMs;
+        long? maxBytes =
+            settings.RetentionBytes < 0 ? null : settings.RetentionBytes - _replica.Log.KnownBytesFrom(manifest.End);
+        (Offset start, Offset cut) = (_partition.Replica.LogStart, Offset.Zero);
+        try
+        {
+            await RemoteRetention.FindAsync(
+                _shared.Pages, _replica.Id, manifest, start, olderThan, maxBytes, next => cut = next, cancellation);
+        }
+        finally
+        {
+            _partition.Remote.ExpiredBelow = cut;
+            if (cut > start && !cancellation.IsCancellationRequested && _partition.Settings == settings)
+                _replica.DeleteExpired(cut, _shared.KeepFrom);
+        }
+    }
+
+    private void StartSweep()
+    {
+        if (_garbage is { } stale && stale.Manifest.Lineage != Manifest!.Lineage)
+            _garbage = null;
+        if (_garbage is null && _writer.TakeGarbage())
+            _garbage = (Manifest!, _shared.Grace.Begin());
+        if (_garbage is { } garbage && garbage.IsDue())
+            _sweeps.Start(cancellation => SweepAsync(garbage.Manifest, cancellation), _ended.Token);
+    }
+
+    private async Task SweepAsync(RemoteManifest manifest, CancellationToken cancellation)
+    {
+        await _shared.Sweeps.EnterAsync(cancellation);
+        try
+        {
+            _sweepPause = SweepPausePerObject * await _shared.Collector.SweepAsync(_replica.Id, manifest, cancellation);
+            _garbage = null;
+        }
+        finally
+        {
+            _shared.Sweeps.Leave();
+        }
+    }
+}

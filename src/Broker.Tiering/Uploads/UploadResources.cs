@@ -1,0 +1,54 @@
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Partitions.Reading;
+using Broker.Tiering.Manifests;
+using Broker.Tiering.Stores;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Tiering.Uploads;
+
+/// <summary>What the tiered partitions that one broker leads share.</summary>
+internal sealed class UploadResources
+{
+    private const int ConcurrentCleanups = 4;
+
+    private long _failures;
+
+    public required IObjectStore Store { get; init; }
+
+    public required RemoteLogOptions Options { get; init; }
+
+    public required IClusterView Cluster { get; init; }
+
+    public required ObjectUploader Uploader { get; init; }
+
+    public required ManifestPages Pages { get; init; }
+
+    public required GarbageCollector Collector { get; init; }
+
+    public required GracePeriod Grace { get; init; }
+
+    /// <summary>Threads of their own, so that uploads never delay a consumer's read.</summary>
+    public required DiskReads Disk { get; init; }
+
+    /// <summary>The first offset that a share group needs. Call it on the group's loop.</summary>
+    public required Func<PartitionId, Offset?> KeepFrom { get; init; }
+
+    public required TimeProvider Time { get; init; }
+
+    public required ILogger Logger { get; init; }
+
+    public Turns Sweeps { get; } = new(ConcurrentCleanups);
+
+    public long Failures => Volatile.Read(ref _failures);
+
+    /// <param name="work">What the task does, for the log.</param>
+    public RetriedTask NewTask(PartitionId id, string work) => new(Time, (failure, isFirst) =>
+    {
+        Interlocked.Increment(ref _failures);
+        if (isFirst)
+            UploadLog.Failed(Logger, failure is IOException ? null : failure, id, work, failure.Message);
+    });
+}

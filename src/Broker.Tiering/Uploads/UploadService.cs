@@ -1,0 +1,180 @@
+using System.Runtime.CompilerServices;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Node;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Reading;
+using Broker.Server.Timing;
+using Broker.Storage;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Manifests;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Uploads;
+
+/// <summary>
+/// The write side of tiered storage on one broker (decision 0044). It polls published state only, so it costs the
+/// produce path nothing and wakes no idle partition.
+/// </summary>
+internal sealed class UploadService
+{
+    private const int DiskLoops = 2;
+    private const int HeapShare = 8;
+
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>While uploads complete, so that a busy partition is uploaded and evicted promptly.</summary>
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan BusyPeriod = TimeSpan.FromSeconds(1);
+
+    /// <summary>Keeps the CPU time of polling flat on a broker with thousands of partitions.</summary>
+    private static readonly TimeSpan MinIntervalPerReplica = TimeSpan.FromMicroseconds(200);
+
+    private readonly NodeReplicas _replicas;
+    private readonly DiskReserve _reserve;
+    private readonly Func<bool> _leadsMetadata;
+    private readonly UploadResources _shared;
+    private readonly DeletedTopicCleaner _deletedTopics;
+    private readonly Random _random;
+    private readonly List<Task> _ending = [];
+    private readonly ConditionalWeakTable<Partition, AgedManifest> _aged = [];
+    private SortedDictionary<PartitionId, TieredLeader> _leaders = [];
+    private (long Versions, long At) _lastChange;
+    private volatile UploadStatus _status = UploadStatus.Empty;
+
+    public UploadService(TieringHost host, IObjectStore store)
+    {
+        (RemoteLogOptions options, TimeProvider time) = (host.Options.RemoteLog, host.Environment.Time);
+        NodeControl control = host.Control;
+        _replicas = host.Replicas;
+        _reserve = host.Parts.Storage.Resources.Reserve;
+        _leadsMetadata = () => control.Watch.Leadership.Leader == host.Options.Id;
+        _random = new Random(host.Environment.Random.Next());
+        var pages = new ManifestPages(store);
+        long concurrency = Math.Clamp(
+            host.Options.Resources.HeapBytes / HeapShare / options.ObjectBytes, 1, options.ConcurrentUploads);
+        _shared = new UploadResources
+        {
+            Store = store,
+            Options = options,
+            Cluster = control.View,
+            Uploader = new ObjectUploader(
+                store, (int)concurrency, () => control.LiveOptions.At(control.Watch.Image).RemoteLog.CopyBytesPerSecond,
+                time),
+            Pages = pages,
+            Collector = new GarbageCollector(store, pages),
+            Grace = new GracePeriod(options.DeleteDelay, time),
+            Disk = new DiskReads(host.Environment.Scheduler, DiskLoops, "upload"),
+            KeepFrom = host.Replicas.Retention.KeepFrom,
+            Time = time,
+            Logger = host.Environment.Loggers.CreateLogger("Broker.Tiering"),
+        };
+        _deletedTopics = new DeletedTopicCleaner(_shared);
+        UploadStatus.Register(host.Parts.Health, host.Parts.Metrics.Meter, _shared, () => _status);
+    }
+
+    /// <inheritdoc cref="GracePeriod.BackupHorizon"/>
+    public BackupHorizon? BackupHorizon
+    {
+        get => _shared.Grace.BackupHorizon;
+        set => _shared.Grace.BackupHorizon = value;
+    }
+
+    private bool IsBusy => _lastChange.Versions != 0 && _shared.Time.GetElapsedTime(_lastChange.At) < BusyPeriod;
+
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        TimeSpan interval =
+            new[] { TickInterval, _shared.Options.UploadInterval / 2, _shared.Options.TaskInterval }.Min();
+        try
+        {
+            IReadOnlyList<Replica> replicas = [];
+            while (true)
+            {
+                TimeSpan least = MinIntervalPerReplica * replicas.Count;
+                TimeSpan wanted = IsBusy && BusyInterval < interval ? BusyInterval : interval;
+                await Task.Delay(least > wanted ? least : wanted, _shared.Time, cancellation);
+                if (_shared.Cluster.Image.Level < FeatureLevel.TieredStorage)
+                    continue;
+
+                Tick(replicas = _replicas.Host.Replicas);
+                if (_leadsMetadata())
+                    _deletedTopics.Tick(cancellation);
+            }
+        }
+        finally
+        {
+            _ending.AddRange(_leaders.Values.Select(leader => leader.EndAsync()));
+            await Waiting.AllAsync(_ending);
+            if (cancellation.IsCancellationRequested)
+                await _deletedTopics.Running;
+            _shared.Disk.Dispose();
+        }
+    }
+
+    private void Tick(IReadOnlyList<Replica> replicas)
+    {
+        long now = _shared.Time.ExpiryNow();
+        ClusterId cluster = _shared.Cluster.Image.ClusterId;
+        long versions = 0;
+        DiskPressure? pressure = null;
+        SortedDictionary<PartitionId, TieredLeader> led = [];
+        UploadStatus status = UploadStatus.Empty;
+        foreach (Replica replica in replicas)
+        {
+            // A replica that was reopened since the list was taken belongs to another partition object.
+            if (_replicas.Partitions.Find(replica.Id) is not { } partition
+                || (!partition.Settings.IsTiered && partition.Remote.Manifest is null)
+                || _replicas.Host.Find(replica.Id) != replica)
+            {
+                continue;
+            }
+
+            versions += partition.Remote.Manifest?.Version ?? 0;
+            Eviction.Apply(replica, partition, cluster, pressure ??= PressureOf(replicas), now);
+            AgedOf(partition).Observe(partition.Remote.Manifest);
+            if (partition.Status is not { IsLeaderReady: true } leading)
+                continue;
+
+            TieredLeader leader = led[replica.Id] = TakeLeader(replica, partition, leading.Term);
+            leader.Tick();
+            status = status.Add(leader);
+        }
+
+        if (versions != _lastChange.Versions)
+            _lastChange = (versions, _shared.Time.GetTimestamp());
+        _ending.RemoveAll(task => task.IsCompleted);
+        _ending.AddRange(_leaders.Values.Select(former => former.EndAsync()));
+        (_leaders, _status) = (led, status);
+    }
+
+    private TieredLeader TakeLeader(Replica replica, Partition partition, Term term)
+    {
+        if (!_leaders.TryGetValue(replica.Id, out TieredLeader? leader) || !leader.IsFor(replica, term))
+        {
+            return new TieredLeader(
+                replica, partition, term, AgedOf(partition).Take(), _shared, new Random(_random.Next()));
+        }
+
+        _leaders.Remove(replica.Id);
+        return leader;
+    }
+
+    private AgedManifest AgedOf(Partition partition)
+    {
+        if (!_aged.TryGetValue(partition, out AgedManifest? aged))
+        {
+            aged = new AgedManifest(_shared.Grace);
+            _aged.Add(partition, aged);
+        }
+
+        return aged;
+    }
+
+    // Without a reserve, the free space is not tracked, and reading it could block.
+    private DiskPressure PressureOf(IReadOnlyList<Replica> replicas) => _reserve.IsKept
+        ? Eviction.PressureOf(_reserve.RoomForRecords, replicas.Sum(replica => replica.Log.SizeInBytes))
+        : replicas.Any(replica => replica.Status.IsStorageFull) ? DiskPressure.Full : DiskPressure.None;
+}

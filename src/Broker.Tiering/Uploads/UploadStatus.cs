@@ -1,0 +1,47 @@
+using Broker.Server.Health;
+using Broker.Server.Monitoring;
+
+namespace Broker.Tiering.Uploads;
+
+/// <summary>The totals of the tiered partitions that a broker leads, for health and metrics.</summary>
+internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long RemoteBytes, int Stuck, int Incomplete)
+{
+    public static readonly UploadStatus Empty = new(0, TimeSpan.Zero, 0, 0, 0);
+
+    public static void Register(
+        HealthConditions health, BrokerMeter meter, UploadResources shared, Func<UploadStatus> status)
+    {
+        health.Add("remote_upload_stuck", Severity.Warning, () => status() is { Stuck: > 0 } now
+            ? $"{now.Stuck} tiered partitions have uploaded nothing for up to {now.LongestWait.TotalSeconds:F0} s, so "
+                + "their new records cannot be evicted and the disks will fill. The broker's log has the cause."
+            : null);
+        health.Add("remote_manifest_incomplete", Severity.Warning, () => status() is { Incomplete: > 0 } now
+            ? $"{now.Incomplete} tiered partitions lost their manifest, and not all their records were found in the "
+                + "bucket. The broker's log has the offsets. Delete the records below them to clear this warning."
+            : null);
+        meter.Gauge(
+            "broker.remote.upload.lag", "By", "Stable bytes of led partitions that are not uploaded.",
+            () => status().LagBytes);
+        meter.Gauge(
+            "broker.remote.upload.age", "s", "The longest that a led partition has waited for an upload.",
+            () => (long)status().LongestWait.TotalSeconds);
+        meter.Gauge(
+            "broker.remote.size", "By", "Bytes of led partitions in remote storage.", () => status().RemoteBytes);
+        meter.Counters(
+            "broker.remote.uploaded", "By", "Bytes of tiered topics that were uploaded, including merges.",
+            () => [meter.Measure(shared.Uploader.UploadedBytes)]);
+        meter.Counter(
+            "broker.remote.upload.failures", "Uploads, merges and cleanups that failed and will be retried.",
+            () => shared.Failures);
+        meter.Counter(
+            "broker.remote.deleted.objects", "Unused objects of tiered topics that were deleted.",
+            () => shared.Collector.Deleted);
+    }
+
+    public UploadStatus Add(TieredLeader leader) => new(
+        LagBytes + leader.LagBytes,
+        leader.Wait > LongestWait ? leader.Wait : LongestWait,
+        RemoteBytes + leader.RemoteBytes,
+        Stuck + (leader.IsStuck ? 1 : 0),
+        Incomplete + (leader.IsIncomplete ? 1 : 0));
+}

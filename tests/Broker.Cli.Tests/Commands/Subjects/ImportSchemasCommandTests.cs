@@ -1,0 +1,100 @@
+using Broker.Cli.Commands.Subjects;
+using Broker.Client.SchemaRegistry;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Subjects;
+
+[Trait("Tier", "Default")]
+public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
+{
+    private TestCluster[] _clusters = [];
+    private SchemaRegistryClient _source = null!;
+    private SchemaRegistryClient _target = null!;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _clusters = await Task.WhenAll(TestCluster.StartAsync(1), TestCluster.StartAsync(1));
+        (_source, _target) = (new(_clusters[0].SchemaRegistryUrl), new(_clusters[1].SchemaRegistryUrl));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _source.Dispose();
+        _target.Dispose();
+        foreach (TestCluster cluster in _clusters)
+            await cluster.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task An_import_copies_everything_and_can_be_repeated()
+    {
+        SchemaDefinition user = new(SchemaType.Avro, """{"type":"array","items":"Size"}""")
+        {
+            References = [new("Size", "z/size", 1)],
+        };
+        await _source.SetCompatibilityAsync(null, CompatibilityLevel.None, Token);
+        await _source.RegisterAsync("z/size", Enum("Size"), token: Token);
+        await _source.RegisterAsync("a", user, token: Token);
+        await _source.RegisterAsync("b", Enum("Removed"), token: Token);
+        await _source.RegisterAsync("b", Enum("Kept"), token: Token);
+        await _source.DeleteVersionAsync("b", 1, token: Token);
+        await _source.DeleteVersionAsync("b", 1, permanent: true, Token);
+        await _source.SetCompatibilityAsync("b", CompatibilityLevel.FullTransitive, Token);
+        await _source.DeleteSubjectAsync("a", token: Token);
+        await _source.DeleteSubjectAsync("z/size", token: Token);
+
+        Assert.Contains("Would import 3 versions", (await ImportAsync("--plan")).Success());
+        Assert.Empty(await _target.ListSubjectsAsync(includeDeleted: true, token: Token));
+        Assert.Contains("Imported 3 versions", (await ImportAsync()).Success());
+        await AssertCopiedAsync();
+
+        await _source.RegisterAsync("z/size", Enum("Size"), token: Token);
+        await _source.DeleteVersionAsync("b", 2, token: Token);
+        Assert.Contains("Imported 1 versions; 3 were already there", (await ImportAsync()).Success());
+        await AssertCopiedAsync();
+        Assert.True(await _target.RegisterAsync("c", Enum("Later"), token: Token) > 4);
+    }
+
+    [Fact]
+    public async Task Conflicts_change_nothing_and_a_failure_restores_the_mode()
+    {
+        await _source.RegisterAsync("b", Enum("First"), token: Token);
+        await _source.RegisterAsync("a", Enum("Second"), token: Token);
+        await _target.RegisterAsync("other", Enum("Other"), token: Token);
+
+        CliResult conflict = await ImportAsync();
+        Assert.Contains("conflict: b version 1: id 1 is another schema in the target", conflict.Output);
+        Assert.Equal(3, conflict.Code);
+        Assert.Equal(["other"], await _target.ListSubjectsAsync(token: Token));
+
+        // The id stays taken, which no list shows.
+        await _target.DeleteSubjectAsync("other", token: Token);
+        await _target.DeleteSubjectAsync("other", permanent: true, Token);
+        CliResult failure = await ImportAsync();
+        Assert.Contains("importing b version 1 failed", failure.Error);
+        Assert.Equal(1, failure.Code);
+        Assert.Equal(RegistryMode.ReadWrite, await _target.GetModeAsync(token: Token));
+    }
+
+    private static SchemaDefinition Enum(string name) =>
+        new(SchemaType.Avro, $$"""{"type":"enum","name":"{{name}}","symbols":["A"]}""");
+
+    private Task<CliResult> ImportAsync(params string[] options) => cli.RunAsync(
+    [
+        "schema", "import", "--from", _clusters[0].SchemaRegistryUrl, "-b", _clusters[1].BootstrapServers, .. options,
+    ]);
+
+    private async Task AssertCopiedAsync()
+    {
+        RegistrySnapshot source = await RegistrySnapshot.ReadAsync(_source, null, Token);
+        RegistrySnapshot target = await RegistrySnapshot.ReadAsync(_target, null, Token);
+        Assert.Equal(source.Versions.Values.ToHashSet(), target.Versions.Values.ToHashSet());
+        Assert.Contains(target.Versions.Values, version => version.IsDeleted);
+        Assert.Equal(CompatibilityLevel.None, target.Level);
+        Assert.Equal(CompatibilityLevel.FullTransitive, target.Levels["b"]);
+        Assert.Equal(RegistryMode.ReadWrite, await _target.GetModeAsync(token: Token));
+    }
+}

@@ -1,0 +1,31 @@
+using Broker.Simulation.Worlds;
+using Broker.Simulation.Worlds.Clusters;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>Whole brokers that keep almost nothing locally, with a store that is slow and fails.</summary>
+public sealed class TieringTests
+{
+    [Fact]
+    public void Clients_read_every_record_from_either_tier()
+    {
+        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 30 : 1))
+        {
+            string? finding = new ClusterWorld(seed, WorldOptions.Tiering).Run();
+            Assert.True(finding is null, $"seed {seed}: {finding}");
+        }
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void Without_faults_most_records_are_evicted_and_lookups_are_checked()
+    {
+        var world = new ClusterWorld(
+            2, WorldOptions.Tiering with { HasNemesis = false, Torment = TimeSpan.FromSeconds(4) });
+
+        Assert.Null(world.Run());
+        Assert.InRange(world.Bucket!.EvictedOffsets, world.Acknowledged / 2, long.MaxValue);
+        Assert.InRange(world.Workload.LookUps, 20, int.MaxValue);
+    }
+}

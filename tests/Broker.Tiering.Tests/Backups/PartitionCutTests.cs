@@ -1,0 +1,221 @@
+using System.Collections.Immutable;
+using System.Reflection;
+using Broker.Client;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server;
+using Broker.Server.Node;
+using Broker.Server.Partitions.Reading;
+using Broker.Testing;
+using Broker.Tiering.Backups;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Broker.Tiering.Tests.Backups;
+
+[Trait("Tier", "Default")]
+public sealed class PartitionCutTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_stuck_upload_delays_the_compaction_of_its_own_partition_only()
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        await using TestCluster cluster = await site.StartAsync("old", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>();
+        NodeReplicas replicas = ReplicasOf(cluster);
+        Replica pinned = await CreateAsync("pinned"), other = await CreateAsync("other");
+        var time = new FakeTimeProvider();
+
+        using (PartitionCut? cut =
+            await PartitionCut.TakeAsync(pinned, replicas.Partitions.Find(pinned.Id)!, null, null, time, Token))
+        {
+            Assert.NotNull(cut?.Snapshot);
+            await FillAsync("pinned");
+            await FillAsync("other");
+            await BackupSite.UntilAsync("the other partition to be compacted", () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(5));
+                return Task.FromResult(IsCompacted(other));
+            });
+            Assert.False(IsCompacted(pinned));
+        }
+
+        await BackupSite.UntilAsync("the released partition to follow", () => Task.FromResult(IsCompacted(pinned)));
+
+        static bool IsCompacted(Replica replica) => replica.Log.SendableIndex > new LogIndex(1);
+
+        async Task<Replica> CreateAsync(string topic)
+        {
+            Dictionary<string, string?> configs =
+                new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "4096" };
+            await cluster.CreateTopicAsync(topic, new TopicSettings { Partitions = 1, Configs = configs }, Token);
+            await producer.SendAsync(topic, "k", "first", Token);
+            return replicas.Host.Find(new PartitionId(cluster[1].Node.Cluster!.Image.FindTopic(topic)!.Id, 0))!;
+        }
+
+        async Task FillAsync(string topic)
+        {
+            var random = new Random(1);
+            for (int i = 0; i < 20; i++)
+                await producer.SendAsync(topic, "k", random.GetHexString(2000), Token);
+        }
+    }
+
+    [Fact]
+    public async Task Once_tiering_is_off_a_cut_holds_the_local_records_that_the_previous_one_omitted()
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        await using TestCluster cluster = await site.StartAsync("old", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>();
+        Dictionary<string, string?> configs = new() { ["remote.storage.enable"] = "true" };
+        await cluster.CreateTopicAsync("orders", new TopicSettings { Partitions = 1, Configs = configs }, Token);
+        await producer.SendAsync("orders", "k", "v", Token);
+        var id = new PartitionId(cluster[1].Node.Cluster!.Image.FindTopic("orders")!.Id, 0);
+        NodeReplicas replicas = ReplicasOf(cluster);
+        var partition = replicas.Partitions.Find(id)!;
+        await BackupSite.UntilAsync("the upload", () => Task.FromResult(partition.Remote.Manifest?.End.Value == 1));
+        PartitionBackup tiered = (await CutAsync(null))!;
+        Assert.True(tiered.OmitsTiered);
+        Assert.Null(await CutAsync(tiered));
+
+        configs["remote.storage.enable"] = "false";
+        configs["remote.log.delete.on.disable"] = "true";
+        await client.Admin.AlterTopicConfigsAsync("orders", configs, [], Token);
+        await BackupSite.UntilAsync("the change", () => Task.FromResult(partition.Remote.Manifest!.IsRetired));
+
+        // As if the leader had not appended anything since the previous cut.
+        PartitionBackup now = (await CutAsync(null))!;
+        PartitionBackup? next = await CutAsync(tiered with { Last = now.Last, LastTerm = now.LastTerm });
+        Assert.NotNull(next);
+        Assert.False(next.OmitsTiered);
+        Assert.True(next.First < tiered.First);
+
+        // Null if the partition is unchanged.
+        async Task<PartitionBackup?> CutAsync(PartitionBackup? previous)
+        {
+            using PartitionCut? cut = await PartitionCut.TakeAsync(
+                replicas.Host.Find(id)!, partition, null, previous, TimeProvider.System, Token);
+            Assert.NotNull(cut);
+            return cut.Snapshot is null ? null : cut.Outline;
+        }
+    }
+
+    [Fact]
+    public async Task A_fully_tiered_partition_does_not_reuse_a_chunk_with_records()
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        await using TestCluster cluster = await site.StartAsync("old", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>();
+        Dictionary<string, string?> configs = new() { ["remote.storage.enable"] = "true" };
+        await cluster.CreateTopicAsync("orders", new TopicSettings { Partitions = 1, Configs = configs }, Token);
+        await producer.SendAsync("orders", "k", "v", Token);
+        var id = new PartitionId(cluster[1].Node.Cluster!.Image.FindTopic("orders")!.Id, 0);
+        NodeReplicas replicas = ReplicasOf(cluster);
+        var partition = replicas.Partitions.Find(id)!;
+        await BackupSite.UntilAsync("the upload", () => Task.FromResult(partition.Remote.Manifest?.End.Value == 1));
+        using PartitionCut? cut =
+            await PartitionCut.TakeAsync(replicas.Host.Find(id)!, partition, null, null, TimeProvider.System, Token);
+        Assert.NotNull(cut?.Snapshot);
+
+        // It holds the record, and the manifest entry after it.
+        var whole = new LogChunk(new LogIndex(1), cut.Outline.Last, cut.Outline.LastTerm, new(1, Guid.Empty, 999, 0));
+        var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty
+            .Add(id, cut.Outline with { Chunks = [whole] });
+        var previous = new BackupPoint(1, default, default, [], partitions);
+        using var disk = new DiskReads(new ThreadScheduler(), 1);
+        var uploader = new PointUploader(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 2, previous);
+
+        PartitionBackup backup = await uploader.UploadAsync(cut, cut.Snapshot, Token);
+
+        LogChunk chunk = Assert.Single(backup.Chunks);
+        Assert.Equal((backup.First, backup.Last), (chunk.First, chunk.Last));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cut_that_is_evicted_before_its_upload_is_restored_as_it_was(bool isAllEvicted)
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        List<BackupSite.Stored> expected = [];
+        var random = new Random(1);
+        await using (TestCluster cluster = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await cluster.ConnectAsync(Token))
+        {
+            Dictionary<string, string?> configs =
+                new() { ["remote.storage.enable"] = "true", ["segment.bytes"] = "4096" };
+            await cluster.CreateTopicAsync("orders", new TopicSettings { Partitions = 1, Configs = configs }, Token);
+            await using var producer = client.CreateProducer<string, string>();
+            ProducerOptions slow = new() { TransactionTimeout = TimeSpan.FromMinutes(10) };
+            await using var one = client.CreateProducer<string, string>(slow with { TransactionalId = "one" });
+            await using var two = client.CreateProducer<string, string>(slow with { TransactionalId = "two" });
+            long next = 0;
+            await FillAsync();
+            var id = new PartitionId(cluster[1].Node.Cluster!.Image.FindTopic("orders")!.Id, 0);
+            NodeReplicas replicas = ReplicasOf(cluster);
+            Replica replica = replicas.Host.Find(id)!;
+            var partition = replicas.Partitions.Find(id)!;
+            await BackupSite.UntilAsync(
+                "the upload", () => Task.FromResult(partition.Remote.Manifest?.End.Value == next));
+
+            // An open transaction stops tiering at its first record. Both are open at the cut.
+            await using var first = await one.BeginTransactionAsync(Token);
+            await one.SendAsync("orders", "k", "open", Token);
+            next++;
+            await FillAsync();
+            await using var second = await two.BeginTransactionAsync(Token);
+            await two.SendAsync("orders", "k", "open", Token);
+            next++;
+            await FillAsync();
+            using PartitionCut? cut =
+                await PartitionCut.TakeAsync(replica, partition, null, null, TimeProvider.System, Token);
+            Assert.NotNull(cut?.Snapshot);
+            Assert.Equal(next, cut.Outline.EndOffset.Value);
+
+            // As on a full disk.
+            replica.Log.KeptFrom = null;
+            await first.CommitAsync(Token);
+            if (isAllEvicted)
+                await second.CommitAsync(Token);
+            for (int i = 0; i < 5; i++)
+                await producer.SendAsync("orders", "late", random.GetHexString(3000), Token);
+            configs["local.retention.bytes"] = "0";
+            await client.Admin.AlterTopicConfigsAsync("orders", configs, [], Token);
+            LogIndex evicted = isAllEvicted ? cut.Outline.Last : cut.Outline.First + 2;
+            await BackupSite.UntilAsync("the eviction", () => Task.FromResult(replica.Log.SendableIndex > evicted));
+
+            using var disk = new DiskReads(new ThreadScheduler(), 1);
+            var uploader = new PointUploader(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 1, null);
+            PartitionBackup backup = await uploader.UploadAsync(cut, cut.Snapshot, Token);
+            var image = cluster[1].Node.Cluster!.Image;
+            var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty.Add(id, backup);
+            await site.Archive.WritePointAsync(
+                new(1, TimeProvider.System.GetUtcNow(), image.ClusterId, Metadata.ImageCodec.Encode(image), partitions),
+                Token);
+
+            async Task FillAsync()
+            {
+                for (int i = 0; i < 8; i++)
+                {
+                    expected.Add(new BackupSite.Stored(0, next++, "k", random.GetHexString(3000)));
+                    await producer.SendAsync("orders", "k", expected[^1].Value!, Token);
+                }
+            }
+        }
+
+        await using TestCluster restored = await site.RestoreAsync("new", 1);
+        await using BrokerClient reader = await restored.ConnectAsync(Token);
+        Assert.Equal(expected, await BackupSite.ReadAsync(reader, "orders"));
+    }
+
+    private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)
+        .GetField("_replicas", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(cluster[1].Node)!;
+}

@@ -1,0 +1,54 @@
+using Broker.Server.Configuration;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Tests.Stores.External;
+
+public sealed class DirectoryStoreTests : StoreConformance, IDisposable
+{
+    private readonly string _root = Directory.CreateTempSubdirectory("store-").FullName;
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    public async Task A_directory_that_disappears_is_an_outage_and_is_not_created_again()
+    {
+        using IObjectStore store = Open("mount");
+        (await store.PutAsync("k", Bytes(1), Token)).ThrowIfFailed();
+        Directory.Move($"{_root}/mount", $"{_root}/away");
+
+        Assert.Equal(StoreStatus.Unavailable, (await store.GetAsync("k", Token)).Status);
+        Assert.Equal(StoreStatus.Unavailable, (await store.ListAsync("", null, Token)).Status);
+        Assert.Equal(StoreStatus.Unavailable, (await store.PutAsync("k", Bytes(2), Token)).Status);
+        Directory.Move($"{_root}/away", $"{_root}/mount");
+        Assert.Equal(Bytes(1), (await store.GetAsync("k", Token)).OrThrow());
+    }
+
+    [Fact]
+    public async Task Empty_directories_and_abandoned_files_are_removed()
+    {
+        Directory.CreateDirectory($"{_root}/s/.tmp");
+        await File.WriteAllTextAsync($"{_root}/s/.tmp/old", "", Token);
+        await File.WriteAllTextAsync($"{_root}/s/.tmp/new", "", Token);
+        File.SetLastWriteTimeUtc($"{_root}/s/.tmp/old", DateTime.UtcNow.AddDays(-1));
+        using IObjectStore store = Open("s");
+
+        (await store.PutAsync("a/b/c", Bytes(1), Token)).ThrowIfFailed();
+        (await store.DeleteAsync("a/b/c", Token)).ThrowIfFailed();
+
+        Assert.False(Directory.Exists($"{_root}/s/a"));
+        Assert.Equal("new", Path.GetFileName(Assert.Single(Directory.GetFiles($"{_root}/s/.tmp"))));
+    }
+
+    [Fact]
+    public async Task A_listing_continues_inside_a_directory()
+    {
+        using IObjectStore store = Open("s");
+        foreach (string key in new[] { "a/1", "b/1", "b/2", "c" })
+            (await store.PutAsync(key, Bytes(1), Token)).ThrowIfFailed();
+
+        Assert.Equal(["b/2", "c"], (await store.ListAsync("", "b/1", Token)).OrThrow().Objects.Select(o => o.Key));
+    }
+
+    private protected override IObjectStore Open(string prefix) =>
+        ObjectStores.OpenPlain(new RemoteStorageOptions { Url = new Uri(Path.Combine(_root, prefix)).AbsoluteUri });
+}
