@@ -2,11 +2,10 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>
-/// What a replica must not forget: its term, and whom it voted for in it (<see cref="BrokerId.None"/>: nobody).
-/// </summary>
+/// <summary>The paper's <c>currentTerm</c> and <c>votedFor</c>, which must survive a restart (§3.8).</summary>
+/// <param name="VotedFor">The candidate voted for in that term, or <see cref="BrokerId.None"/>.</param>
 public readonly record struct HardState(Term Term, BrokerId VotedFor)
 {
-    /// <summary>A replica that has never taken part in an election.</summary>
+    /// <summary>The state of a replica that has never taken part in an election.</summary>
     public static readonly HardState Initial = new(Term.Zero, BrokerId.None);
 }

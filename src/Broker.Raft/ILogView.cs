@@ -3,18 +3,18 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// What the core needs to know of the replica's log: indexes and terms, never a payload. It shows the logical log,
-/// that is what was appended, flushed or not. Called by the group's owner only; must not block.
+/// The core's read-only view of the replica's log: indexes and terms, never payloads. It includes every appended entry,
+/// flushed or not. It is called only from the owner's calls into the core, and must not block.
 /// </summary>
 public interface ILogView
 {
     /// <summary>
-    /// The lowest index whose entry can still be sent; <see cref="LastIndex"/> + 1 when there is none.
+    /// The lowest index whose entry can still be sent, or <see cref="LastIndex"/> + 1 if there is none.
     /// </summary>
     LogIndex FirstIndex { get; }
 
     /// <summary>
-    /// The index of the last entry; of the entry before the log's start when the log is empty; 0 in a new log.
+    /// The index of the last entry. In an empty log, the index before the log start, which is 0 for a new log.
     /// </summary>
     LogIndex LastIndex { get; }
 
@@ -22,21 +22,22 @@ public interface ILogView
     Term LastTerm { get; }
 
     /// <summary>
-    /// The term of the entry at an index; of the index before the first entry too (0 at index 0). Null where it is
-    /// not known.
+    /// Returns the term of an entry, or null if it is unknown. The term of the index just before the first entry is
+    /// known too (the snapshot's last included term, or 0 at index 0).
     /// </summary>
     Term? TermOf(LogIndex index);
 
     /// <summary>
-    /// The largest index so that the frames of <paramref name="from"/>..it take at most <paramref name="maxBytes"/>:
-    /// at least <paramref name="from"/> itself, at most <paramref name="last"/>. <paramref name="bytes"/> is what
-    /// they take.
+    /// Returns the last index of the longest run that starts at <paramref name="from"/>, ends at or before
+    /// <paramref name="last"/>, and whose frames fit in <paramref name="maxBytes"/>. The run always includes
+    /// <paramref name="from"/>, even if that entry is larger.
     /// </summary>
+    /// <param name="bytes">The size of the run's frames.</param>
     LogIndex LastIndexWithin(LogIndex from, LogIndex last, long maxBytes, out long bytes);
 
     /// <summary>
-    /// The largest index at or below <paramref name="at"/> whose term is at most <paramref name="term"/>; the index
-    /// before the log's first entry when there is none.
+    /// Returns the highest index at or below <paramref name="at"/> whose term is at most <paramref name="term"/>, or
+    /// the index before the log's first entry if there is none.
     /// </summary>
     LogIndex LastIndexAtOrBelowTerm(Term term, LogIndex at);
 }

@@ -3,17 +3,28 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// Where "durable before" is decided: while term and vote as they are now are not yet on disk, every message waits
-/// here. So a node that crashes can't have said anything in a term, or about a vote, that it will have forgotten.
+/// Enforces the rule that the term and vote are persisted before any message depends on them (§3.8). While the current
+/// <see cref="HardState"/> is not durable, outgoing messages are held here. A crash therefore cannot make a replica
+/// forget a term or vote that a peer has seen.
 /// </summary>
 internal sealed class Outbox
 {
-    /// <summary>Beyond this, a message replaces older ones of its kind: a hung disk may hold them for days.</summary>
+    /// <summary>
+    /// Once this many messages are held, a new one replaces those of the same kind to the same peer. This bounds memory
+    /// while a disk hangs.
+    /// </summary>
     private const int MaxHeld = 16;
 
+    /// <summary>Messages that wait for <see cref="Hard"/> to become durable. All were created in its term.</summary>
     private readonly List<RaftMessage> _held = [];
-    private readonly List<RaftMessage> _free = [];
+
+    /// <summary>Messages for the next <see cref="Ready"/>.</summary>
+    private readonly List<RaftMessage> _sendable = [];
+
+    /// <summary>The latest state that the owner reported as durable.</summary>
     private HardState _durable;
+
+    /// <summary>Whether <see cref="Hard"/> has changed since it was last put in a <see cref="Ready"/>.</summary>
     private bool _unsaved;
 
     public Outbox(HardState durable)
@@ -22,12 +33,14 @@ internal sealed class Outbox
         Hard = durable;
     }
 
-    /// <summary>Term and vote as they are; equal to what is on disk if and only if <see cref="IsDurable"/>.</summary>
+    /// <summary>
+    /// The current term and vote. The term never decreases, and a vote never changes within its term.
+    /// </summary>
     public HardState Hard { get; private set; }
 
     public bool IsDurable => Hard == _durable;
 
-    public bool HasOutput => _unsaved || _free.Count > 0;
+    public bool HasOutput => _unsaved || _sendable.Count > 0;
 
     public void Change(HardState hard)
     {
@@ -35,7 +48,7 @@ internal sealed class Outbox
         if (hard.Term < Hard.Term || (hard.Term == Hard.Term && revoted))
             throw new RaftInvariantException($"Term and vote cannot change from {Hard} to {hard}.");
 
-        // What still waits was said in a term that is over: nobody needs it, and it must not leave under the new one.
+        // Held messages belong to the old term. They are obsolete, and persisting the new term must not release them.
         if (hard.Term > Hard.Term)
             _held.Clear();
 
@@ -47,13 +60,13 @@ internal sealed class Outbox
     {
         if (_held.Count >= MaxHeld)
             DropSuperseded(message.Kind, message.To);
-        (IsDurable ? _free : _held).Add(message);
+        (IsDurable ? _sendable : _held).Add(message);
     }
 
-    /// <summary>For what promises nothing, whatever term and vote become.</summary>
-    public void SendAtOnce(in RaftMessage message) => _free.Add(message);
+    /// <summary>Sends without waiting for durability. Only for messages that promise nothing.</summary>
+    public void SendAtOnce(in RaftMessage message) => _sendable.Add(message);
 
-    /// <summary>True when term and vote became durable by this.</summary>
+    /// <summary>Returns true if this report made the current term and vote durable.</summary>
     public bool Persisted(HardState hard)
     {
         bool was = IsDurable;
@@ -61,15 +74,15 @@ internal sealed class Outbox
         if (!IsDurable)
             return false;
 
-        _free.AddRange(_held);
+        _sendable.AddRange(_held);
         _held.Clear();
         return !was;
     }
 
     public void MoveTo(Ready ready)
     {
-        ready.Messages.AddRange(_free);
-        _free.Clear();
+        ready.Messages.AddRange(_sendable);
+        _sendable.Clear();
         if (_unsaved)
             ready.HardState = Hard;
         _unsaved = false;

@@ -1,13 +1,14 @@
 namespace Broker.Raft;
 
+/// <summary>How the leader replicates to one follower.</summary>
 public enum ProgressState : byte
 {
-    /// <summary>Where the logs meet is not known: one message at a time.</summary>
+    /// <summary>The point where the logs match is unknown. The leader sends one append at a time.</summary>
     Probe,
 
-    /// <summary>It is known: as much as the window allows.</summary>
+    /// <summary>The logs match. The leader pipelines appends up to the in-flight limits (§10.2.2).</summary>
     Replicate,
 
-    /// <summary>The entries that it needs are gone from the leader's log; appends cannot help it.</summary>
+    /// <summary>The follower needs a snapshot: the leader's log no longer has its next entry (§5.1).</summary>
     Stranded,
 }

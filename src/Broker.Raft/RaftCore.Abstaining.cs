@@ -2,52 +2,70 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <content>A replica that may have lost what it promised, from then until it is filled.</content>
+// Raft assumes that a server never loses persistent state (§3.8). A replica that may have lost some abstains until a
+// leader has repaired it. See docs/decisions/0011 (lost disks), 0012 (relaxed groups) and 0026 (torn tails).
 public sealed partial class RaftCore
 {
+    /// <summary>Set by <see cref="Quarantine"/> and never cleared. Implies <see cref="Abstains"/>.</summary>
     private bool _isQuarantined;
+
+    /// <summary>Pending value of <see cref="Ready.Readmitted"/>.</summary>
     private bool _readmitted;
+
+    /// <summary>Whether the only possible loss at startup was the tail of the log.</summary>
     private bool _lacksTailOnly;
+
+    /// <summary>An upper bound on the term and index of any entry in the lost tail. Null in a relaxed group.</summary>
     private (Term Term, LogIndex Index)? _tailBound;
 
+    /// <summary>
+    /// Whether this replica may have lost entries that it acknowledged, or a vote. It still accepts entries, but until
+    /// it is readmitted it does not vote, campaign or count towards a commit. <see cref="IsLastResort"/> is the
+    /// exception.
+    /// </summary>
     public bool Abstains { get; private set; }
 
-    /// <summary>Names this time of abstaining, so that a leader's word on an earlier one is not taken for it.</summary>
+    /// <summary>
+    /// A random, nonzero id of the latest abstention. It keeps a delayed readmission for an earlier abstention from
+    /// ending this one.
+    /// </summary>
     internal long Abstention { get; private set; }
 
-    /// <summary>What it has forgotten may be a vote, and not only entries.</summary>
+    /// <summary>Whether the replica may have lost a vote, and not only entries.</summary>
     internal bool HasForgottenVotes { get; private set; }
 
     /// <summary>
-    /// Abstains after a crash, and knows all that it ever promised but the end of its log. Where nobody can
-    /// be elected otherwise, all voters together can elect, such ones included.
+    /// Whether the replica abstains only because a crash may have cost it the tail of its log. Such a replica still
+    /// votes and campaigns, so that a group without a non-abstaining majority can elect a leader unanimously.
     /// </summary>
     public bool IsLastResort => Abstains && _lacksTailOnly && !_isQuarantined;
 
     /// <summary>
-    /// What it has committed contradicts its leader's log: in a relaxed group, all voters have lost it. This replica
-    /// has to begin anew, with a base of its leader's.
+    /// Whether an entry that this replica committed conflicts with the leader's log. This happens only in a relaxed
+    /// group, after all voters lost that entry. The replica must install a snapshot from the leader.
     /// </summary>
     public bool IsContradicted { get; private set; }
 
     /// <summary>
-    /// Leads by the votes of all, of whom too many had lost the end of their logs: what lies behind the end that its
-    /// log had then is lost.
+    /// Whether this replica leads by a unanimous election, because too many voters may have lost their log tails to
+    /// form a majority. Any acknowledged entry after the end of its log at that election is lost.
     /// </summary>
     public bool WasElectedByAll => _role is Leader { WasElectedByAll: true };
 
+    /// <summary>Whether the group acknowledges unflushed records; see <see cref="RaftStart.IsRelaxed"/>.</summary>
     public bool IsRelaxed { get; }
 
     /// <summary>
-    /// Whether the candidate's log is at least as up to date as this log can have been before it lost its tail.
+    /// Whether the candidate's log is at least as up-to-date (§3.6.1) as this log could have been before it lost its
+    /// tail.
     /// </summary>
     internal bool IsLostTailCoveredBy(in RaftMessage request) => IsLastResort && _tailBound is { } bound
         && (request.PrevTerm > bound.Term || (request.PrevTerm == bound.Term && request.PrevIndex >= bound.Index));
 
     /// <summary>
-    /// The own disk turns out to have lost what it had flushed: from now on this replica abstains, and a leader steps
-    /// down in favour of the follower that holds most. For good: the log that this core sees shows what is lost. Only
-    /// a core that starts from what is left can be filled and readmitted.
+    /// Reports that the local disk has lost or corrupted flushed entries. The replica abstains, and a leader steps down
+    /// in favor of its most up-to-date follower. This lasts for the life of this core, because its log view still shows
+    /// the lost entries. Only a new core, started from the surviving entries, can catch up and be readmitted.
     /// </summary>
     public void Quarantine()
     {
@@ -70,10 +88,10 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A leader of the current term was heard: whomever a replica without memory had voted for in it, it votes for
-    /// nobody else.
+    /// Records a vote for the current leader, unless a vote is recorded already. An abstaining replica may have voted
+    /// in this term and lost the record, so it must not grant another vote in it.
     /// </summary>
-    internal void SpendVote(BrokerId leader)
+    internal void RecordVoteFor(BrokerId leader)
     {
         if (_outbox.Hard.VotedFor == BrokerId.None)
             _outbox.Change(_outbox.Hard with { VotedFor = leader });
@@ -82,7 +100,7 @@ public sealed partial class RaftCore
     internal void Contradicted(LogIndex at)
     {
         IsContradicted = true;
-        NeedsToBeginAnew(at);
+        RequestSnapshot(at);
     }
 
     private void BeginAbstaining(in RaftStart start)

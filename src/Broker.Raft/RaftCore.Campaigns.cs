@@ -1,6 +1,6 @@
 namespace Broker.Raft;
 
-// How a replica comes to ask for votes, and why it did.
+// Starting elections: the transitions to pre-candidate and candidate, and their timing.
 public sealed partial class RaftCore
 {
     /// <summary>The number of terms that this replica has entered since it last knew a leader.</summary>
@@ -9,9 +9,7 @@ public sealed partial class RaftCore
     /// <summary>The tick at which the failover from a dead leader stops retrying early.</summary>
     private long _failoverEnd;
 
-    /// <summary>
-    /// Why it asked for votes the last time; what it repeats for want of an answer is the same campaign still.
-    /// </summary>
+    /// <summary>Why the latest campaign started. A retry of an undecided election keeps the reason.</summary>
     public CampaignReason LastCampaign { get; private set; }
 
     /// <summary>
@@ -26,8 +24,9 @@ public sealed partial class RaftCore
     internal void BeginFailover() => _failoverEnd = Now + Options.ElectionTicks;
 
     /// <summary>
-    /// For one election timeout after a leader's death, a ballot that only dead voters could still win is repeated at
-    /// the next tick. Either the vote was split, or a voter had not noticed the death yet.
+    /// Whether to retry an election at this tick. For one election timeout after a leader's process dies, an election
+    /// that needs the votes of dead voters is retried at once. Either the vote was split, or a voter had not yet
+    /// noticed the failure.
     /// </summary>
     internal bool RetriesEarly(Ballot ballot) => Now < _failoverEnd && ballot.IsLostWithout(IsGone);
 

@@ -2,15 +2,15 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-// What a replica is told of its peers' processes, by whoever has connections with them.
+// Inputs from the owner's transport and failure detector about the peers' processes and connections.
 public sealed partial class RaftCore
 {
     /// <summary>Peers whose process ended, until their next session. Affects the timing of elections only.</summary>
     private readonly List<BrokerId> _gone = [];
 
     /// <summary>
-    /// Asked before a leader sends this many bytes of entries to a follower. If it returns false, the leader asks again
-    /// by the next heartbeat. Null admits everything.
+    /// Flow control: called before the leader sends this many bytes of entries to a follower. If it returns false, the
+    /// leader retries no later than the next heartbeat. Null admits everything.
     /// </summary>
     public Func<BrokerId, long, bool>? AdmitsAppend { get; set; }
 
@@ -21,8 +21,8 @@ public sealed partial class RaftCore
     public Func<BrokerId, int> GraceTicks { get; set; } = static _ => 0;
 
     /// <summary>
-    /// Whether the higher id wins when two replicas with equal logs ask for pre-votes at once; otherwise the lower one
-    /// does. Replicas that disagree on this are safe, but may lose an election timeout.
+    /// Whether the higher id wins when two replicas with equal logs start a pre-vote at once; otherwise the lower id
+    /// does. Replicas that disagree on this are safe, but the election may take one more timeout.
     /// </summary>
     public Func<bool> PrefersHigherId { get; set; } = static () => false;
 
@@ -33,7 +33,8 @@ public sealed partial class RaftCore
     public Func<BrokerId, bool> IsOffline { get; set; } = static _ => false;
 
     /// <summary>
-    /// A peer's process is known to be gone (reset, then refused): nothing more is to be expected of it.
+    /// Reports that a peer's process has ended: its connection was reset, and a new one was refused. If the peer was
+    /// the leader, this replica campaigns without waiting for the election timeout.
     /// </summary>
     public void PeerGone(BrokerId peer)
     {
@@ -44,8 +45,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A session with a peer began: nothing of an earlier one arrives any more, and it may hold less than it said
-    /// (<c>relaxed</c>, or a crash): its progress is found anew, downwards too.
+    /// Reports a new session with a peer. No message of an earlier session arrives after this. The peer may have
+    /// restarted with fewer entries than it acknowledged (after a crash, or in a relaxed group), so a leader resets its
+    /// <c>matchIndex</c> and probes it again.
     /// </summary>
     public void PeerSession(BrokerId peer)
     {
@@ -55,10 +57,13 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// What a peer says does not come over the session that it came over before, or its broker is silent: nobody may
-    /// sleep on its account, nor fall asleep for what it said before. Who wakes by this takes the silence of brokers,
-    /// in ticks, for that of their replicas.
+    /// Reports that a peer's incoming session changed, or that its broker's heartbeats stopped. Sleep depends on both,
+    /// so if the peer is a voter, this replica wakes and cancels any sleep offer.
     /// </summary>
+    /// <param name="silence">
+    /// The ticks since a broker was last heard. A replica that this call wakes counts them as silence of that broker's
+    /// replica, so sleeping does not delay failover.
+    /// </param>
     public void PeerLost(BrokerId peer, Func<BrokerId, int> silence)
     {
         if (!Configuration.IsVoter(peer))
@@ -67,7 +72,7 @@ public sealed partial class RaftCore
         bool slept = IsAsleep;
         Wake(BrokerId.None);
         if (slept)
-            _role.SleptThrough(silence);
+            _role.ApplySilence(silence);
 
         // The last messages of a dead leader can arrive after PeerGone, and make this replica follow it again.
         if (peer == Leader && IsGone(peer))

@@ -2,43 +2,49 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-// A group that has nothing to do sleeps: nobody ticks it, and it says nothing. How it gets there and back:
+// Hibernation (docs/decisions/0008). An idle group sleeps: it needs no ticks and sends no messages. This changes no
+// term, vote or log, so it can affect only liveness.
 //
-//   a leader that has been idle for a while, and whose online voters are a majority and hold all of its log on disk,
-//     offers them sleep with its heartbeats
-//   a follower that was offered sleep and has nothing to do either says so, and sleeps
-//   a leader to whom all have said so sleeps
-//   any input but this talk itself wakes; a leader's heartbeats then wake the others, a follower tells its leader
-//   a leader that leads no longer tells all whom it had offered sleep
-//   what wakes ends the offer, too: nobody falls asleep again before its leader, which may lead no longer or have
-//     forgotten that it did, offers it anew
+//   1. A leader that has been idle for SleepTicks puts a sleep offer in its heartbeats, provided that its online voters
+//      are a majority and have flushed its whole log.
+//   2. An idle follower accepts the offer and sleeps.
+//   3. The leader sleeps once all online followers have accepted.
+//   4. Any input other than this exchange wakes a replica. A leader then wakes its followers with heartbeats, and a
+//      follower sends Wake to its leader.
+//   5. A leader that has made an offer in its term sends Wake to all followers when it steps down.
+//   6. Waking cancels the offer, because its sender may have stepped down or restarted. A follower sleeps again only
+//      after a new offer.
 //
-// Time stands still for a sleeper, so it rests on its owner: of a session with each voter, on which everything arrives
-// in order or which ends; and of a sign of life from each voter's broker. What happens to either is told to PeerLost,
-// and the return of an offline voter to PeerReturned.
+// A sleeping replica has no timeouts, so it relies on its owner for failure detection. The owner keeps a session with
+// each voter, which either delivers all messages in order or ends, and watches the heartbeats of each voter's broker.
+// It calls PeerLost when either fails, and PeerReturned when an offline voter is back.
 public sealed partial class RaftCore
 {
-    /// <summary>Need not be ticked, and sends nothing, until an input wakes it.</summary>
+    /// <summary>Whether the replica hibernates: it needs no ticks and sends nothing until an input wakes it.</summary>
     public bool IsAsleep { get; private set; }
 
-    private bool HasNothingToDo => Options.SleepTicks > 0 && !Abstains && !AppendsRefused && HardStateIsDurable
+    private bool IsQuiescent => Options.SleepTicks > 0 && !Abstains && !AppendsRefused && HardStateIsDurable
         && CommitIndex == Log.LastIndex && PersistedIndex == Log.LastIndex
         && Configuration is { IsJoint: false, Learners.IsEmpty: true } && Configuration.IsVoter(Self);
 
-    /// <summary>
-    /// Once per tick, after it: whether the replica sleeps from here on. <paramref name="isIdle"/>: nothing around the
-    /// core needs its ticks either, and a follower receives the heartbeats of its leader's broker.
-    /// </summary>
+    /// <summary>Advances the sleep protocol and returns <see cref="IsAsleep"/>. Call it once after each tick.</summary>
+    /// <param name="isIdle">
+    /// Whether the owner has no work of its own that needs ticks and, on a follower, receives the heartbeats of the
+    /// leader's broker.
+    /// </param>
     public bool TrySleep(bool isIdle)
     {
-        IsAsleep = IsAsleep || _role.TrySleep(isIdle && HasNothingToDo);
+        IsAsleep = IsAsleep || _role.TrySleep(isIdle && IsQuiescent);
         return IsAsleep;
     }
 
-    /// <summary>Something around the core needs its ticks again.</summary>
+    /// <summary>Wakes the replica because the owner needs ticks again.</summary>
     public void Rouse() => Wake(BrokerId.None);
 
-    /// <summary>This replica takes part no longer. What is ready then is to be sent: others may sleep on it.</summary>
+    /// <summary>
+    /// Prepares the replica for shutdown; a leader steps down. The owner must still send the resulting messages, which
+    /// wake the peers that would otherwise keep sleeping.
+    /// </summary>
     public void End()
     {
         Wake(BrokerId.None);
@@ -46,13 +52,14 @@ public sealed partial class RaftCore
             BecomeFollower(CurrentTerm, BrokerId.None);
     }
 
-    /// <summary>Promises nothing, so it needs not wait for term and vote to be durable.</summary>
-    internal void SayAwake(BrokerId to, Term term, bool resigns) => _outbox.SendAtOnce(
+    /// <summary>Wake promises nothing, so it does not wait for the term and vote to be durable.</summary>
+    internal void SendWake(BrokerId to, Term term, bool resigns) => _outbox.SendAtOnce(
         new RaftMessage { Kind = MessageKind.Wake, From = Self, To = to, Term = term, Rejected = resigns });
 
+    /// <param name="by">The sender of the message that wakes the replica, or <see cref="BrokerId.None"/>.</param>
     private void Wake(BrokerId by)
     {
-        _role.Stirred();
+        _role.CancelSleepOffer();
         if (!IsAsleep)
             return;
 

@@ -3,10 +3,22 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// One replica of one group, as a function: a tick, a message or a completion goes in, a <see cref="Ready"/> comes
-/// out. It knows no clock, thread, file, socket or random source of its own, and holds no entry; one owner at a time
-/// calls it. Section numbers are those of Ongaro's thesis. What depends on the role is in the role's class.
+/// One replica of one Raft group, as a deterministic state machine. Ticks, messages and I/O completions go in, and a
+/// <see cref="Ready"/> with the work to do comes out. The core has no clock, thread, file, socket or random source of
+/// its own, and stores no entries. It is not thread-safe: one caller, the <i>owner</i>, drives it and performs its I/O.
+/// The logic of each role is in that role's class.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Section numbers (§) in this project refer to Ongaro's dissertation, "Consensus: Bridging Theory and Practice". Its
+/// §3.4, §3.5 and §3.6 are §5.2, §5.3 and §5.4 of the Raft paper.
+/// </para>
+/// <para>
+/// Three things are not part of standard Raft. A replica that may have lost persistent state <i>abstains</i> until it
+/// is <i>readmitted</i> (<see cref="Abstains"/>). A <i>relaxed</i> group acknowledges records before it flushes them
+/// (<see cref="IsRelaxed"/>). An idle group <i>sleeps</i>, or hibernates (<see cref="IsAsleep"/>).
+/// </para>
+/// </remarks>
 public sealed partial class RaftCore
 {
     private readonly Random _random;
@@ -14,17 +26,22 @@ public sealed partial class RaftCore
     private readonly Elector _elector;
     private readonly List<ReadState> _reads = [];
     private RoleState _role;
-    private LogIndex _commitTold;
+
+    // Output for the next Ready. _reportedCommit is the last commit index that the owner has seen, so it never exceeds
+    // CommitIndex. The other fields are pending values of the Ready properties, which TakeReady clears.
+    private LogIndex _reportedCommit;
     private LogIndex? _noOp;
-    private LogIndex? _beginAnew;
+    private LogIndex? _snapshotIndex;
     private bool _leaderReady;
     private bool _roleChanged = true;
 
-    /// <param name="voters">Who votes until an entry of the log says otherwise.</param>
+    /// <summary>Creates a follower from the state that the owner recovered from disk.</summary>
+    /// <param name="voters">The initial voters, used until the log or the checkpoint holds a configuration.</param>
+    /// <exception cref="ArgumentException">An option is invalid; see <see cref="RaftOptions.Validate"/>.</exception>
     public RaftCore(BrokerId self, VoterSet voters, RaftStart start, ILogView log, RaftOptions options, Random random)
     {
-        if (options.Validate() is { } wrong)
-            throw new ArgumentException(wrong, nameof(options));
+        if (options.Validate() is { } error)
+            throw new ArgumentException(error, nameof(options));
 
         Self = self;
         Configurations = new ConfigurationHistory(voters, start);
@@ -36,53 +53,65 @@ public sealed partial class RaftCore
         IsRelaxed = start.IsRelaxed;
         BeginAbstaining(start);
         CommitTo(start.Commit);
-        _commitTold = start.Commit;
+        _reportedCommit = start.Commit;
 
-        // Recovery flushes what it keeps before anybody may count on it, so all that the log shows now is on disk.
+        // Recovery flushes the entries that it keeps before the core starts, so the whole log is on disk.
         PersistedIndex = log.LastIndex;
         _role = new Follower(this, BrokerId.None);
     }
 
     public BrokerId Self { get; }
 
-    /// <summary>In force: the last one in the log, committed or not (4.1).</summary>
+    /// <summary>The current configuration: the latest in the log, committed or not (§4.1).</summary>
     public Configuration Configuration => Configurations.Current;
 
-    /// <summary>The entry that holds <see cref="Configuration"/>; 0 while the log has none.</summary>
+    /// <summary>The index of the entry that holds <see cref="Configuration"/>, or 0 if there is none.</summary>
     public LogIndex ConfigurationIndex => Configurations.Index;
 
-    /// <summary>The latest that is known to be committed: what a checkpoint has to keep.</summary>
+    /// <summary>The latest configuration known to be committed. A checkpoint must store it (§5.1).</summary>
     public ConfigurationEntry CommittedConfiguration => Configurations.Committed;
 
     public RaftRole Role => _role.Role;
 
+    /// <summary>The paper's <c>currentTerm</c>. It never decreases, and may not be durable yet.</summary>
     public Term CurrentTerm => _outbox.Hard.Term;
 
-    /// <summary>The leader of the current term, <see cref="BrokerId.None"/> while it is not known.</summary>
+    /// <summary>The leader of the current term, or <see cref="BrokerId.None"/> if it is unknown.</summary>
     public BrokerId Leader => _role.KnownLeader;
 
-    /// <summary>Never goes back. On a follower never past what it has verified against its leader's log.</summary>
+    /// <summary>
+    /// The paper's <c>commitIndex</c>. It never decreases. A follower advances it only over entries that are known to
+    /// match the leader's log.
+    /// </summary>
     public LogIndex CommitIndex { get; private set; }
 
-    /// <summary>Up to here the own log is flushed.</summary>
+    /// <summary>
+    /// The last index of the local log that is flushed. It never exceeds the log's last index, and decreases only when
+    /// the log is truncated.
+    /// </summary>
     public LogIndex PersistedIndex { get; private set; }
 
     /// <summary>
-    /// Leads, and an entry of its own term is committed: it knows all that is committed (5.4.2, 6.4).
+    /// Whether this replica is the leader and has committed an entry of its own term. Only then does its commit index
+    /// cover every committed entry (§3.6.2, §6.4).
     /// </summary>
     public bool IsLeaderReady => _role is Leader { IsReady: true };
 
     /// <summary>Null unless this replica is a follower that has persisted an entry of the current term.</summary>
     public CatchUpProgress? CatchUp => (_role as Follower)?.CatchUp;
 
-    /// <summary>While a leadership is being handed over: to whom. Proposals have to wait.</summary>
+    /// <summary>
+    /// The target of the leadership transfer in progress, or <see cref="BrokerId.None"/>. The leader accepts no
+    /// proposals during a transfer (§3.10).
+    /// </summary>
     public BrokerId TransferTarget => _role is Leader leader ? leader.TransferTarget : BrokerId.None;
 
-    /// <summary>Ticks since the start.</summary>
+    /// <summary>The logical clock, in ticks since the core was created. It stops while the replica sleeps.</summary>
     public long Now { get; private set; }
 
+    /// <summary>Whether <see cref="TakeReady"/> has work for the owner.</summary>
     public bool HasReady => _outbox.HasOutput || _reads.Count > 0 || _roleChanged || _readmitted || _leaderReady
-        || _noOp is not null || _beginAnew is not null || CommitIndex != _commitTold || _role.HasOutput;
+        || _noOp is not null || _snapshotIndex is not null || CommitIndex != _reportedCommit || _role.HasOutput;
 
     internal ILogView Log { get; }
 
@@ -94,19 +123,23 @@ public sealed partial class RaftCore
 
     internal bool HardStateIsDurable => _outbox.IsDurable;
 
-    /// <summary>The own disk refuses appends: this replica must not lead.</summary>
+    /// <summary>Whether the local disk rejects appends. The replica does not campaign meanwhile.</summary>
     internal bool AppendsRefused { get; private set; }
 
-    /// <summary>It could lead, and votes and counts, but others should: it does not stand for election.</summary>
+    /// <summary>
+    /// While true, the replica does not campaign, but still votes and counts towards a quorum. The owner sets this when
+    /// another replica should lead.
+    /// </summary>
     public bool StaysBack { get; set; }
 
     /// <summary>Called before each campaign. While it returns true, the replica votes but does not campaign.</summary>
     public Func<bool>? DeclinesLeadership { get; set; }
 
-    /// <summary>A removed node or a learner never campaigns; nor does one that must not or could not lead.</summary>
+    /// <summary>False for a learner or a removed server, and for a voter that must not or cannot lead.</summary>
     internal bool MayCampaign => Configurations.MayLead(Self) && (!Abstains || IsLastResort)
         && !AppendsRefused && !StaysBack && DeclinesLeadership?.Invoke() != true;
 
+    /// <summary>Advances the logical clock by one tick, which drives all timeouts. Does nothing while asleep.</summary>
     public void Tick()
     {
         if (IsAsleep)
@@ -116,38 +149,39 @@ public sealed partial class RaftCore
         _role.Tick();
     }
 
-    /// <summary>
-    /// Takes a message of a peer. The answer says what the received append does to the log; the owner must have done
-    /// it before it gives the next input.
-    /// </summary>
+    /// <summary>Processes a message from a peer.</summary>
+    /// <returns>
+    /// The change that an AppendEntries request makes to the log. The owner must apply it before the next input.
+    /// </returns>
     public LogChange Receive(in RaftMessage message)
     {
-        if (IsAsleep && !_role.SleepsThrough(message))
+        if (IsAsleep && !_role.StaysAsleepOn(message))
             Wake(message.From);
 
-        // A pre-vote speaks of a term that nobody has entered, so it is outside the comparison of terms (9.6).
+        // A pre-vote carries a proposed term that its sender has not entered, so the term rules below do not apply
+        // (§9.6).
         if (message.Kind == MessageKind.PreVote)
         {
             _role.PreVoteRequested(message);
-            if (_elector.AnswerPreVote(message))
+            if (_elector.HandlePreVote(message))
                 _role.PreVoteGranted(message);
             else if (!_elector.IsUpToDate(message))
                 _role.PreVoteOutranked();
             return LogChange.None;
         }
 
-        bool speaksOfTermAsked = message.Kind == MessageKind.PreVoteReply
+        bool carriesProposedTerm = message.Kind == MessageKind.PreVoteReply
             && (!message.Rejected || (message.Abstains && message.Term == CurrentTerm.Next()));
         if (message.Term < CurrentTerm)
         {
-            if (StaleAnswer.To(message, CurrentTerm) is { } answer)
-                Send(answer);
+            if (StaleTermReply.To(message, CurrentTerm) is { } reply)
+                Send(reply);
             return LogChange.None;
         }
 
-        if (message.Term > CurrentTerm && !speaksOfTermAsked)
+        if (message.Term > CurrentTerm && !carriesProposedTerm)
         {
-            if (message.Kind == MessageKind.Vote && _elector.IsLoyalAgainst(message))
+            if (message.Kind == MessageKind.Vote && _elector.IsDisruptive(message))
                 return LogChange.None;
 
             BecomeFollower(message.Term, message.IsFromLeader ? message.From : BrokerId.None);
@@ -155,7 +189,7 @@ public sealed partial class RaftCore
 
         if (message.Kind == MessageKind.Vote)
         {
-            if (_elector.AnswerVote(message))
+            if (_elector.HandleVote(message))
                 _role.VoteGranted();
             return LogChange.None;
         }
@@ -164,27 +198,35 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// The index that the next entry must take; null when this replica does not lead, has yet to append its term's
-    /// first entry, or is handing over (<see cref="TransferTarget"/>). After appending, call <see cref="Appended"/>.
+    /// Returns the index for the next entry. After appending the entry, the owner calls <see cref="Appended"/>.
     /// </summary>
+    /// <returns>
+    /// Null if this replica is not the leader, has not yet appended the first entry of its term, or is transferring
+    /// leadership (<see cref="TransferTarget"/>).
+    /// </returns>
     public LogIndex? BeginProposal() => _role is Leader { AcceptsProposals: true } ? Log.LastIndex + 1 : null;
 
-    /// <summary>The leader's log now ends at <paramref name="last"/>, with entries of the current term.</summary>
+    /// <summary>
+    /// Reports that the owner appended entries of the current term to the leader's log, up to <paramref name="last"/>.
+    /// They need not be flushed yet: the leader replicates in parallel with its own write (§10.2.1).
+    /// </summary>
     public void Appended(LogIndex last)
     {
         if (_role is not Leader leader || last != Log.LastIndex || Log.LastTerm != CurrentTerm)
             throw new RaftInvariantException(
-                $"Appended up to {last} as {Role} of term {CurrentTerm}; the log ends at {Log.LastIndex}.");
+                $"Invalid append up to index {last}: the role is {Role}, the term is {CurrentTerm}, and the last log "
+                + $"index is {Log.LastIndex}.");
 
         Wake(BrokerId.None);
         leader.Appended();
     }
 
     /// <summary>
-    /// Begins to change who votes and who learns (4.3): by one entry while the voters stay, else by a joint
-    /// configuration and, once that is committed, a second entry that leaves it. A voter must have learned before. A
-    /// change in flight is taken back, by the leader that began it, when the voters that were before it are asked for.
+    /// Starts a membership change. A change of learners takes one entry. A change of voters uses joint consensus
+    /// (§4.3): first C_old,new and, once that is committed, C_new. A new voter must already be a learner that has
+    /// caught up (§4.2.1). The leader that appended C_old,new can revert the change: pass a target with the old voters.
     /// </summary>
+    /// <exception cref="ArgumentException"><paramref name="target"/> is a joint configuration.</exception>
     public ChangeAnswer ChangeConfiguration(Configuration target)
     {
         if (target.IsJoint)
@@ -198,27 +240,28 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// An entry that was just appended out of a received message holds a configuration. To be told before the next
-    /// input: it is in force from now on.
+    /// Reports that an entry just appended from a received message holds a configuration. The owner must call this
+    /// before the next input, because a configuration takes effect when it is appended (§4.1).
     /// </summary>
     public void ConfigurationAppended(in ConfigurationEntry entry)
     {
         if (_role is Leader || entry.Index > Log.LastIndex)
-            throw new RaftInvariantException($"Configuration {entry} as {Role}; the log ends at {Log.LastIndex}.");
+            throw new RaftInvariantException(
+                $"Invalid configuration entry {entry}: the role is {Role}, and the last log index is {Log.LastIndex}.");
 
-        // A checkpoint may have told of a later one that is committed, before the entries up to it came.
+        // A checkpoint can be ahead of the log, so this or a later configuration may be known as committed already.
         if (entry.Index <= Configurations.Committed.Index)
             return;
 
-        // The message may have told, too, that it is committed.
+        // The message that carried the entry may also have committed it.
         Configurations.Append(entry);
         Configurations.CommittedUpTo(CommitIndex);
     }
 
     /// <summary>
-    /// The own log is flushed up to an entry, told by index and term so that an answer about what was truncated
-    /// meanwhile is recognised. A round of writes that began before the last truncation must not be reported at all:
-    /// the same entry may have come back since, in memory only.
+    /// Reports that the local log is flushed up to an entry. The term lets the core ignore a report about an entry that
+    /// has been truncated since. The owner must not report a write that began before the last truncation at all,
+    /// because the same entry may have been appended again and not yet flushed.
     /// </summary>
     public void Persisted(LogIndex index, Term term)
     {
@@ -230,8 +273,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Another replica knows this entry to be committed. If the log has it, all entries up to it match that replica's
-    /// (3.5) and are committed too. Ignored while a leader is known, which reports the commit index itself.
+    /// Reports that another replica knows this entry to be committed. If the local log has the entry, all earlier
+    /// entries match too (Log Matching, §3.5), and are committed. Ignored while a leader is known, because the leader
+    /// sends the commit index itself.
     /// </summary>
     public void LearnCommitted(LogIndex index, Term term)
     {
@@ -239,7 +283,7 @@ public sealed partial class RaftCore
             CommitTo(index);
     }
 
-    /// <summary>Term and vote are durable.</summary>
+    /// <summary>Reports that this term and vote are durable. If they are current, held messages are released.</summary>
     public void HardStatePersisted(HardState hard)
     {
         if (_outbox.Persisted(hard))
@@ -247,7 +291,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// The own disk refuses appends (full): a leader steps down even if its followers stored what it could not.
+    /// Reports that the local disk rejects appends because it is full. A leader steps down, even if its followers
+    /// stored the entries. The replica does not campaign until <see cref="AppendRecovered"/>.
     /// </summary>
     public void AppendFailed()
     {
@@ -263,12 +308,14 @@ public sealed partial class RaftCore
         _role.AppendFailed();
     }
 
-    /// <summary>The own disk takes appends again.</summary>
+    /// <summary>Reports that the local disk accepts appends again.</summary>
     public void AppendRecovered() => AppendsRefused = false;
 
-    /// <summary>
-    /// Starts handing leadership over (3.10); false when this replica can't. It gives up after an election timeout.
-    /// </summary>
+    /// <summary>Starts a leadership transfer (§3.10). The leader aborts it after one election timeout.</summary>
+    /// <returns>
+    /// False if this replica is not the leader, a transfer is in progress, or <paramref name="to"/> is not another
+    /// voter.
+    /// </returns>
     public bool TransferLeadership(BrokerId to)
     {
         Wake(BrokerId.None);
@@ -276,13 +323,14 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Asks for a linearizable read (6.4). The answer comes in <see cref="Ready.Reads"/>, under the same context.
+    /// Requests a read index for a linearizable read (§6.4). The result appears in <see cref="Ready.Reads"/> with the
+    /// same <paramref name="context"/>.
     /// </summary>
     public void ReadIndex(ulong context)
     {
         if (_role is not Leader leader)
         {
-            Answer(new ReadState(context, null));
+            CompleteRead(new ReadState(context, null));
             return;
         }
 
@@ -291,7 +339,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Asks for votes without waiting for a timeout, if this replica may: a new group's first leader.
+    /// Starts a pre-vote without waiting for the election timeout, if this replica is a follower that may campaign.
+    /// This gives a new group its first leader quickly.
     /// </summary>
     public void Campaign()
     {
@@ -301,39 +350,40 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// The highest index that at least so many voters have flushed, this leader's disk included, and while the
-    /// configuration is joint so many of either half; 0 elsewhere.
+    /// Returns the highest index that at least <paramref name="replicas"/> voters have flushed, the leader included. A
+    /// joint configuration needs that many in both halves. Returns 0 unless this replica is the leader.
     /// </summary>
     public LogIndex ReplicatedTo(int replicas) => (_role as Leader)?.ReplicatedTo(replicas) ?? LogIndex.Zero;
 
-    /// <summary>How far a follower is; null when this replica does not lead or the peer is not its follower.</summary>
+    /// <summary>Returns a follower's progress, or null unless this replica leads and replicates to it.</summary>
     public ReplicaProgress? Progress(BrokerId peer) => (_role as Leader)?.Progress(peer);
 
+    /// <summary>Moves all pending output to <paramref name="into"/>, replacing its contents.</summary>
     public void TakeReady(Ready into)
     {
         into.Clear();
         _role.BeforeReady();
         _outbox.MoveTo(into);
         into.Configuration = (_role as Leader)?.OfferConfiguration();
-        into.NoOp = _noOp ?? (into.Configuration is null ? (_role as Leader)?.OfferFreshEntry() : null);
-        into.Commit = CommitIndex != _commitTold ? CommitIndex : null;
+        into.NoOp = _noOp ?? (into.Configuration is null ? (_role as Leader)?.OfferBarrier() : null);
+        into.Commit = CommitIndex != _reportedCommit ? CommitIndex : null;
         into.LeaderReady = _leaderReady;
         into.RoleChanged = _roleChanged;
         into.Readmitted = _readmitted;
-        into.BeginAnew = _beginAnew;
+        into.BeginAnew = _snapshotIndex;
         into.Reads.AddRange(_reads);
         _reads.Clear();
-        _commitTold = CommitIndex;
+        _reportedCommit = CommitIndex;
         _noOp = null;
-        _beginAnew = null;
+        _snapshotIndex = null;
         _leaderReady = _roleChanged = _readmitted = false;
     }
 
-    // What follows is for the roles.
+    // The remaining members are called by the roles.
 
     internal void Send(in RaftMessage message) => _outbox.Send(message with { From = Self });
 
-    internal void Answer(ReadState state) => _reads.Add(state);
+    internal void CompleteRead(ReadState state) => _reads.Add(state);
 
     internal void LeaderIsReady() => _leaderReady = true;
 
@@ -342,7 +392,7 @@ public sealed partial class RaftCore
 
     internal int DrawPeerGoneDelay() => _random.Next(Options.PeerGoneTicks + 1);
 
-    internal void LeaderFound() => _roleChanged = true;
+    internal void LeaderChanged() => _roleChanged = true;
 
     internal void CommitTo(LogIndex index)
     {
@@ -350,7 +400,7 @@ public sealed partial class RaftCore
         Configurations.CommittedUpTo(CommitIndex);
     }
 
-    /// <summary>The log is about to lose its entries from an index on.</summary>
+    /// <summary>Called before the log is truncated. A committed entry is never removed (§3.6).</summary>
     internal void Truncating(LogIndex from)
     {
         if (from <= CommitIndex)
@@ -360,7 +410,7 @@ public sealed partial class RaftCore
         Configurations.TruncateFrom(from);
     }
 
-    internal void NeedsToBeginAnew(LogIndex behind) => _beginAnew = behind;
+    internal void RequestSnapshot(LogIndex snapshotIndex) => _snapshotIndex = snapshotIndex;
 
     internal void BecomeFollower(Term term, BrokerId leader)
     {
@@ -373,10 +423,12 @@ public sealed partial class RaftCore
         Enter(new Follower(this, leader));
     }
 
-    /// <param name="byAll">By all voters, of whom some abstain: not by a majority of those who don't.</param>
+    /// <param name="byAll">
+    /// True if the election needed every voter, because the non-abstaining votes were not a majority.
+    /// </param>
     internal void BecomeLeader(bool byAll)
     {
-        // Its log holds all that is left of what was ever committed, or it would not have been elected.
+        // The winner's log has every committed entry that survives on any voter, so it has nothing to catch up on.
         if (Abstains)
             Readmit();
         EndElectionBackoff();

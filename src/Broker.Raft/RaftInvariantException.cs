@@ -1,4 +1,4 @@
 namespace Broker.Raft;
 
-/// <summary>Something happened that the algorithm rules out. The node must stop; going on could lose data.</summary>
+/// <summary>A Raft invariant was violated. The node must stop, because continuing could lose data.</summary>
 public sealed class RaftInvariantException(string message) : Exception(message);

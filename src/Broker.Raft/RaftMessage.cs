@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// One message of one group. Which fields a kind uses is said on each; the others are zero. Everything but the
-/// entries' bytes is here: an append names its entries by index and term, and whoever carries it adds their frames.
+/// A request or response between two replicas of a group. Each field lists the kinds that use it, and is zero in the
+/// others. An append identifies its entries by index and term only; the transport attaches their frames.
 /// </summary>
 public readonly record struct RaftMessage
 {
@@ -15,85 +15,94 @@ public readonly record struct RaftMessage
     public BrokerId To { get; init; }
 
     /// <summary>
-    /// The sender's term; in a pre-vote and in its granting, the term that the candidate would enter.
+    /// The sender's current term. A PreVote carries the proposed term instead, as does a PreVoteReply that grants it or
+    /// <see cref="Abstains"/>.
     /// </summary>
     public Term Term { get; init; }
 
     /// <summary>
-    /// Append: the entry before the first that is sent. PreVote, Vote: the candidate's last entry. AppendReply that
-    /// rejects: the <see cref="PrevIndex"/> that was rejected.
+    /// Append: the paper's <c>prevLogIndex</c>. PreVote, Vote: the candidate's <c>lastLogIndex</c>. Rejected
+    /// AppendReply: the <see cref="PrevIndex"/> of the rejected request. BeginAnew: the index just before the leader's
+    /// first entry.
     /// </summary>
     public LogIndex PrevIndex { get; init; }
 
-    /// <summary>The term at <see cref="PrevIndex"/> (Append, PreVote, Vote).</summary>
+    /// <summary>Append, PreVote, Vote, BeginAnew: the term of the entry at <see cref="PrevIndex"/>.</summary>
     public Term PrevTerm { get; init; }
 
     /// <summary>
-    /// Append: the last entry that is sent; equal to <see cref="PrevIndex"/> when none is. AppendReply,
-    /// HeartbeatReply: up to here the follower's log is known to equal the leader's, on disk or not. Heartbeat with an
-    /// <see cref="Abstention"/>: once it holds this entry on its disk, the receiver counts again.
+    /// Append: the last entry sent, or <see cref="PrevIndex"/> if there is none. AppendReply, HeartbeatReply: the last
+    /// index at which the follower's log is known to match the leader's, flushed or not. Heartbeat with an
+    /// <see cref="Abstention"/>: the barrier entry that the receiver must flush to be readmitted.
     /// </summary>
     public LogIndex LastIndex { get; init; }
 
     /// <summary>
-    /// Append: the term of every entry that is sent. Whoever resolves the indexes to frames must find this term in
-    /// each of them, and else drop the message: the log was truncated since.
+    /// Append: the term of all entries sent. When the transport reads their frames, it must drop the message if one has
+    /// another term, because the log has then been truncated since.
     /// </summary>
     public Term EntriesTerm { get; init; }
 
-    /// <summary>Append, Heartbeat: what the receiver may take for committed, as far as its log is verified.</summary>
+    /// <summary>
+    /// Append, Heartbeat: the paper's <c>leaderCommit</c>. The receiver applies it only as far as its log is known to
+    /// match the leader's.
+    /// </summary>
     public LogIndex Commit { get; init; }
 
     /// <summary>
-    /// AppendReply, HeartbeatReply: up to here the follower has verified <b>and flushed</b>. This is what is counted.
+    /// AppendReply, HeartbeatReply: the last index that matches the leader's log <b>and is flushed</b>. The leader uses
+    /// it as <c>matchIndex</c>.
     /// </summary>
     public LogIndex Match { get; init; }
 
     /// <summary>
-    /// AppendReply that rejects: where the logs may meet, with <see cref="HintTerm"/> the term there.
+    /// Rejected AppendReply: the highest index at which the logs may match. It lets the leader skip whole terms instead
+    /// of decrementing <c>nextIndex</c> by one (§3.5).
     /// </summary>
     public LogIndex HintIndex { get; init; }
 
+    /// <summary>Rejected AppendReply: the follower's term at <see cref="HintIndex"/>.</summary>
     public Term HintTerm { get; init; }
 
-    /// <summary>Heartbeat and its reply: the round of reads that it serves (thesis 6.4).</summary>
+    /// <summary>
+    /// Heartbeat, HeartbeatReply: the heartbeat round, which confirms reads (§6.4) and identifies sleep offers.
+    /// </summary>
     public ulong ReadRound { get; init; }
 
-    /// <summary>
-    /// A reply that says no. Wake: the sender, which led the term, leads it no longer.
-    /// </summary>
+    /// <summary>Responses: the request was rejected. Wake: the sender has stepped down as this term's leader.</summary>
     public bool Rejected { get; init; }
 
     /// <summary>
-    /// A reply: the sender may have lost what it promised before, and is not to be counted. What it grants counts only
-    /// where all voters grant.
+    /// Responses: the sender abstains (<see cref="RaftCore.Abstains"/>) and does not count towards a majority. A vote
+    /// that it grants counts only in a unanimous election.
     /// </summary>
     public bool Abstains { get; init; }
 
     /// <summary>
-    /// A reply that <see cref="Abstains"/>: a number that names this time of it. Heartbeat: the one that may end, see
-    /// <see cref="LastIndex"/>.
+    /// AppendReply, HeartbeatReply with <see cref="Abstains"/>: the id of the sender's abstention. Heartbeat: the id of
+    /// the abstention that may end at <see cref="LastIndex"/>.
     /// </summary>
     public long Abstention { get; init; }
 
     /// <summary>
-    /// A reply: the sender may have lost the end of its log, and nothing else. On a granted vote without
+    /// Responses: the sender may have lost the tail of its log, but nothing else. On a granted vote without
     /// <see cref="Abstains"/>, the candidate's log covers whatever was lost.
     /// </summary>
     public bool LacksTailOnly { get; init; }
 
     /// <summary>
-    /// Vote: asked for by the leader itself (3.10), so that a leader's being alive is no reason to refuse.
+    /// Vote: the election is a leadership transfer (§3.10), so a voter must consider the request even though it hears
+    /// from a leader (§4.2.3).
     /// </summary>
     public bool Forced { get; init; }
 
     /// <summary>
-    /// Heartbeat: whoever has nothing to do may sleep. HeartbeatReply: the sender sleeps, since it was offered to in
-    /// <see cref="ReadRound"/> or before.
+    /// Heartbeat: a sleep offer, which an idle follower may accept. HeartbeatReply: the sender is asleep, having
+    /// accepted an offer of <see cref="ReadRound"/> or an earlier round.
     /// </summary>
     public bool Sleep { get; init; }
 
-    /// <summary>Only who leads the term says such a thing.</summary>
+    /// <summary>Whether only the leader of <see cref="Term"/> sends this kind of message.</summary>
     internal bool IsFromLeader =>
         Kind is MessageKind.Append or MessageKind.Heartbeat or MessageKind.TimeoutNow or MessageKind.BeginAnew;
 }

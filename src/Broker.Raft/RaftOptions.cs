@@ -1,19 +1,22 @@
 namespace Broker.Raft;
 
 /// <summary>
-/// How one group behaves in time and in the amount that is under way. Times are in ticks of the owner's clock.
+/// The timeouts and flow-control limits of a group. Times are in calls of <see cref="RaftCore.Tick"/>.
 /// </summary>
 public sealed record RaftOptions
 {
     public static readonly RaftOptions Default = new();
 
-    /// <summary>A leader is heard at least this often.</summary>
+    /// <summary>The leader's heartbeat interval. At least 1.</summary>
     public int HeartbeatTicks { get; init; } = 2;
 
-    /// <summary>The shortest election timeout; see <see cref="ElectionJitterTicks"/>.</summary>
+    /// <summary>The minimum election timeout. It must exceed <see cref="HeartbeatTicks"/>.</summary>
     public int ElectionTicks { get; init; } = 12;
 
-    /// <summary>Each timeout adds a random number of ticks below this; null: <see cref="ElectionTicks"/>.</summary>
+    /// <summary>
+    /// Each election timeout adds a random number of ticks below this, to avoid split votes (§3.4). Null uses
+    /// <see cref="ElectionTicks"/>.
+    /// </summary>
     public int? ElectionJitterTicks { get; init; }
 
     /// <summary>
@@ -23,36 +26,37 @@ public sealed record RaftOptions
     public int PeerGoneTicks { get; init; }
 
     /// <summary>
-    /// A follower that stopped receiving what was sent to it is sent it again after this many ticks.
+    /// The leader resends outstanding entries after a follower has received none for this many ticks.
     /// </summary>
     public int ResendTicks { get; init; } = 10;
 
-    /// <summary>A leader that has been idle for so long lets its group sleep; 0: never.</summary>
+    /// <summary>How long a leader must be idle before it offers its group sleep. 0 disables hibernation.</summary>
     public int SleepTicks { get; init; } = 40;
 
-    /// <summary>What one append may carry. A larger entry travels alone.</summary>
+    /// <summary>The maximum size of the entries in one append. A larger entry is sent alone.</summary>
     public long MaxMessageBytes { get; init; } = 1 << 20;
 
-    /// <summary>What may be under way to one follower before it has answered.</summary>
+    /// <summary>The maximum bytes sent to one follower and not yet acknowledged as flushed.</summary>
     public long MaxInflightBytes { get; init; } = 16 << 20;
 
-    /// <summary>The same in messages.</summary>
+    /// <summary>The maximum appends sent to one follower and not yet acknowledged as flushed.</summary>
     public int MaxInflightMessages { get; init; } = 128;
 
-    /// <summary>Names the first value that cannot work; null when all can.</summary>
+    /// <summary>Returns an error message for the first invalid option, or null if all are valid.</summary>
     public string? Validate() => this switch
     {
-        { HeartbeatTicks: < 1 } => $"{nameof(HeartbeatTicks)} is {HeartbeatTicks}; at least 1 is needed",
+        { HeartbeatTicks: < 1 } => $"{nameof(HeartbeatTicks)} is {HeartbeatTicks}; it must be at least 1",
         _ when ElectionTicks <= HeartbeatTicks =>
             $"{nameof(ElectionTicks)} is {ElectionTicks}; it must exceed {nameof(HeartbeatTicks)} ({HeartbeatTicks})",
-        { ElectionJitterTicks: < 1 } => $"{nameof(ElectionJitterTicks)} is {ElectionJitterTicks}; at least 1 is needed",
-        { PeerGoneTicks: < 0 } => $"{nameof(PeerGoneTicks)} is {PeerGoneTicks}; it can't be negative",
-        { ResendTicks: < 1 } => $"{nameof(ResendTicks)} is {ResendTicks}; at least 1 is needed",
-        { SleepTicks: < 0 } => $"{nameof(SleepTicks)} is {SleepTicks}; it can't be negative",
-        { MaxMessageBytes: < 1 } => $"{nameof(MaxMessageBytes)} is {MaxMessageBytes}; at least 1 is needed",
-        { MaxInflightBytes: < 1 } => $"{nameof(MaxInflightBytes)} is {MaxInflightBytes}; at least 1 is needed",
+        { ElectionJitterTicks: < 1 } =>
+            $"{nameof(ElectionJitterTicks)} is {ElectionJitterTicks}; it must be at least 1",
+        { PeerGoneTicks: < 0 } => $"{nameof(PeerGoneTicks)} is {PeerGoneTicks}; it must not be negative",
+        { ResendTicks: < 1 } => $"{nameof(ResendTicks)} is {ResendTicks}; it must be at least 1",
+        { SleepTicks: < 0 } => $"{nameof(SleepTicks)} is {SleepTicks}; it must not be negative",
+        { MaxMessageBytes: < 1 } => $"{nameof(MaxMessageBytes)} is {MaxMessageBytes}; it must be at least 1",
+        { MaxInflightBytes: < 1 } => $"{nameof(MaxInflightBytes)} is {MaxInflightBytes}; it must be at least 1",
         { MaxInflightMessages: < 1 } =>
-            $"{nameof(MaxInflightMessages)} is {MaxInflightMessages}; at least 1 is needed",
+            $"{nameof(MaxInflightMessages)} is {MaxInflightMessages}; it must be at least 1",
         _ => null,
     };
 }

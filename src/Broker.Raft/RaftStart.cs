@@ -2,35 +2,32 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>
-/// What a replica knows when it starts.
-/// </summary>
-/// <param name="Hard">
-/// Its durable term and vote.
-/// </param>
+/// <summary>The state that a replica recovered from disk.</summary>
+/// <param name="Hard">The durable term and vote.</param>
 /// <param name="Commit">
-/// What it knows to be committed: at least the index before its log's first entry.
+/// The highest index known to be committed: at least the index before the log's first entry.
 /// </param>
 /// <param name="Abstains">
-/// It may have lost what it once acknowledged: it takes entries, but neither votes nor campaigns nor counts, until a
-/// leader has filled it up to an entry committed in that leader's own term.
+/// Whether the replica may have lost entries that it acknowledged. It accepts entries, but does not vote, campaign or
+/// count towards a commit until it has caught up to an entry that a leader committed in its own term.
 /// </param>
 public readonly record struct RaftStart(HardState Hard, LogIndex Commit, bool Abstains = false)
 {
     /// <summary>
-    /// It may have forgotten whom it voted for, too: it abstains until its leader has stored an entry without its help
-    /// on so many others that nobody can be elected by what it forgot.
+    /// Whether the replica may also have lost its vote. It then abstains until a leader has stored a barrier entry on
+    /// enough other voters that the lost vote cannot elect another leader (docs/decisions/0011).
     /// </summary>
     public bool HasForgottenVotes { get; init; }
 
     /// <summary>
-    /// Its group is relaxed: "persisted" means written, which the death of processes does not undo, but a power cut.
+    /// Whether the group uses relaxed durability. "Persisted" then means written to the page cache, which survives a
+    /// process crash but not a power loss.
     /// </summary>
     public bool IsRelaxed { get; init; }
 
     /// <summary>
-    /// After a crash it may lack the end of what it acknowledged, and nothing else: it abstains, but
-    /// stands and votes where all voters do, see docs/decisions/0012 and 0026.
+    /// Whether a crash may have cost the replica the tail of its acknowledged entries. If that is its only loss, it
+    /// abstains but takes part in unanimous elections (docs/decisions/0012 and 0026).
     /// </summary>
     public bool MayHaveLostTail { get; init; }
 
@@ -40,13 +37,11 @@ public readonly record struct RaftStart(HardState Hard, LogIndex Commit, bool Ab
     public LogIndex? TailBound { get; init; }
 
     /// <summary>
-    /// A configuration that is known to be committed, be its entry before the log's first or behind its last. Null: the
-    /// voters that the core is given.
+    /// A configuration known to be committed. Its entry may lie before the log's first entry or after its last. Null
+    /// uses the voters passed to the core's constructor.
     /// </summary>
     public ConfigurationEntry? Committed { get; init; }
 
-    /// <summary>
-    /// The configuration entries of its log behind <see cref="Committed"/>, ascending.
-    /// </summary>
+    /// <summary>The log's configuration entries after <see cref="Committed"/>, in index order.</summary>
     public IReadOnlyList<ConfigurationEntry>? Configurations { get; init; }
 }

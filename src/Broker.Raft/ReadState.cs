@@ -2,8 +2,10 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>
-/// The answer to <see cref="RaftCore.ReadIndex"/>: once applied up to <see cref="Index"/>, a state answers
-/// linearizably. Null: this replica does not lead, or no longer; ask the leader.
-/// </summary>
+/// <summary>The result of <see cref="RaftCore.ReadIndex"/> (§6.4).</summary>
+/// <param name="Context">The value passed with the request.</param>
+/// <param name="Index">
+/// The read is linearizable once the state machine has applied this index. Null if this replica is not the leader, or
+/// lost leadership meanwhile: retry on the leader.
+/// </param>
 public readonly record struct ReadState(ulong Context, LogIndex? Index);

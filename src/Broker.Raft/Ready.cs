@@ -3,51 +3,51 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// What the owner has to do after one or more inputs. The object is used again and again; what it lists is valid until
-/// the next <see cref="RaftCore.TakeReady"/>. Any order of carrying it out is safe, because the core itself keeps back
-/// every message until what it promises was reported durable.
+/// The work that the owner must do after one or more inputs. The owner reuses the object, so its contents are valid
+/// until the next <see cref="RaftCore.TakeReady"/>. The work is safe in any order, because the core holds back each
+/// message until the state that it depends on is reported durable.
 /// </summary>
 public sealed class Ready
 {
     /// <summary>
-    /// To be made durable; then <see cref="RaftCore.HardStatePersisted"/>. A later one replaces an earlier one.
+    /// The term and vote to persist. Call <see cref="RaftCore.HardStatePersisted"/> afterwards. A later value
+    /// supersedes an earlier one.
     /// </summary>
     public HardState? HardState { get; internal set; }
 
-    /// <summary>They may leave at once.</summary>
+    /// <summary>Messages that may be sent immediately.</summary>
     public List<RaftMessage> Messages { get; } = [];
 
     /// <summary>
-    /// Leadership began: append an entry without meaning here, then call <see cref="RaftCore.Appended"/> with it.
+    /// The index at which to append a no-op entry; then call <see cref="RaftCore.Appended"/>. A leader needs one at the
+    /// start of its term (§6.4), and as the barrier for an abstaining follower.
     /// </summary>
     public LogIndex? NoOp { get; internal set; }
 
     /// <summary>
-    /// The membership changes: append an entry with this configuration at once, before any proposal or input, then
-    /// call <see cref="RaftCore.Appended"/> with it.
+    /// A configuration entry to append before any proposal or other input; then call <see cref="RaftCore.Appended"/>.
     /// </summary>
     public ConfigurationEntry? Configuration { get; internal set; }
 
-    /// <summary>The new commit index, when it moved.</summary>
+    /// <summary>The new commit index, or null if it has not advanced.</summary>
     public LogIndex? Commit { get; internal set; }
 
-    /// <summary>
-    /// An entry of the term in which this replica leads was committed for the first time: reads may be served.
-    /// </summary>
+    /// <summary>The leader has just committed the first entry of its term, and may now serve reads (§6.4).</summary>
     public bool LeaderReady { get; internal set; }
 
-    /// <summary>Role, term or leader are not what they were.</summary>
+    /// <summary>The role, the term or the known leader may have changed.</summary>
     public bool RoleChanged { get; internal set; }
 
-    /// <summary>A replica that abstained has everything again and counts from now on; remember that.</summary>
+    /// <summary>The replica has caught up and no longer abstains. The owner must persist that.</summary>
     public bool Readmitted { get; internal set; }
 
     /// <summary>
-    /// The leader has no longer what this replica lacks: its log has to begin anew, behind this entry or a later one
-    /// that the leader says, with the state up to there. Said again until it did.
+    /// The replica must install a snapshot from the leader (§5.1), because appends cannot repair its log. The log then
+    /// restarts after this index, or after a later one that the leader chooses. Repeated until that is done.
     /// </summary>
     public LogIndex? BeginAnew { get; internal set; }
 
+    /// <summary>The results of <see cref="RaftCore.ReadIndex"/> requests.</summary>
     public List<ReadState> Reads { get; } = [];
 
     internal void Clear()

@@ -2,14 +2,17 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>How far a follower is, as its leader knows. Ticks are counted by <see cref="RaftCore.Now"/>.</summary>
-/// <param name="Match">Flushed there, and so counted.</param>
-/// <param name="HeardAt">When something was last heard from it in this term.</param>
-/// <param name="CaughtUpAt">The latest tick at which it held all that the leader held then.</param>
-/// <param name="Abstains">It may have lost what it promised: neither votes nor leads nor counts.</param>
+/// <summary>The leader's view of one follower. Times are values of <see cref="RaftCore.Now"/>.</summary>
+/// <param name="Match">The paper's <c>matchIndex</c>: the last matching entry that the follower has flushed.</param>
+/// <param name="HeardAt">When the follower last responded in this term.</param>
+/// <param name="CaughtUpAt">
+/// The latest time at which the leader's log ended at or before the follower's match index.
+/// </param>
+/// <param name="Abstains">Whether the follower abstains; see <see cref="RaftCore.Abstains"/>.</param>
+/// <param name="Next">The paper's <c>nextIndex</c>: the next entry to send.</param>
 public readonly record struct ReplicaProgress(
     BrokerId Peer, ProgressState State, LogIndex Match, LogIndex Next, long HeardAt, long CaughtUpAt, bool Abstains)
 {
-    /// <summary>The latest tick at which its disk took something of the log, or lacked nothing of it.</summary>
+    /// <summary>When the follower last flushed new entries, or reported the whole log as flushed.</summary>
     public long AdvancedAt { get; init; }
 }

@@ -3,20 +3,20 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>Brokers of which a majority decides. A value.</summary>
+/// <summary>An immutable, non-empty set of voters, of which any majority is a quorum.</summary>
 public sealed class VoterSet : IEquatable<VoterSet>
 {
     public const int MaxVoters = 255;
 
     private VoterSet(ImmutableArray<BrokerId> voters) => Voters = voters;
 
-    /// <summary>Ascending, each once.</summary>
+    /// <summary>The voters' ids, ascending and distinct.</summary>
     public ImmutableArray<BrokerId> Voters { get; }
 
-    /// <summary>How many of them decide.</summary>
+    /// <summary>The quorum size.</summary>
     public int Majority => (Voters.Length / 2) + 1;
 
-    /// <summary>So many of them, and there is no majority without one of these.</summary>
+    /// <summary>The smallest number of voters that intersects every majority.</summary>
     public int Blocking => Voters.Length - Majority + 1;
 
     public static VoterSet Of(params ReadOnlySpan<BrokerId> voters)
@@ -29,7 +29,7 @@ public sealed class VoterSet : IEquatable<VoterSet>
 
     public bool Contains(BrokerId broker) => Voters.BinarySearch(broker) >= 0;
 
-    /// <summary>For how many of them this holds.</summary>
+    /// <summary>Counts the voters that satisfy a predicate.</summary>
     public int Count(Func<BrokerId, bool> holds)
     {
         int count = 0;
@@ -51,14 +51,15 @@ public sealed class VoterSet : IEquatable<VoterSet>
     public override string ToString() => $"[{string.Join(", ", Voters)}]";
 
     /// <summary>
-    /// The largest value that at least <paramref name="count"/> of them have reached; 0 when there are not so many.
+    /// Returns the highest value that at least <paramref name="count"/> voters have reached, or 0 if there are fewer
+    /// voters than that.
     /// </summary>
     internal long ReachedBy(int count, Func<BrokerId, long> reached)
     {
         if (count > Voters.Length)
             return 0;
 
-        // Groups are small: an insertion into a sorted handful of numbers, the largest first, is all it takes.
+        // Insertion sort, descending: groups have only a few voters.
         Span<long> values = stackalloc long[Voters.Length];
         for (int i = 0; i < Voters.Length; i++)
         {

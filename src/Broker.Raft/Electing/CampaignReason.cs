@@ -1,20 +1,22 @@
 namespace Broker.Raft;
 
-/// <summary>Why a replica asked for votes.</summary>
+/// <summary>Why a replica started an election.</summary>
 public enum CampaignReason : byte
 {
-    /// <summary>It has not.</summary>
+    /// <summary>It has not started one.</summary>
     None,
 
-    /// <summary>It was told to, as the first leader of a new group.</summary>
+    /// <summary>
+    /// The owner called <see cref="RaftCore.Campaign"/>, usually to give a new group its first leader.
+    /// </summary>
     Asked,
 
-    /// <summary>No leader was heard for an election timeout.</summary>
+    /// <summary>Election timeout: it did not hear from a leader (§3.4).</summary>
     Silence,
 
-    /// <summary>Its leader's process was known to be gone.</summary>
+    /// <summary>The leader's process ended; see <see cref="RaftCore.PeerGone"/>.</summary>
     ProcessGone,
 
-    /// <summary>Its leader handed over.</summary>
+    /// <summary>Leadership transfer: the leader sent TimeoutNow (§3.10).</summary>
     HandedOver,
 }

@@ -3,31 +3,32 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// To whom this node gives its vote. Everybody who asks is answered, member or not, and by everybody: a promoted
-/// learner that has not heard of it yet may be needed to elect the only one that can lead (4.2.2). Whose votes count
-/// is for the candidate's configuration to say.
+/// The receiver's side of RequestVote and pre-vote. It does not consult the configuration, for the sender or for
+/// itself: a learner that has not yet seen its promotion may be needed to elect the only viable leader (§4.1, §4.2.2).
+/// The candidate's configuration decides whose votes count.
 /// </summary>
 internal sealed class Elector(RaftCore core, Outbox outbox)
 {
     /// <summary>
-    /// Stickiness (4.2.3): who hears its leader does not help to overthrow it. Except when the leader itself asks: by
-    /// a transfer (3.10), or because it has started anew and so leads no more.
+    /// Whether the request would disrupt a leader that this replica still hears from (§4.2.3). It does not if the
+    /// leader initiated it by a transfer (§3.10), or is itself the candidate, which means that it no longer leads.
     /// </summary>
-    public bool IsLoyalAgainst(in RaftMessage request) =>
+    public bool IsDisruptive(in RaftMessage request) =>
         !request.Forced && core.HearsLeader && request.From != core.Leader;
 
-    /// <summary>Whose log lacks nothing but its end votes as such: it is counted only where all voters are.</summary>
+    /// <summary>An abstaining replica votes only if it lost at most its log tail; see <see cref="Ballot"/>.</summary>
     private bool MayVote => !core.Abstains || core.IsLastResort;
 
     /// <summary>
-    /// True when this node would vote so. That, and that it abstains, it says of the term that was asked about. A
-    /// refusal tells its own, and nothing else if that is the one: the other has to enter it and ask about the next.
+    /// Responds to a pre-vote (§9.6), and returns true if it was granted. A grant or an abstention carries the proposed
+    /// term, and any other rejection the current term. If the proposed term is not newer than the current one, the
+    /// response reports no abstention: the requester must adopt the current term and propose the next.
     /// </summary>
-    public bool AnswerPreVote(in RaftMessage request)
+    public bool HandlePreVote(in RaftMessage request)
     {
         Term term = core.CurrentTerm;
         bool isNew = request.Term > term;
-        bool granted = isNew && MayVote && !IsLoyalAgainst(request) && IsUpToDate(request);
+        bool granted = isNew && MayVote && !IsDisruptive(request) && IsUpToDate(request);
         core.Send(new RaftMessage
         {
             Kind = MessageKind.PreVoteReply,
@@ -40,8 +41,8 @@ internal sealed class Elector(RaftCore core, Outbox outbox)
         return granted;
     }
 
-    /// <summary>True when the vote was given.</summary>
-    public bool AnswerVote(in RaftMessage request)
+    /// <summary>Responds to RequestVote (§3.4), and returns true if the vote was granted.</summary>
+    public bool HandleVote(in RaftMessage request)
     {
         HardState hard = outbox.Hard;
         bool free = hard.VotedFor == BrokerId.None || hard.VotedFor == request.From;
@@ -62,8 +63,8 @@ internal sealed class Elector(RaftCore core, Outbox outbox)
     }
 
     /// <summary>
-    /// The restriction of 5.4.1, taken against the whole logical log. What of it is not flushed yet was acknowledged
-    /// to nobody, so refusing for its sake is stricter than needed, never less strict.
+    /// The election restriction (§3.6.1): whether the candidate's log is at least as up-to-date as the local log. The
+    /// comparison includes unflushed entries. They were never acknowledged, so this is stricter than safety requires.
     /// </summary>
     public bool IsUpToDate(in RaftMessage request)
     {

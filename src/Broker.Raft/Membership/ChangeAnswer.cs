@@ -1,27 +1,32 @@
 namespace Broker.Raft;
 
-/// <summary>What became of a request to change a group's configuration. Only the first two change anything.</summary>
+/// <summary>
+/// The result of <see cref="RaftCore.ChangeConfiguration"/>. Only <see cref="Begun"/> starts a change.
+/// </summary>
 public enum ChangeAnswer
 {
-    /// <summary>Its first entry is in the next <see cref="Ready"/>; what has to follow comes by itself.</summary>
+    /// <summary>
+    /// The change's first entry is in the next <see cref="Ready"/>. The leader adds any second entry itself.
+    /// </summary>
     Begun,
 
-    /// <summary>It is in flight already, or nothing is to be changed.</summary>
+    /// <summary>The target is already the current configuration, or a change to it is in progress.</summary>
     Unchanged,
 
+    /// <summary>This replica is not the leader.</summary>
     NotLeader,
 
-    /// <summary>No entry of the own term is committed yet, or leadership is being handed over.</summary>
+    /// <summary>The leader has not yet committed an entry of its term, or is transferring leadership.</summary>
     NotReady,
 
     /// <summary>
-    /// Another change is. The leader that began it can take it back, asked for the voters that were before it.
+    /// Another change is in progress. The leader that started it can revert it, given a target with the old voters.
     /// </summary>
     InFlight,
 
-    /// <summary>Somebody is to vote who does not learn yet (thesis 4.2.1).</summary>
+    /// <summary>A new voter is not a learner yet (§4.2.1).</summary>
     NotLearning,
 
-    /// <summary>Somebody is to vote who has not all yet that the leader had an election timeout ago.</summary>
+    /// <summary>A new voter is a learner that lags by more than an election timeout, or abstains (§4.2.1).</summary>
     NotCaughtUp,
 }

@@ -5,10 +5,10 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// Who counts in a group (thesis 4): its voters; and who learns, which is to receive everything and to decide nothing
-/// (4.2.1). While the voters change it is joint (4.3): it knows the outgoing voters too, and whatever is decided needs
-/// a majority of either half. All that is decided by counting is decided here, as a pure function of what is known of
-/// each voter. A value, and the payload of a configuration entry.
+/// A group's membership (chapter 4): its voters, and its learners, which are the non-voting members of §4.2.1. While
+/// the voters change, the configuration is joint (C_old,new, §4.3). It then has two <i>halves</i>, the new and the
+/// outgoing voters, and every decision needs a majority of both. All quorum calculations are here, as pure functions of
+/// per-voter values. Immutable; the payload of a configuration entry.
 /// </summary>
 public sealed class Configuration : IEquatable<Configuration>
 {
@@ -24,29 +24,33 @@ public sealed class Configuration : IEquatable<Configuration>
         Members = [.. AllVoters.Concat(learners).Distinct().Order()];
     }
 
-    /// <summary>While joint, those who are to vote alone in the end.</summary>
+    /// <summary>The voters. In a joint configuration, those of C_new.</summary>
     public VoterSet Voters { get; }
 
-    /// <summary>Null unless joint: those who voted before.</summary>
+    /// <summary>The voters of C_old in a joint configuration; otherwise null.</summary>
     public VoterSet? Outgoing { get; }
 
     /// <summary>
-    /// Ascending. While joint an outgoing voter may be among them: it votes still, and learns from then on.
+    /// The learners, ascending. In a joint configuration this may include an outgoing voter, which votes until C_new
+    /// makes it a learner.
     /// </summary>
     public ImmutableArray<BrokerId> Learners { get; }
 
     public bool IsJoint => Outgoing is not null;
 
-    /// <summary>The voters of either half, ascending.</summary>
+    /// <summary>The voters of both halves, ascending.</summary>
     public ImmutableArray<BrokerId> AllVoters { get; }
 
-    /// <summary>Who is sent the log: voters and learners, ascending.</summary>
+    /// <summary>All servers that receive the log: voters and learners, ascending.</summary>
     public ImmutableArray<BrokerId> Members { get; }
 
-    /// <summary>In either half at least so many voters hold what is committed.</summary>
+    /// <summary>
+    /// The smaller quorum size of the halves. At least this many voters of each have a committed entry.
+    /// </summary>
     public int Majority => _halves.Min(half => half.Majority);
 
-    /// <param name="learners">None of them may be a voter.</param>
+    /// <summary>Creates a configuration that is not joint.</summary>
+    /// <param name="learners">The learners. None may be in <paramref name="voters"/>.</param>
     public static Configuration Of(VoterSet voters, params ReadOnlySpan<BrokerId> learners)
     {
         ImmutableArray<BrokerId> sorted = [.. learners.ToArray().Distinct().Order()];
@@ -64,7 +68,7 @@ public sealed class Configuration : IEquatable<Configuration>
 
     public bool IsLearner(BrokerId broker) => !IsVoter(broker) && Learners.BinarySearch(broker) >= 0;
 
-    /// <summary>A majority of the voters agrees; while joint, a majority of either half.</summary>
+    /// <summary>Whether a majority of the voters agrees; if joint, a majority of both halves.</summary>
     public bool IsAgreed(Func<BrokerId, bool> agrees)
     {
         foreach (VoterSet half in _halves)
@@ -77,11 +81,13 @@ public sealed class Configuration : IEquatable<Configuration>
     }
 
     /// <summary>
-    /// A majority of the voters votes for the candidate; while joint, a majority of either half. Where a half has two
-    /// voters and one abstains, the vote of the other is enough: what was committed is on its own disk too, so that it
-    /// votes for nobody who lacks it, and the first neither leads nor is counted again before a leader of this term or
-    /// a later one has filled it.
+    /// Whether a majority of the voters votes for the candidate; if joint, a majority of both halves.
     /// </summary>
+    /// <remarks>
+    /// If a half has two voters and one abstains, the other's vote is enough. That voter has every committed entry, so
+    /// it rejects any candidate that lacks one. The abstaining voter neither leads nor counts until a leader of this or
+    /// a later term has repaired it.
+    /// </remarks>
     public bool Elects(BrokerId candidate, Func<BrokerId, bool> votes, Func<BrokerId, bool> abstains)
     {
         foreach (VoterSet half in _halves)
@@ -95,7 +101,7 @@ public sealed class Configuration : IEquatable<Configuration>
         return true;
     }
 
-    /// <summary>The largest value that a majority has reached; while joint, a majority of either half.</summary>
+    /// <summary>Returns the highest value that a majority has reached; if joint, a majority of both halves.</summary>
     public long ReachedByMajority(Func<BrokerId, long> reached)
     {
         long least = long.MaxValue;
@@ -106,7 +112,7 @@ public sealed class Configuration : IEquatable<Configuration>
     }
 
     /// <summary>
-    /// The largest value that, of any majority, some voter has reached; while joint, of either half's.
+    /// Returns the highest value that at least one voter of every majority has reached; if joint, in both halves.
     /// </summary>
     public long ReachedByBlocking(Func<BrokerId, long> reached)
     {
@@ -117,7 +123,9 @@ public sealed class Configuration : IEquatable<Configuration>
         return least;
     }
 
-    /// <summary>The largest value that so many voters have reached; while joint, so many of either half.</summary>
+    /// <summary>
+    /// Returns the highest value that <paramref name="count"/> voters have reached; if joint, that many in both halves.
+    /// </summary>
     public long ReachedBy(int count, Func<BrokerId, long> reached)
     {
         long least = long.MaxValue;
@@ -127,7 +135,7 @@ public sealed class Configuration : IEquatable<Configuration>
         return least;
     }
 
-    /// <summary>For how many voters this holds; while joint, of the half where it holds for fewer.</summary>
+    /// <summary>Counts the voters that satisfy a predicate; if joint, the lower count of the two halves.</summary>
     public int Count(Func<BrokerId, bool> holds)
     {
         int least = int.MaxValue;
@@ -150,22 +158,23 @@ public sealed class Configuration : IEquatable<Configuration>
         $"{Voters}{(IsJoint ? $" of {Outgoing}" : "")}{(Learners.IsEmpty ? "" : $" + {string.Join(", ", Learners)}")}";
 
     /// <summary>
-    /// The next configuration on the way to another one: that one itself while the voters stay, else a joint one.
+    /// Returns the next step towards <paramref name="target"/>: the target itself if it has the same voters, otherwise
+    /// C_old,new.
     /// </summary>
     public Configuration Towards(Configuration target) =>
         target.Voters.Equals(Voters) ? target : new Configuration(target.Voters, Voters, target.Learners);
 
-    /// <summary>What follows a joint configuration; itself when it is not joint.</summary>
+    /// <summary>Returns C_new, which ends this joint configuration, or this configuration if it is not joint.</summary>
     public Configuration Left() => IsJoint ? new Configuration(Voters, null, Learners) : this;
 
-    internal static bool TryJoin(
-        VoterSet voters, VoterSet? outgoing, BrokerId[] learners, [NotNullWhen(true)] out Configuration? made)
+    internal static bool TryCreate(
+        VoterSet voters, VoterSet? outgoing, BrokerId[] learners, [NotNullWhen(true)] out Configuration? result)
     {
-        made = null;
+        result = null;
         if (Array.Exists(learners, voters.Contains))
             return false;
 
-        made = new Configuration(voters, outgoing, [.. learners]);
+        result = new Configuration(voters, outgoing, [.. learners]);
         return true;
     }
 }

@@ -5,8 +5,9 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// A configuration entry's payload, little-endian. Without learners and not joint: 1, the number of voters, their ids.
-/// Else: 2, the numbers of voters, outgoing voters and learners, then all their ids. Ids ascend within each list.
+/// Encodes the payload of a configuration entry. The first byte is the format. Format 1, for voters only, continues
+/// with their count. Format 2 continues with the counts of voters, outgoing voters and learners. Each count is one
+/// byte. The ids follow as little-endian 32-bit integers, ascending within each list.
 /// </summary>
 public static class ConfigurationCodec
 {
@@ -39,7 +40,7 @@ public static class ConfigurationCodec
         Write(configuration.Learners.AsSpan(), ref rest);
     }
 
-    /// <summary>Reads what <see cref="Encode"/> wrote; false for anything else.</summary>
+    /// <summary>Decodes the output of <see cref="Encode"/>. Returns false if the payload is malformed.</summary>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Configuration? configuration)
     {
         configuration = null;
@@ -57,7 +58,7 @@ public static class ConfigurationCodec
         }
 
         VoterSet? outgoing = ids[1].Length == 0 ? null : VoterSet.Of(ids[1]);
-        return rest.IsEmpty && Configuration.TryJoin(VoterSet.Of(ids[0]), outgoing, ids[2], out configuration);
+        return rest.IsEmpty && Configuration.TryCreate(VoterSet.Of(ids[0]), outgoing, ids[2], out configuration);
     }
 
     private static bool IsVotersOnly(Configuration configuration) =>

@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>From this entry of the log on this configuration holds.</summary>
+/// <summary>A configuration and the index of the log entry from which it applies.</summary>
 public readonly record struct ConfigurationEntry(LogIndex Index, Configuration Configuration);

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// Which configuration holds from which entry on: the latest that is known to be committed, and all behind it, which
-/// may yet be truncated. The last one is in force, committed or not (thesis 4.1). Indexes ascend; never empty.
+/// The latest configuration known to be committed, followed by all later ones, which may still be truncated. The last
+/// one is current, committed or not (§4.1). The list is never empty, and its indexes ascend.
 /// </summary>
 internal sealed class ConfigurationHistory
 {
@@ -18,25 +18,25 @@ internal sealed class ConfigurationHistory
             Append(entry);
     }
 
-    /// <summary>In force.</summary>
+    /// <summary>The latest configuration.</summary>
     public Configuration Current { get; private set; }
 
-    /// <summary>The entry that holds <see cref="Current"/>; 0 while the log has none.</summary>
+    /// <summary>The index of the entry that holds <see cref="Current"/>, or 0 if there is none.</summary>
     public LogIndex Index => _entries[^1].Index;
 
-    /// <summary>The latest that is known to be committed, or the first of all.</summary>
+    /// <summary>The latest configuration known to be committed, or the initial one.</summary>
     public ConfigurationEntry Committed => _entries[0];
 
     /// <summary>
-    /// All who are members of a configuration that is, or may come to be, in force somewhere: who is being removed
-    /// has to learn of it.
+    /// The members of every configuration that some replica may still use. A server that is being removed is included,
+    /// because it must receive the entry that removes it.
     /// </summary>
     public IEnumerable<BrokerId> Members =>
         _entries.SelectMany(entry => entry.Configuration.Members).Distinct().Order();
 
     /// <summary>
-    /// A voter of any configuration that may still hold: who is not one of the latest may be the only one that can
-    /// lead, until that one is committed (4.2.2).
+    /// Whether the broker is a voter in any of these configurations. Until its removal is committed, a removed voter
+    /// may be the only server that can win an election (§4.2.2).
     /// </summary>
     public bool MayLead(BrokerId broker)
     {
@@ -60,14 +60,16 @@ internal sealed class ConfigurationHistory
 
     public void TruncateFrom(LogIndex from)
     {
-        // What is known to be committed stays, even where the log does not reach it yet.
+        // The committed configuration stays, even if it came from a checkpoint that is ahead of the log.
         while (_entries.Count > 1 && Index >= from)
             _entries.RemoveAt(_entries.Count - 1);
 
         Current = _entries[^1].Configuration;
     }
 
-    /// <summary>What lies before the latest committed one holds nowhere that matters any more.</summary>
+    /// <summary>
+    /// Discards the configurations before the latest committed one, since no truncation restores them.
+    /// </summary>
     public void CommittedUpTo(LogIndex commit)
     {
         while (_entries.Count > 1 && _entries[1].Index <= commit)

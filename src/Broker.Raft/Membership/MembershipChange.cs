@@ -3,29 +3,33 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// A leader's part in a change of configuration (thesis 4.3): it is asked for, its entry is offered to the owner, and
-/// with the append it is in force. Once a joint configuration is committed, the entry that leaves it follows by itself.
-/// At most one change is in flight, and none begins before an entry of the own term is committed.
+/// The leader's side of a membership change (§4.3). A requested configuration is offered to the owner in a
+/// <see cref="Ready"/>, and takes effect when the owner appends it. Once C_old,new is committed, C_new follows
+/// automatically. At most one change is in progress, and none starts before the leader has committed an entry of its
+/// term.
 /// </summary>
 internal sealed class MembershipChange(RaftCore core, Followers followers)
 {
-    private Configuration? _wanted;
+    /// <summary>The next configuration to offer to the owner, or null.</summary>
+    private Configuration? _pending;
+
+    /// <summary>The entry that was offered and is not yet reported as appended, or null.</summary>
     private ConfigurationEntry? _offered;
 
-    public bool HasOffer => _wanted is not null;
+    public bool HasOffer => _pending is not null;
 
-    public ChangeAnswer Ask(Configuration target)
+    public ChangeAnswer Request(Configuration target)
     {
         Configuration current = core.Configuration;
-        if (target.Equals((_wanted ?? current).Left()))
+        if (target.Equals((_pending ?? current).Left()))
             return ChangeAnswer.Unchanged;
 
-        // Nobody but this leader can have left a joint configuration of its own term. Of another's somebody may have,
-        // with the new voters alone; then the old ones alone must not decide any more.
-        bool isOwn = core.Log.TermOf(core.ConfigurationIndex) == core.CurrentTerm;
-        bool takesBack = current.IsJoint && isOwn && target.Voters.Equals(current.Outgoing);
-        bool inFlight = current.IsJoint || _wanted is not null || core.ConfigurationIndex > core.CommitIndex;
-        if (inFlight && !takesBack)
+        // Only a joint configuration of this leader's own term can be reverted. An earlier leader may already have
+        // appended C_new somewhere. The new voters could then decide alone, so the old voters must not.
+        bool isOwnTerm = core.Log.TermOf(core.ConfigurationIndex) == core.CurrentTerm;
+        bool reverts = current.IsJoint && isOwnTerm && target.Voters.Equals(current.Outgoing);
+        bool inFlight = current.IsJoint || _pending is not null || core.ConfigurationIndex > core.CommitIndex;
+        if (inFlight && !reverts)
             return ChangeAnswer.InFlight;
 
         foreach (BrokerId voter in target.Voters.Voters)
@@ -38,29 +42,31 @@ internal sealed class MembershipChange(RaftCore core, Followers followers)
                 return ChangeAnswer.NotCaughtUp;
         }
 
-        _wanted = takesBack ? target : current.Towards(target);
+        _pending = reverts ? target : current.Towards(target);
         return ChangeAnswer.Begun;
     }
 
-    /// <summary>The joint configuration is committed. Unless it is being taken back just now, it is left.</summary>
+    /// <summary>Called when C_old,new is committed. Schedules C_new, unless the change is being reverted.</summary>
     public void Leave()
     {
         if (_offered is null)
-            _wanted ??= core.Configuration.Left();
+            _pending ??= core.Configuration.Left();
     }
 
-    /// <summary>Hands the entry to the owner, who appends it before anything else.</summary>
+    /// <summary>Returns the pending entry, if any. The owner must append it before any other entry.</summary>
     public ConfigurationEntry? Offer()
     {
-        if (_wanted is not { } configuration)
+        if (_pending is not { } configuration)
             return null;
 
-        _wanted = null;
+        _pending = null;
         _offered = new ConfigurationEntry(core.Log.LastIndex + 1, configuration);
         return _offered;
     }
 
-    /// <summary>The log ends at <paramref name="last"/>: what was offered is in it, and in force.</summary>
+    /// <summary>
+    /// Applies the offered configuration if the log, which now ends at <paramref name="last"/>, contains it.
+    /// </summary>
     public void Appended(LogIndex last)
     {
         if (_offered is not { } entry || entry.Index > last)

@@ -3,7 +3,8 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// Sends a follower what it lacks, as much as may be under way; or tells it to begin anew, where that is gone.
+/// Sends a follower the entries that it lacks, up to its in-flight limits. If those entries have been deleted, it
+/// notifies the follower that it needs a snapshot.
 /// </summary>
 internal sealed class AppendSender(RaftCore core)
 {
@@ -13,7 +14,7 @@ internal sealed class AppendSender(RaftCore core)
         {
             if (follower.Next < core.Log.FirstIndex || core.Log.TermOf(follower.Next - 1) is not { } prevTerm)
             {
-                SendBeginAnew(follower);
+                SendSnapshotNotice(follower);
                 return;
             }
 
@@ -23,24 +24,26 @@ internal sealed class AppendSender(RaftCore core)
     }
 
     /// <summary>
-    /// What it needs next is gone. Where it begins anew, this log begins: from there on it is asked again and again.
+    /// The follower's next entry has been deleted. After it installs a snapshot, its log starts where the leader's
+    /// does, so the leader keeps probing at that index.
     /// </summary>
-    private void SendBeginAnew(FollowerProgress follower)
+    private void SendSnapshotNotice(FollowerProgress follower)
     {
-        LogIndex behind = core.Log.FirstIndex - 1;
+        LogIndex snapshotIndex = core.Log.FirstIndex - 1;
         core.Send(new RaftMessage
         {
             Kind = MessageKind.BeginAnew,
             To = follower.Peer,
             Term = core.CurrentTerm,
-            PrevIndex = behind,
-            PrevTerm = core.Log.TermOf(behind) ?? Term.Zero,
+            PrevIndex = snapshotIndex,
+            PrevTerm = core.Log.TermOf(snapshotIndex) ?? Term.Zero,
         });
-        follower.Strand(behind);
+        follower.Strand(snapshotIndex);
     }
 
     /// <summary>
-    /// An append's entries are of one term, so that it names them completely and nobody can add others to it.
+    /// All entries of an append have one term. Its index range and that term then identify them exactly (§3.5), so the
+    /// transport cannot attach other entries after a truncation.
     /// </summary>
     private bool TrySendAppend(FollowerProgress follower, Term prevTerm)
     {
@@ -52,8 +55,8 @@ internal sealed class AppendSender(RaftCore core)
         {
             term = core.Log.TermOf(from)!.Value;
             LogIndex sameTerm = core.Log.LastIndexAtOrBelowTerm(term, core.Log.LastIndex);
-            long room = Math.Min(core.Options.MaxMessageBytes, follower.Room);
-            last = core.Log.LastIndexWithin(from, sameTerm, room, out bytes);
+            long maxBytes = Math.Min(core.Options.MaxMessageBytes, follower.AvailableBytes);
+            last = core.Log.LastIndexWithin(from, sameTerm, maxBytes, out bytes);
             if (follower.State != ProgressState.Stranded && core.AdmitsAppend?.Invoke(follower.Peer, bytes) == false)
                 return false;
         }

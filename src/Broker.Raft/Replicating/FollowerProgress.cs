@@ -3,21 +3,35 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// One follower, as its leader sees it. Legal transitions: probe → replicate once an append was taken; replicate →
-/// probe when one was rejected, got lost or a new session began; either → stranded when its next entry is gone from
-/// the log, and back to probe when that is no longer so. Match &lt; Next always, and entries up to Match equal the
-/// leader's, on its disk.
+/// The leader's replication state for one follower. Invariants: Match &lt; Next, and the follower has flushed the
+/// leader's entries up to Match.
 /// </summary>
+/// <remarks>
+/// Probe becomes Replicate when the follower accepts an append. Replicate becomes Probe when an append is rejected or
+/// lost, or a new session starts. Either becomes Stranded when the next entry has been deleted from the leader's log,
+/// and Stranded becomes Probe with the next append.
+/// </remarks>
 internal sealed class FollowerProgress
 {
-    /// <summary>So long ago that nothing is.</summary>
+    /// <summary>
+    /// A tick in the distant past, for an event that has not happened. Subtracting it cannot overflow.
+    /// </summary>
     public const long Never = long.MinValue / 2;
 
     private readonly InflightWindow _inflight;
+    // The index that Match must reach next, and the tick at which the leader's log ended there. See UpdateCaughtUpAt.
     private LogIndex _endSeen;
     private long _endSeenAt;
+
+    /// <summary>The last matching index, flushed or not, in the follower's latest heartbeat response.</summary>
     private LogIndex _received;
+
+    /// <summary>
+    /// The highest flushed index that the follower has reported. Unlike Match, it advances during an abstention.
+    /// </summary>
     private LogIndex _flushed;
+
+    /// <summary>The last tick at which <see cref="_received"/> advanced or no append was outstanding.</summary>
     private long _receivedMovedAt;
 
     public FollowerProgress(BrokerId peer, LogIndex next, long now, long caughtUpAt, RaftOptions options)
@@ -37,37 +51,52 @@ internal sealed class FollowerProgress
 
     public ProgressState State { get; private set; }
 
-    /// <summary>On its disk and counted.</summary>
+    /// <summary>
+    /// The paper's <c>matchIndex</c>, counting flushed entries only. Unlike in the paper it can decrease: a new session
+    /// resets it to 0, and it is 0 while the follower abstains.
+    /// </summary>
     public LogIndex Match { get; private set; }
 
-    /// <summary>It may have lost what it promised before, and is not counted.</summary>
+    /// <summary>Whether the follower's latest response reported that it abstains.</summary>
     public bool Abstains { get; private set; }
 
-    /// <summary>Which time of abstaining that is, as it named it.</summary>
+    /// <summary>The abstention id in the follower's latest response.</summary>
     public long Abstention { get; private set; }
 
-    /// <summary>Abstaining: it may have lost the end of its log, and would vote where all do.</summary>
+    /// <summary>
+    /// Whether the follower abstains only because it may have lost its log tail. It then still votes in a unanimous
+    /// election.
+    /// </summary>
     public bool LacksTailOnly { get; private set; }
 
-    /// <summary>Abstaining: the first entry that was appended after its leader heard of it.</summary>
-    public LogIndex AbstainsBefore { get; private set; }
+    /// <summary>
+    /// While the follower abstains, its barrier: the first index appended after the leader learned of the abstention.
+    /// </summary>
+    public LogIndex BarrierIndex { get; private set; }
 
+    /// <summary>
+    /// The paper's <c>nextIndex</c>. In Replicate it advances when entries are sent, before they are acknowledged.
+    /// </summary>
     public LogIndex Next { get; private set; }
 
+    /// <summary>The tick of the follower's last response, or at which tracking began. Used by check-quorum.</summary>
     public long HeardAt { get; private set; }
 
-    /// <summary>The latest tick at which its disk took something, counted or not, or lacked nothing.</summary>
+    /// <summary>
+    /// The last tick at which the follower flushed new entries, even while abstaining, or had the whole log.
+    /// </summary>
     public long AdvancedAt { get; private set; }
 
+    /// <summary>The latest tick at which the leader's log is known to have ended at or before Match.</summary>
     public long CaughtUpAt { get; private set; }
 
-    /// <summary>The latest round of reads in which it was heard.</summary>
+    /// <summary>The latest heartbeat round that the follower acknowledged while not abstaining (§6.4).</summary>
     public ulong ReadRound { get; set; }
 
-    /// <summary>The offer to sleep that it accepted last; 0 when it is awake.</summary>
+    /// <summary>The round of the sleep offer that the follower last accepted, or 0 if it is awake.</summary>
     public ulong SleepRound { get; set; }
 
-    /// <summary>Left out of the current offer to sleep. Meaningless while no offer stands.</summary>
+    /// <summary>Whether the current sleep offer excludes the follower. Meaningless without an active offer.</summary>
     public bool IsOffline { get; set; }
 
     public bool CanSend => State switch
@@ -76,7 +105,7 @@ internal sealed class FollowerProgress
         _ => _inflight.Count == 0,
     };
 
-    public long Room => _inflight.Room;
+    public long AvailableBytes => _inflight.AvailableBytes;
 
     public ReplicaProgress Snapshot => new(Peer, State, Match, Next, HeardAt, CaughtUpAt, Abstains)
     {
@@ -84,24 +113,25 @@ internal sealed class FollowerProgress
     };
 
     /// <summary>
-    /// Holds, on its disk, all that the leader held so short a time ago that it would delay nobody (4.2.1).
+    /// Whether the follower has flushed everything that the leader had at most <paramref name="withinTicks"/> ago, so
+    /// that it would not delay commits as a voter (§4.2.1).
     /// </summary>
     public bool IsCaughtUp(long now, int withinTicks) =>
         State == ProgressState.Replicate && !Abstains && now - CaughtUpAt <= withinTicks;
 
     /// <summary>
-    /// An answer came. What a replica acknowledged before it abstained is what it may have lost: it does not count any
-    /// more, and is kept for it.
+    /// Records a response. A new abstention resets Match, because the follower may have lost the entries that it
+    /// acknowledged. They no longer count towards a commit, and the leader retains them for it.
     /// </summary>
     public void Heard(in RaftMessage reply, LogIndex end, long now)
     {
         HeardAt = now;
-        bool anew = reply.Abstains && (!Abstains || reply.Abstention != Abstention);
-        if (anew)
+        bool isNewAbstention = reply.Abstains && (!Abstains || reply.Abstention != Abstention);
+        if (isNewAbstention)
         {
             _flushed = LogIndex.Zero;
             Match = LogIndex.Zero;
-            AbstainsBefore = end + 1;
+            BarrierIndex = end + 1;
         }
 
         Abstains = reply.Abstains;
@@ -109,14 +139,16 @@ internal sealed class FollowerProgress
         LacksTailOnly = reply.LacksTailOnly;
     }
 
-    /// <summary>Its broker's heartbeats stood in for it while the group slept, unless it was offline.</summary>
+    /// <summary>
+    /// Counts the heartbeats of the follower's broker during sleep as responses, unless it was offline.
+    /// </summary>
     public void WasHeard(long at)
     {
         if (!IsOffline)
             HeardAt = AdvancedAt = at;
     }
 
-    /// <summary>An append went out. While probing, one at a time; an empty one asks where the logs meet.</summary>
+    /// <summary>Records a sent append. In Probe, only one is in flight, and it may be empty.</summary>
     public void Sent(LogIndex last, long bytes)
     {
         _inflight.Add(last, bytes);
@@ -127,8 +159,8 @@ internal sealed class FollowerProgress
     }
 
     /// <summary>
-    /// It took an append: what it holds up to <see cref="RaftMessage.LastIndex"/> equals the leader's log. Only what
-    /// it has flushed frees the window, so a slow disk holds back its own follower's entries and nothing else.
+    /// Records a successful append: the logs match up to <see cref="RaftMessage.LastIndex"/>. Only flushed entries
+    /// leave the in-flight window, so a slow disk throttles its own follower and no other.
     /// </summary>
     public void Acknowledged(in RaftMessage reply, LogIndex end, long now)
     {
@@ -143,11 +175,12 @@ internal sealed class FollowerProgress
         if (reply.Match > _flushed || reply.Match >= end)
             AdvancedAt = now;
         _flushed = LogIndex.Max(_flushed, reply.Match);
-        NoteEnd(end, now);
+        UpdateCaughtUpAt(end, now);
     }
 
     /// <summary>
-    /// The logs don't meet at <paramref name="rejected"/>, but may at <paramref name="hint"/>. False: an old answer.
+    /// Records a failed consistency check at <paramref name="rejected"/>; the logs may match at
+    /// <paramref name="hint"/>. Returns false if the rejection is stale.
     /// </summary>
     public bool Rejected(LogIndex rejected, LogIndex hint)
     {
@@ -160,9 +193,9 @@ internal sealed class FollowerProgress
     }
 
     /// <summary>
-    /// A heartbeat's answer repeats the last acknowledgement, which may have been lost. If what has arrived lies
-    /// behind what was sent and has not moved for a while, that was lost (it is not merely slow to be flushed): send
-    /// it again.
+    /// Records a heartbeat response, which repeats the last acknowledgement in case that was lost. If the follower has
+    /// not received all that was sent, and received nothing for <paramref name="resendTicks"/>, an append was lost and
+    /// the leader probes again. A slow flush does not trigger this, because it compares received entries.
     /// </summary>
     public void HeardHeartbeat(in RaftMessage reply, LogIndex end, long now, int resendTicks)
     {
@@ -177,7 +210,10 @@ internal sealed class FollowerProgress
         _received = reply.LastIndex;
     }
 
-    /// <summary>Nothing that was sent will be answered, and it may hold less than it had said.</summary>
+    /// <summary>
+    /// Called when a session ends or starts. Appends in flight will get no response, and the follower may have fewer
+    /// entries than it acknowledged.
+    /// </summary>
     public void Reset()
     {
         LogIndex next = After(Match);
@@ -186,27 +222,30 @@ internal sealed class FollowerProgress
         BecomeProbe(next);
     }
 
-    /// <summary>A probe that nobody answered may be sent again.</summary>
+    /// <summary>Allows another probe, in case the last one or its response was lost.</summary>
     public void ProbeAgain()
     {
         if (State != ProgressState.Replicate)
             _inflight.Clear();
     }
 
-    /// <summary>It was told to begin anew behind an entry: there the next probe asks, some time later.</summary>
-    public void Strand(LogIndex behind)
+    /// <summary>
+    /// Records that the follower needs a snapshot. The next probe, after <see cref="ProbeAgain"/>, checks whether its
+    /// log has reached <paramref name="snapshotIndex"/>.
+    /// </summary>
+    public void Strand(LogIndex snapshotIndex)
     {
         State = ProgressState.Stranded;
-        Next = behind + 1;
+        Next = snapshotIndex + 1;
         _inflight.Clear();
-        _inflight.Add(behind, 0);
+        _inflight.Add(snapshotIndex, 0);
     }
 
     /// <summary>
-    /// Under load a follower is never level with the end as it is now; what counts is when it reached the end as it
-    /// was at some earlier look (Kafka's rule for its in-sync replicas).
+    /// Under load a follower never matches the current end of the log. So when it reaches an earlier end, it counts as
+    /// caught up at the time of that end. Kafka uses the same rule for in-sync replicas.
     /// </summary>
-    private void NoteEnd(LogIndex end, long now)
+    private void UpdateCaughtUpAt(LogIndex end, long now)
     {
         if (Match >= end)
             CaughtUpAt = now;
@@ -220,8 +259,8 @@ internal sealed class FollowerProgress
     }
 
     /// <summary>
-    /// Where to probe. Nothing known is no reason to begin at the start of the log: the old guess is better, and if
-    /// it is wrong, one rejection tells.
+    /// Returns the next index to probe. If no match is known, the previous guess is better than the start of the log,
+    /// and one rejection corrects it.
     /// </summary>
     private LogIndex After(LogIndex known) => known > LogIndex.Zero ? known + 1 : Next;
 

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// All whom a leader sends its log: the members of the configuration in force, and those of the ones before it until
-/// they hold the entry that says so.
+/// The servers that a leader replicates to: the members of the current configuration, and removed members until they
+/// have the entry that removes them.
 /// </summary>
 internal sealed class Followers
 {
@@ -15,12 +15,12 @@ internal sealed class Followers
     {
         _core = core;
         _all = [];
-        Gather(next, voterCaughtUpAt: core.Now);
+        Rebuild(next, voterCaughtUpAt: core.Now);
     }
 
     public ReadOnlySpan<FollowerProgress> All => _all;
 
-    /// <summary>Those that are no members of the configuration in force; hardly ever any.</summary>
+    /// <summary>The followers that are not in the current configuration. Usually empty.</summary>
     public FollowerProgress[] Leaving { get; private set; } = [];
 
     public FollowerProgress? Find(BrokerId peer)
@@ -34,54 +34,59 @@ internal sealed class Followers
         return null;
     }
 
-    /// <summary>The one that will go on voting and holds most; null when none is known to receive anything.</summary>
+    /// <summary>
+    /// Returns the replicating voter (of C_new, if joint) with the highest match index, or null if there is none.
+    /// </summary>
     public FollowerProgress? BestSuccessor()
     {
         FollowerProgress? best = null;
         foreach (FollowerProgress follower in _all)
         {
-            bool could = follower.State == ProgressState.Replicate
+            bool isEligible = follower.State == ProgressState.Replicate
                 && _core.Configuration.Voters.Contains(follower.Peer);
-            if (could && (best is null || follower.Match > best.Match))
+            if (isEligible && (best is null || follower.Match > best.Match))
                 best = follower;
         }
 
         return best;
     }
 
-    public bool HasAbstainerBefore(LogIndex next)
+    /// <summary>Whether an abstaining follower's barrier entry is still to be appended.</summary>
+    public bool NeedsBarrier(LogIndex next)
     {
         foreach (FollowerProgress follower in _all)
         {
-            if (follower.Abstains && follower.AbstainsBefore >= next)
+            if (follower.Abstains && follower.BarrierIndex >= next)
                 return true;
         }
 
         return false;
     }
 
-    /// <summary>The configurations are other ones: who stays keeps its progress, who is new has to show some.</summary>
-    public void Refresh() => Gather(_core.Log.LastIndex + 1, FollowerProgress.Never);
+    /// <summary>
+    /// Applies a configuration change. Existing members keep their progress, and new ones start as not caught up.
+    /// </summary>
+    public void Refresh() => Rebuild(_core.Log.LastIndex + 1, FollowerProgress.Never);
 
-    public void LetGo(FollowerProgress leaving)
+    public void Remove(FollowerProgress leaving)
     {
         _all = Array.FindAll(_all, follower => follower != leaving);
         Leaving = Array.FindAll(Leaving, follower => follower != leaving);
     }
 
-    // Who was leaving and is a member again may have given up its log meanwhile: what it had shown counts no more.
-    private FollowerProgress? Staying(BrokerId peer) =>
+    // A removed member that is added again may have deleted its log meanwhile, so its old progress is discarded.
+    private FollowerProgress? Retained(BrokerId peer) =>
         Find(peer) is { } known && !(Leaving.Contains(known) && _core.Configuration.Members.Contains(peer))
             ? known
             : null;
 
-    private void Gather(LogIndex next, long voterCaughtUpAt)
+    private void Rebuild(LogIndex next, long voterCaughtUpAt)
     {
         Configuration configuration = _core.Configuration;
         _all = [.. from peer in _core.Configurations.Members
                    where peer != _core.Self
                    let caughtUpAt = configuration.IsVoter(peer) ? voterCaughtUpAt : FollowerProgress.Never
-                   select Staying(peer) ?? new FollowerProgress(peer, next, _core.Now, caughtUpAt, _core.Options)];
+                   select Retained(peer) ?? new FollowerProgress(peer, next, _core.Now, caughtUpAt, _core.Options)];
         Leaving = Array.FindAll(_all, follower => !configuration.Members.Contains(follower.Peer));
     }
 }

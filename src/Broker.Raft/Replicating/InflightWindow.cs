@@ -3,8 +3,9 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// What is under way to one follower: a ring of (last index, bytes), bounded in both. It grows once to its size and
-/// then allocates nothing. An entry larger than the bound in bytes travels when nothing else does.
+/// The appends in flight to one follower: a ring buffer of (last index, bytes), limited by count and by bytes. It grows
+/// up to the count limit and then allocates nothing. The byte limit is soft: while the window is not full, one more
+/// entry may be sent whatever its size.
 /// </summary>
 internal sealed class InflightWindow(int maxMessages, long maxBytes)
 {
@@ -19,8 +20,8 @@ internal sealed class InflightWindow(int maxMessages, long maxBytes)
 
     public bool IsFull => Count == maxMessages || Bytes >= maxBytes;
 
-    /// <summary>What the next message may carry.</summary>
-    public long Room => maxBytes - Bytes;
+    /// <summary>The bytes left for the next append.</summary>
+    public long AvailableBytes => maxBytes - Bytes;
 
     public void Add(LogIndex last, long bytes)
     {
@@ -32,7 +33,7 @@ internal sealed class InflightWindow(int maxMessages, long maxBytes)
         Bytes += bytes;
     }
 
-    /// <summary>Everything up to an index has arrived.</summary>
+    /// <summary>Removes the appends that end at or before an acknowledged index.</summary>
     public void FreeUpTo(LogIndex index)
     {
         while (Count > 0 && _ring[_first].Last <= index)

@@ -3,27 +3,32 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// Linearizable reads (6.4): a round of heartbeats that a quorum answers shows that this node still led after the
-/// round began. One round serves all who asked before it began; who asks meanwhile waits for the next.
+/// Batches linearizable reads (§6.4). When a quorum acknowledges a round of heartbeats, this replica was still the
+/// leader after the round began. A round serves the reads requested before it began; later ones wait for the next.
 /// </summary>
 internal sealed class ReadRounds(RaftCore core)
 {
+    /// <summary>The contexts of the reads for the next round.</summary>
     private List<ulong> _waiting = [];
+
+    /// <summary>The contexts of the reads that the round in progress confirms.</summary>
     private List<ulong> _served = [];
+
+    /// <summary>The read index of the round in progress.</summary>
     private LogIndex _index;
 
-    /// <summary>The latest round that began; 0 before the first. Every heartbeat carries it.</summary>
+    /// <summary>The number of the latest round, or 0 before the first. Every heartbeat carries it.</summary>
     public ulong Current { get; private set; }
 
     public bool InProgress => _served.Count > 0;
 
     public bool HasWaiting => _waiting.Count > 0;
 
-    public bool AreUnderWay => InProgress || HasWaiting;
+    public bool HasPending => InProgress || HasWaiting;
 
-    public void Ask(ulong context) => _waiting.Add(context);
+    public void Request(ulong context) => _waiting.Add(context);
 
-    /// <summary>The commit index is taken when the round begins, so after every request that it serves.</summary>
+    /// <summary>Starts a round. Its read index is the commit index now, after all its reads were requested.</summary>
     public void Begin()
     {
         (_waiting, _served) = (_served, _waiting);
@@ -31,22 +36,22 @@ internal sealed class ReadRounds(RaftCore core)
         Current++;
     }
 
-    /// <summary>A round that serves no read.</summary>
+    /// <summary>Allocates a round number that serves no reads, to identify a sleep offer.</summary>
     public ulong Skip() => ++Current;
 
-    public void Confirm() => AnswerAll(_served, _index);
+    public void Confirm() => CompleteAll(_served, _index);
 
-    /// <summary>Leadership is over: nobody's read may rest on it.</summary>
+    /// <summary>Fails all pending reads, because this replica is no longer the leader.</summary>
     public void Fail()
     {
-        AnswerAll(_served, null);
-        AnswerAll(_waiting, null);
+        CompleteAll(_served, null);
+        CompleteAll(_waiting, null);
     }
 
-    private void AnswerAll(List<ulong> contexts, LogIndex? index)
+    private void CompleteAll(List<ulong> contexts, LogIndex? index)
     {
         foreach (ulong context in contexts)
-            core.Answer(new ReadState(context, index));
+            core.CompleteRead(new ReadState(context, index));
 
         contexts.Clear();
     }

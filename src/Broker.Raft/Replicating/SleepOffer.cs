@@ -3,74 +3,79 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// A leader's offer that its group sleep: made with its heartbeats once it has been idle for a while, under the number
-/// of a round of its own, and withdrawn as soon as there is something to do. Who accepts names the round, so that
-/// nobody is taken to sleep who was woken since. Offline followers are left out, as long as a majority remains.
+/// The leader's side of hibernation. After an idle period it offers sleep in its heartbeats, and it withdraws the offer
+/// as soon as there is work. Each offer has its own round number, which followers echo, so an old acceptance from a
+/// follower that has woken since does not count. Offline followers are excluded, as long as a majority remains.
 /// </summary>
 internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds rounds)
 {
     private long _idleSince = core.Now;
     private readonly Term _term = core.CurrentTerm;
+
+    /// <summary>The round number of the latest offer.</summary>
     private ulong _round;
 
-    /// <summary>In this term at some time: somebody may sleep on this leader's account.</summary>
+    /// <summary>Whether any offer was made in this term, so that a follower may be asleep.</summary>
     private bool _wasMade;
 
-    public bool Stands { get; private set; }
+    public bool IsActive { get; private set; }
 
     public void Withdraw()
     {
-        Stands = false;
+        IsActive = false;
         _idleSince = core.Now;
     }
 
-    /// <summary>True once everybody sleeps.</summary>
-    public bool Advance(bool mayStand)
+    /// <summary>Makes or suspends the offer. Returns true once all online followers have accepted it.</summary>
+    public bool Advance(bool isIdle)
     {
         // Waiting for a follower counts as idle time, so that a restarted broker's groups sleep as they catch up.
-        if (!mayStand || !IsEverybodyLevel())
-            Stands = false;
-        else if (!Stands && core.Now - _idleSince >= core.Options.SleepTicks)
+        if (!isIdle || !AreAllCaughtUp())
+            IsActive = false;
+        else if (!IsActive && core.Now - _idleSince >= core.Options.SleepTicks)
             Make();
 
-        return Stands && HaveAllAccepted();
+        return IsActive && HaveAllAccepted();
     }
 
-    /// <summary>An answer to the offer as it stands, which changes nothing once everybody sleeps.</summary>
+    /// <summary>Whether the message accepts the active offer. A duplicate need not wake a sleeping leader.</summary>
     public bool IsAcceptedBy(in RaftMessage reply) =>
-        Stands && reply is { Kind: MessageKind.HeartbeatReply, Sleep: true } && reply.ReadRound == _round
+        IsActive && reply is { Kind: MessageKind.HeartbeatReply, Sleep: true } && reply.ReadRound == _round
         && reply.Term == core.CurrentTerm;
 
-    /// <summary>Until now the brokers of all were heard.</summary>
-    public void HaveWoken()
+    /// <summary>Called on waking. The online followers' brokers were alive until now, so they count as heard.</summary>
+    public void MarkAllHeard()
     {
         foreach (FollowerProgress follower in followers.All)
             follower.WasHeard(core.Now);
     }
 
-    public void HaveSleptThrough(Func<BrokerId, int> silence)
+    /// <summary>Backdates each follower's last response by the silence of its broker.</summary>
+    public void ApplySilence(Func<BrokerId, int> silence)
     {
         foreach (FollowerProgress follower in followers.All)
             follower.WasHeard(core.Now - silence(follower.Peer));
     }
 
-    /// <summary>The term is led no longer, which sleepers would not notice.</summary>
+    /// <summary>
+    /// Notifies the followers that the leader has stepped down, which sleeping ones would not notice.
+    /// </summary>
     public void Resign()
     {
         if (!_wasMade)
             return;
 
         foreach (FollowerProgress follower in followers.All)
-            core.SayAwake(follower.Peer, _term, resigns: true);
+            core.SendWake(follower.Peer, _term, resigns: true);
     }
 
     private void Make()
     {
-        Stands = _wasMade = true;
+        IsActive = _wasMade = true;
         _round = rounds.Skip();
     }
 
-    private bool IsEverybodyLevel()
+    private bool AreAllCaughtUp()
     {
         bool isAnyOffline = false;
         foreach (FollowerProgress follower in followers.All)
@@ -78,9 +83,9 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
             follower.IsOffline =
                 core.Now - follower.HeardAt > core.Options.ElectionTicks && core.IsOffline(follower.Peer);
             isAnyOffline |= follower.IsOffline;
-            bool isLevel = follower is { State: ProgressState.Replicate, Abstains: false }
+            bool isCaughtUp = follower is { State: ProgressState.Replicate, Abstains: false }
                 && follower.Match == core.Log.LastIndex && core.Now - follower.HeardAt <= core.Options.ElectionTicks;
-            if (!isLevel && !follower.IsOffline)
+            if (!isCaughtUp && !follower.IsOffline)
                 return false;
         }
 

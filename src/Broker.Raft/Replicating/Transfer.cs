@@ -2,10 +2,10 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>A leadership being handed over (3.10): to whom, and since when.</summary>
+/// <summary>A leadership transfer (§3.10): its target, and the tick at which it started.</summary>
 internal readonly record struct Transfer(BrokerId To, long Since)
 {
     public static readonly Transfer None = new(BrokerId.None, 0);
 
-    public bool IsUnderWay => To != BrokerId.None;
+    public bool InProgress => To != BrokerId.None;
 }

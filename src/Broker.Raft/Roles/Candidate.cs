@@ -3,10 +3,13 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// Asks for votes in a term of its own (3.4). Legal transitions: to leader once a majority voted for it, its own vote
-/// counting when it is durable; to follower when a majority refused, when the leader of the term turns up, or on any
-/// message of a higher term; to pre-candidate when its election timeout passes, or on a split vote in a failover.
+/// The candidate state: requests votes in a new term (§3.4). Its own vote counts only once it is durable.
 /// </summary>
+/// <remarks>
+/// It becomes the leader when it wins the <see cref="Ballot"/>. It becomes a follower when it loses the ballot, hears
+/// from the term's leader, sees a higher term, or its disk fails. It becomes a pre-candidate on an election timeout, or
+/// on a split vote during a failover.
+/// </remarks>
 internal sealed class Candidate(RaftCore core, bool forced) : RoleState(core)
 {
     private readonly Ballot _ballot = new(core.Configuration, core.Self, core.IsRelaxed);
@@ -15,9 +18,7 @@ internal sealed class Candidate(RaftCore core, bool forced) : RoleState(core)
 
     public override RaftRole Role => RaftRole.Candidate;
 
-    /// <summary>
-    /// The requests wait in the outbox until term and own vote are durable, and leave together with that.
-    /// </summary>
+    /// <summary>Sends RequestVote. The outbox holds the requests until the new term and vote are durable.</summary>
     public void Begin()
     {
         foreach (BrokerId voter in Core.Configuration.AllVoters)

@@ -2,36 +2,44 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <summary>
-/// Legal transitions: to pre-candidate on an election timeout, on its leader's process being gone, when asked to
-/// campaign, or when a worse placed node asks for votes while this one misses the leader too; to candidate at its
-/// leader's request (TimeoutNow); to follower of a higher term on any message of one.
-/// </summary>
+/// <summary>The follower state (§3.3), which learners use too.</summary>
+/// <remarks>
+/// It becomes a pre-candidate on an election timeout, when the leader's process ends, on
+/// <see cref="RaftCore.Campaign"/>, or when it has lost the leader and a replica with a less up-to-date log requests a
+/// pre-vote. It becomes a candidate on TimeoutNow. A higher term replaces it with a new follower.
+/// </remarks>
 internal sealed class Follower : RoleState
 {
+    /// <summary>
+    /// The leader of the current term, or <see cref="BrokerId.None"/> if it is unknown or presumed lost.
+    /// </summary>
     private BrokerId _leader;
+
+    /// <summary>The election timer: ticks since the last message from the leader, granted vote or campaign.</summary>
     private int _silentTicks;
+
+    /// <summary>The randomized election timeout (§3.4), or a shorter delay after the leader's process ended.</summary>
     private int _timeout;
+
+    /// <summary>Whether the last known leader's process ended. Only selects the <see cref="CampaignReason"/>.</summary>
     private bool _leaderIsGone;
 
     /// <summary>
-    /// Up to here the log equals the log of this term's leader: the leader said so in this term. Commit index and
-    /// acknowledgements never pass it, however much more the log holds.
+    /// The log matches the log of this term's leader up to this index, as the consistency check has shown in this term.
+    /// Acknowledgements and updates of the commit index never exceed it, even if the log is longer.
     /// </summary>
     private LogIndex _verified = LogIndex.Zero;
 
-    /// <summary>The highest commit index that this term's leader has told.</summary>
+    /// <summary>The highest commit index received from this term's leader.</summary>
     private LogIndex _leaderCommit = LogIndex.Zero;
 
-    /// <summary>Holding this entry ends abstaining, as this term's leader said.</summary>
-    private LogIndex? _fillMark;
+    /// <summary>The barrier index from this term's leader, if any. Flushing that entry ends the abstention.</summary>
+    private LogIndex? _barrierIndex;
 
-    /// <summary>
-    /// An append was taken whose entries were not flushed yet; its answer goes out with their flush.
-    /// </summary>
-    private bool _ackOwed;
+    /// <summary>Whether accepted entries await a flush. They are acknowledged when it completes.</summary>
+    private bool _ackPending;
 
-    /// <summary>The round in which the leader last offered sleep; 0 when that holds no longer.</summary>
+    /// <summary>The round of the leader's active sleep offer, or 0 if there is none.</summary>
     private ulong _offered;
 
     public Follower(RaftCore core, BrokerId leader)
@@ -67,17 +75,17 @@ internal sealed class Follower : RoleState
         {
             case MessageKind.Append:
                 HeardFrom(message.From);
-                return TakeAppend(message);
+                return HandleAppend(message);
             case MessageKind.Heartbeat:
                 HeardFrom(message.From);
-                TakeHeartbeat(message);
+                HandleHeartbeat(message);
                 return LogChange.None;
             case MessageKind.Wake when message.Rejected && message.From == _leader:
                 ForgetLeader();
                 return LogChange.None;
             case MessageKind.BeginAnew:
                 HeardFrom(message.From);
-                TakeBeginAnew(message);
+                HandleSnapshotNotice(message);
                 return LogChange.None;
             case MessageKind.TimeoutNow when Core.MayCampaign && !Core.Abstains:
                 Core.BecomeCandidate(forced: true);
@@ -89,20 +97,23 @@ internal sealed class Follower : RoleState
 
     public override void Persisted()
     {
-        if (_ackOwed && _leader != BrokerId.None)
+        if (_ackPending && _leader != BrokerId.None)
         {
             Acknowledge();
-            _ackOwed = Core.PersistedIndex < _verified;
+            _ackPending = Core.PersistedIndex < _verified;
         }
 
-        ReadmitIfFilled();
+        ReadmitIfCaughtUp();
     }
 
-    public override void HardStatePersisted() => ReadmitIfFilled();
+    public override void HardStatePersisted() => ReadmitIfCaughtUp();
 
     public override void VoteGranted() => _silentTicks = 0;
 
-    /// <summary>Two miss the leader, and of them this node can win: it does not wait for its own timeout.</summary>
+    /// <summary>
+    /// If this replica has lost the leader too, it campaigns without waiting for its timeout, since its log is more
+    /// up-to-date than the requester's.
+    /// </summary>
     public override void PreVoteOutranked()
     {
         if (!HearsLeader)
@@ -110,7 +121,7 @@ internal sealed class Follower : RoleState
     }
 
     /// <summary>
-    /// The last contact is forgotten, so that votes are answered by the log alone; and this node asks for them.
+    /// Forgets a dead leader, so that votes are no longer withheld for its sake (§4.2.3), and starts an election.
     /// </summary>
     public override void PeerGone(BrokerId peer)
     {
@@ -129,30 +140,30 @@ internal sealed class Follower : RoleState
         }
     }
 
-    public override bool TrySleep(bool mayIt)
+    public override bool TrySleep(bool isIdle)
     {
         LogIndex end = Core.Log.LastIndex;
-        if (!mayIt || _offered == 0 || !HearsLeader || _verified != end || _leaderCommit != end)
+        if (!isIdle || _offered == 0 || !HearsLeader || _verified != end || _leaderCommit != end)
             return false;
 
-        Core.Send(Claim(MessageKind.HeartbeatReply) with { ReadRound = _offered, Sleep = true });
+        Core.Send(ProgressReply(MessageKind.HeartbeatReply) with { ReadRound = _offered, Sleep = true });
         return true;
     }
 
-    /// <summary>The leader offers still: it may not have heard that this replica accepted.</summary>
-    public override bool SleepsThrough(in RaftMessage message) =>
+    /// <summary>The leader repeats its offer until it has every acceptance, and this one may have been lost.</summary>
+    public override bool StaysAsleepOn(in RaftMessage message) =>
         message is { Kind: MessageKind.Heartbeat, Sleep: true } && message.From == _leader
         && message.Term == Core.CurrentTerm && message.Commit == Core.CommitIndex;
 
-    public override void Stirred() => _offered = 0;
+    public override void CancelSleepOffer() => _offered = 0;
 
     public override void Woken(BrokerId by)
     {
         if (_leader != BrokerId.None && by != _leader)
-            Core.SayAwake(_leader, Core.CurrentTerm, resigns: false);
+            Core.SendWake(_leader, Core.CurrentTerm, resigns: false);
     }
 
-    public override void SleptThrough(Func<BrokerId, int> silence)
+    public override void ApplySilence(Func<BrokerId, int> silence)
     {
         if (_leader != BrokerId.None)
             _silentTicks = Math.Max(_silentTicks, silence(_leader));
@@ -171,11 +182,11 @@ internal sealed class Follower : RoleState
 
             _leader = leader;
             _leaderIsGone = false;
-            Core.LeaderFound();
+            Core.LeaderChanged();
         }
 
         if (Core.Abstains)
-            Core.SpendVote(leader);
+            Core.RecordVoteFor(leader);
         _silentTicks = 0;
         _timeout = Math.Max(_timeout, Core.Options.ElectionTicks);
     }
@@ -194,10 +205,10 @@ internal sealed class Follower : RoleState
             return;
 
         _leader = BrokerId.None;
-        Core.LeaderFound();
+        Core.LeaderChanged();
     }
 
-    private LogChange TakeAppend(in RaftMessage append)
+    private LogChange HandleAppend(in RaftMessage append)
     {
         if (Core.IsRelaxed && ContradictsCommitted(append))
         {
@@ -219,14 +230,15 @@ internal sealed class Follower : RoleState
         if (Core.PersistedIndex >= append.LastIndex)
             Acknowledge();
         else
-            _ackOwed = true;
+            _ackPending = true;
 
         Commit(append.Commit);
         return change;
     }
 
     /// <summary>
-    /// The consistency check of 3.5. What is committed here is in the log of every later leader, compacted or not.
+    /// The AppendEntries consistency check (§3.5). A committed entry passes even if it has been deleted locally,
+    /// because every later leader has it (Leader Completeness, §3.6).
     /// </summary>
     private bool MatchesBefore(in RaftMessage append)
     {
@@ -243,7 +255,8 @@ internal sealed class Follower : RoleState
     }
 
     /// <summary>
-    /// Where all voters of a relaxed group lost their power, what a learner has may be gone from all of them.
+    /// Whether the append conflicts with a committed entry. If all voters of a relaxed group lose power, a learner can
+    /// be left with committed entries that no voter has.
     /// </summary>
     private bool ContradictsCommitted(in RaftMessage append)
     {
@@ -263,8 +276,8 @@ internal sealed class Follower : RoleState
     }
 
     /// <summary>
-    /// Where the message departs from the log. An entry that is already there is never written again, and a shorter
-    /// message that comes late removes nothing: only an entry of another term does.
+    /// Finds the first entry that is new or conflicts with the log (§3.5). Existing entries are never rewritten, and
+    /// only a term conflict truncates the log, so a delayed, shorter append removes nothing.
     /// </summary>
     private LogChange Compare(in RaftMessage append)
     {
@@ -280,7 +293,8 @@ internal sealed class Follower : RoleState
     }
 
     /// <summary>
-    /// Says where the logs may meet, skipping every entry of a term that the leader can't have there.
+    /// Rejects an append, with a hint at where the logs may match. The hint skips all entries with a term above
+    /// <c>prevLogTerm</c>, which the leader cannot have before that index.
     /// </summary>
     private void Reject(in RaftMessage append)
     {
@@ -302,10 +316,10 @@ internal sealed class Follower : RoleState
         });
     }
 
-    private void Acknowledge() => Core.Send(Claim(MessageKind.AppendReply));
+    private void Acknowledge() => Core.Send(ProgressReply(MessageKind.AppendReply));
 
-    /// <summary>What is promised is on disk and verified, whatever else the log holds.</summary>
-    private RaftMessage Claim(MessageKind kind) => new()
+    /// <summary>Builds a response whose match index covers only entries that are both verified and flushed.</summary>
+    private RaftMessage ProgressReply(MessageKind kind) => new()
     {
         Kind = kind,
         To = _leader,
@@ -317,13 +331,13 @@ internal sealed class Follower : RoleState
         LacksTailOnly = Core.IsLastResort,
     };
 
-    private void TakeHeartbeat(in RaftMessage heartbeat)
+    private void HandleHeartbeat(in RaftMessage heartbeat)
     {
         if (Core.Abstains && heartbeat.Abstention == Core.Abstention)
-            _fillMark = heartbeat.LastIndex;
+            _barrierIndex = heartbeat.LastIndex;
         Commit(heartbeat.Commit);
         _offered = heartbeat.Sleep ? heartbeat.ReadRound : 0;
-        Core.Send(Claim(MessageKind.HeartbeatReply) with
+        Core.Send(ProgressReply(MessageKind.HeartbeatReply) with
         {
             ReadRound = heartbeat.ReadRound,
             Sleep = Core.IsAsleep,
@@ -331,43 +345,45 @@ internal sealed class Follower : RoleState
     }
 
     /// <summary>
-    /// Whoever has the entry, or knows more to be committed, can still be sent what it lacks: the message is old.
+    /// Requests a snapshot, unless the message is stale: if the log has that entry, or the commit index has reached it,
+    /// appends are enough.
     /// </summary>
-    private void TakeBeginAnew(in RaftMessage message)
+    private void HandleSnapshotNotice(in RaftMessage message)
     {
         bool holds = Core.Log.TermOf(message.PrevIndex) == message.PrevTerm;
         if (!holds && message.PrevIndex > Core.CommitIndex)
-            Core.NeedsToBeginAnew(message.PrevIndex);
+            Core.RequestSnapshot(message.PrevIndex);
     }
 
-    private void Commit(LogIndex told)
+    private void Commit(LogIndex leaderCommit)
     {
-        _leaderCommit = LogIndex.Max(_leaderCommit, told);
-        Core.CommitTo(LogIndex.Min(told, _verified));
-        ReadmitIfFilled();
+        _leaderCommit = LogIndex.Max(_leaderCommit, leaderCommit);
+        Core.CommitTo(LogIndex.Min(leaderCommit, _verified));
+        ReadmitIfCaughtUp();
     }
 
     /// <summary>
-    /// What may be forgotten are entries that a leader counted, or a vote as well, which takes more to make up for.
-    /// That makes up for entries too, also where the leader can't commit anything without this replica. Term and vote
-    /// are on disk first: who counts again must not forget in which term that was.
+    /// Ends the abstention once the loss is repaired. The leader's commit index repairs lost entries, but a lost vote
+    /// needs the barrier. The barrier repairs lost entries too, even if the leader cannot commit without this replica.
+    /// The term and vote must be durable first, so that the replica cannot forget the term of its readmission.
     /// </summary>
-    private void ReadmitIfFilled()
+    private void ReadmitIfCaughtUp()
     {
-        bool isFilled = HoldsFillMark() || (!Core.HasForgottenVotes && HoldsWhatIsCommitted());
-        if (Core.Abstains && isFilled && Core.HardStateIsDurable)
+        bool isCaughtUp = HoldsBarrier() || (!Core.HasForgottenVotes && HoldsLeaderCommit());
+        if (Core.Abstains && isCaughtUp && Core.HardStateIsDurable)
             Core.Readmit();
     }
 
     /// <summary>
-    /// Once a leader has committed an entry of its own term, its log holds all that was ever committed, whatever this
-    /// replica had forgotten to have acknowledged; and while this replica remembers its votes, no later leader can
-    /// have been elected by them. It must be the leader's commit index, not this replica's idea of it.
+    /// Whether the log is flushed up to a commit index of the leader's own term. That covers every entry ever
+    /// committed, including any that this replica acknowledged and lost. Since this replica remembers its votes, they
+    /// cannot have elected a later leader. The test needs the leader's commit index: the local one is capped at the
+    /// verified log.
     /// </summary>
-    private bool HoldsWhatIsCommitted() =>
+    private bool HoldsLeaderCommit() =>
         Holds(_leaderCommit) && Core.Log.TermOf(_leaderCommit) == Core.CurrentTerm;
 
-    private bool HoldsFillMark() => _fillMark is { } mark && Holds(mark);
+    private bool HoldsBarrier() => _barrierIndex is { } barrier && Holds(barrier);
 
     private bool Holds(LogIndex index) => index <= Core.PersistedIndex && index <= _verified;
 }

@@ -2,44 +2,53 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-/// <content>What a leader does about voters that abstain, and when they may count again.</content>
+// The leader's side of readmitting a follower that abstains (docs/decisions/0011).
 internal sealed partial class Leader
 {
     /// <summary>
-    /// All voters elected it, because too many had lost the end of their logs: nothing that is committed and left
-    /// anywhere is missing here, though nobody may count yet to whom it could commit.
+    /// Whether the election was unanimous because too many voters may have lost their log tails. This log then has
+    /// every committed entry that survives on any voter, but the leader may have no quorum until followers are
+    /// readmitted.
     /// </summary>
     public bool WasElectedByAll { get; }
 
-    private readonly long _since;
+    /// <summary>The tick at which this replica became the leader.</summary>
+    private readonly long _electedAt;
 
     /// <summary>
-    /// An entry without meaning, where one of its followers abstains and none was appended since that was heard: what
-    /// was stored before proves nothing of the votes that it may have forgotten.
+    /// Returns the index for a no-op barrier entry, if a follower abstains and nothing was appended since the leader
+    /// learned of that. Older entries prove nothing about a vote that the follower may have lost.
     /// </summary>
-    public LogIndex? OfferFreshEntry()
+    public LogIndex? OfferBarrier()
     {
         LogIndex next = Core.Log.LastIndex + 1;
-        return AcceptsProposals && _followers.HasAbstainerBefore(next) ? next : null;
+        return AcceptsProposals && _followers.NeedsBarrier(next) ? next : null;
     }
 
-    /// <summary>
-    /// Of every majority some voter, who remembers, stored an entry that was appended since that follower abstains. It
-    /// did so in this term, and would not vote for anybody without that entry since. So whoever asked that follower for
-    /// its vote before, in a later term, has not won and will not. Whoever lost the end of its log alone need not wait
-    /// for that where all voters elected this leader: it was counted for nothing behind that entry, and for nothing
-    /// before it that is left and not here. The same holds for every leader of a group that is not relaxed.
-    /// </summary>
-    private bool MayCountOnceFilled(FollowerProgress follower) =>
-        follower.Abstains && follower.AbstainsBefore >= _termStart
+    /// <summary>Whether an abstaining follower may be readmitted once it has flushed its barrier entry.</summary>
+    /// <remarks>
+    /// <para>
+    /// In general, every majority must contain a non-abstaining voter that has flushed the barrier. That voter did so
+    /// in this term, and from then on rejects any candidate without the barrier. So a candidate of a later term that
+    /// got the follower's lost vote has not won, and cannot win.
+    /// </para>
+    /// <para>
+    /// A follower that lost only its log tail need not wait for that if the election was unanimous. It was never
+    /// counted for an entry after the barrier, and every surviving earlier entry that it was counted for is in this
+    /// log. The same holds for every leader of a group that is not relaxed.
+    /// </para>
+    /// </remarks>
+    private bool MayReadmitAtBarrier(FollowerProgress follower) =>
+        follower.Abstains && follower.BarrierIndex >= _termStart
         && (((WasElectedByAll || !Core.IsRelaxed) && follower.LacksTailOnly)
-            || Core.Configuration.ReachedByBlocking(_flushed) >= follower.AbstainsBefore.Value);
+            || Core.Configuration.ReachedByBlocking(_flushed) >= follower.BarrierIndex.Value);
 
     /// <summary>
-    /// Those who elected it lost their power since, and none of them counts before an entry of this term is committed,
-    /// which takes them: all voters have to elect a leader anew. Not so where the others suffice to fill them.
+    /// Whether the leader must step down because its voters lost power after electing it. They abstain until an entry
+    /// of this term is committed, which is impossible without them, so the group needs a unanimous election. This does
+    /// not apply if the other voters are enough to readmit them.
     /// </summary>
-    private bool CannotBegin() =>
-        !IsReady && !WasElectedByAll && Core.Now - _since > 2 * Core.Options.ElectionTicks
+    private bool CannotCommitInTerm() =>
+        !IsReady && !WasElectedByAll && Core.Now - _electedAt > 2 * Core.Options.ElectionTicks
         && Core.Configuration.ReachedByBlocking(voter => Find(voter) is { LacksTailOnly: true } ? 0 : 1) == 0;
 }

@@ -3,11 +3,14 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// Legal transitions: to follower of the same term when no quorum was heard for an election timeout (check-quorum) or
-/// the own disk refuses appends, or when a configuration without it is committed; to follower of a higher term on any
-/// message of one. A leader never removes or changes an entry of its log, and counts itself, like everybody, only for
-/// what is flushed, and only where it votes.
+/// The leader state (§3.5). A leader never removes or overwrites its entries. Like any replica, it counts towards a
+/// commit only for flushed entries (§10.2.1), and only if it is a voter (§4.2.2).
 /// </summary>
+/// <remarks>
+/// It steps down within its term when it has not heard from a quorum for an election timeout (check-quorum, §6.2), when
+/// its disk fails, when a configuration in which it does not vote is committed, or on <see cref="CannotCommitInTerm"/>.
+/// It also steps down when it sees a higher term.
+/// </remarks>
 internal sealed partial class Leader : RoleState
 {
     private readonly Followers _followers;
@@ -16,23 +19,30 @@ internal sealed partial class Leader : RoleState
     private readonly AppendSender _appends;
     private readonly SleepOffer _sleep;
 
-    // What is known of a voter; the configuration makes decisions of it.
+    // Per-voter inputs to the configuration's quorum calculations. They cover the leader itself too.
     private readonly Func<BrokerId, long> _flushed;
     private readonly Func<BrokerId, long> _heardAt;
     private readonly Func<BrokerId, long> _readRound;
 
-    /// <summary>The first entry of the own term. Nothing is committed by counting before it is (5.4.2).</summary>
+    /// <summary>
+    /// The index of this term's first entry. Earlier entries are never committed by counting replicas, only together
+    /// with this one (§3.6.2).
+    /// </summary>
     private readonly LogIndex _termStart;
 
     private Transfer _transfer = Transfer.None;
+
+    /// <summary>Ticks since the last round of heartbeats.</summary>
     private int _heartbeatTicks;
+
+    /// <summary>Whether the next <see cref="Ready"/> should try to send appends.</summary>
     private bool _mustSend;
 
     public Leader(RaftCore core, bool byAll)
         : base(core)
     {
         WasElectedByAll = byAll;
-        _since = core.Now;
+        _electedAt = core.Now;
         _termStart = core.Log.LastIndex + 1;
         _reads = new ReadRounds(core);
         _appends = new AppendSender(core);
@@ -48,14 +58,14 @@ internal sealed partial class Leader : RoleState
 
     public override BrokerId KnownLeader => Core.Self;
 
-    /// <summary>Check-quorum ends this within an election timeout when it is not true.</summary>
+    /// <summary>Always true: check-quorum deposes a leader that has lost its quorum for an election timeout.</summary>
     public override bool HearsLeader => true;
 
-    public override bool HasOutput => MustSend || MayOfferConfiguration || OfferFreshEntry() is not null;
+    public override bool HasOutput => MustSend || MayOfferConfiguration || OfferBarrier() is not null;
 
     public bool IsReady => Core.CommitIndex >= _termStart;
 
-    public bool AcceptsProposals => HoldsTermStart && !_transfer.IsUnderWay;
+    public bool AcceptsProposals => HoldsTermStart && !_transfer.InProgress;
 
     public BrokerId TransferTarget => _transfer.To;
 
@@ -63,22 +73,22 @@ internal sealed partial class Leader : RoleState
 
     private bool MustSend => _mustSend && HoldsTermStart;
 
-    /// <summary>While handing over nothing is appended, or the successor would never have all.</summary>
-    private bool MayOfferConfiguration => _change.HasOffer && !_transfer.IsUnderWay;
+    /// <summary>Nothing is appended during a leadership transfer, or its target might never catch up.</summary>
+    private bool MayOfferConfiguration => _change.HasOffer && !_transfer.InProgress;
 
     public override void Tick()
     {
-        if (!HasHeardQuorum() || CannotBegin())
+        if (!HasHeardQuorum() || CannotCommitInTerm())
         {
             Core.BecomeFollower(Core.CurrentTerm, BrokerId.None);
             return;
         }
 
-        if (_transfer.IsUnderWay && Core.Now - _transfer.Since >= Core.Options.ElectionTicks)
+        if (_transfer.InProgress && Core.Now - _transfer.Since >= Core.Options.ElectionTicks)
             _transfer = Transfer.None;
 
         if (_followers.Leaving.Length > 0 && Core.ConfigurationIndex <= Core.CommitIndex)
-            LetLeave();
+            DropRemovedFollowers();
         if (++_heartbeatTicks < Core.Options.HeartbeatTicks)
             return;
 
@@ -103,7 +113,7 @@ internal sealed partial class Leader : RoleState
     }
 
     public ChangeAnswer ChangeConfiguration(Configuration target) =>
-        IsReady && !_transfer.IsUnderWay ? _change.Ask(target) : ChangeAnswer.NotReady;
+        IsReady && !_transfer.InProgress ? _change.Request(target) : ChangeAnswer.NotReady;
 
     public ConfigurationEntry? OfferConfiguration() => MayOfferConfiguration ? _change.Offer() : null;
 
@@ -119,14 +129,14 @@ internal sealed partial class Leader : RoleState
         {
             follower.Heard(message, Core.Log.LastIndex, Core.Now);
             if (message.Rejected)
-                TakeRejection(follower, message);
+                HandleRejection(follower, message);
             else
-                TakeAcknowledgement(follower, message);
+                HandleAcknowledgement(follower, message);
         }
         else if (message.Kind == MessageKind.HeartbeatReply)
         {
             follower.Heard(message, Core.Log.LastIndex, Core.Now);
-            TakeHeartbeatReply(follower, message);
+            HandleHeartbeatReply(follower, message);
         }
         else if (message.Kind == MessageKind.Wake)
         {
@@ -155,8 +165,8 @@ internal sealed partial class Leader : RoleState
 
     public bool BeginTransfer(BrokerId to)
     {
-        bool could = Core.Configuration.Voters.Contains(to);
-        if (_transfer.IsUnderWay || !could || Find(to) is not { } follower)
+        bool isEligible = Core.Configuration.Voters.Contains(to);
+        if (_transfer.InProgress || !isEligible || Find(to) is not { } follower)
             return false;
 
         _transfer = new Transfer(to, Core.Now);
@@ -166,7 +176,7 @@ internal sealed partial class Leader : RoleState
 
     public void ReadIndex(ulong context)
     {
-        _reads.Ask(context);
+        _reads.Request(context);
         BeginReads();
     }
 
@@ -174,7 +184,7 @@ internal sealed partial class Leader : RoleState
 
     public ReplicaProgress? Progress(BrokerId peer) => Find(peer)?.Snapshot;
 
-    /// <summary>All that came in since the last time goes out in as few messages as possible.</summary>
+    /// <summary>Sends all entries appended since the last <see cref="Ready"/> in as few messages as possible.</summary>
     public override void BeforeReady()
     {
         if (!MustSend)
@@ -185,23 +195,23 @@ internal sealed partial class Leader : RoleState
             _appends.Send(follower);
     }
 
-    public override bool TrySleep(bool mayIt) =>
-        _sleep.Advance(mayIt && IsReady && !_transfer.IsUnderWay && !_reads.AreUnderWay);
+    public override bool TrySleep(bool isIdle) =>
+        _sleep.Advance(isIdle && IsReady && !_transfer.InProgress && !_reads.HasPending);
 
-    public override bool SleepsThrough(in RaftMessage message) => _sleep.IsAcceptedBy(message);
+    public override bool StaysAsleepOn(in RaftMessage message) => _sleep.IsAcceptedBy(message);
 
     public bool SleepsWithout(BrokerId peer) => Find(peer) is { IsOffline: true };
 
-    public override void Stirred() => _sleep.Withdraw();
+    public override void CancelSleepOffer() => _sleep.Withdraw();
 
-    /// <summary>The others wake when they hear of it.</summary>
+    /// <summary>The heartbeats wake the followers.</summary>
     public override void Woken(BrokerId by)
     {
-        _sleep.HaveWoken();
+        _sleep.MarkAllHeard();
         SendHeartbeats();
     }
 
-    public override void SleptThrough(Func<BrokerId, int> silence) => _sleep.HaveSleptThrough(silence);
+    public override void ApplySilence(Func<BrokerId, int> silence) => _sleep.ApplySilence(silence);
 
     public override void Leave()
     {
@@ -217,44 +227,45 @@ internal sealed partial class Leader : RoleState
     private bool HasHeardQuorum(Func<BrokerId, long> heardAt) =>
         Core.Now - Core.Configuration.ReachedByMajority(heardAt) <= Core.Options.ElectionTicks;
 
-    private void TakeRejection(FollowerProgress follower, in RaftMessage reply)
+    private void HandleRejection(FollowerProgress follower, in RaftMessage reply)
     {
         LogIndex at = LogIndex.Min(reply.HintIndex, Core.Log.LastIndex);
-        LogIndex meet = Core.Log.LastIndexAtOrBelowTerm(reply.HintTerm, at);
-        if (follower.Rejected(reply.PrevIndex, meet))
+        LogIndex hint = Core.Log.LastIndexAtOrBelowTerm(reply.HintTerm, at);
+        if (follower.Rejected(reply.PrevIndex, hint))
             _mustSend = true;
     }
 
-    private void TakeAcknowledgement(FollowerProgress follower, in RaftMessage reply)
+    private void HandleAcknowledgement(FollowerProgress follower, in RaftMessage reply)
     {
-        CheckClaim(reply);
+        ValidateReply(reply);
         bool isLate = IsReady && follower.Match < _termStart;
         follower.Acknowledged(reply, Core.Log.LastIndex, Core.Now);
         if (isLate)
-            TellOfTerm(follower);
+            SendFirstCommit(follower);
         Commit();
         FinishTransfer(follower);
         if (follower.Next <= Core.Log.LastIndex)
             _mustSend = true;
     }
 
-    private void CheckClaim(in RaftMessage reply)
+    private void ValidateReply(in RaftMessage reply)
     {
         if (reply.LastIndex > Core.Log.LastIndex || reply.Match > reply.LastIndex)
             throw new RaftInvariantException(
-                $"{reply.From} acknowledges {reply.Match} of {reply.LastIndex}; the end is {Core.Log.LastIndex}.");
+                $"Follower {reply.From} acknowledged index {reply.LastIndex}, flushed up to {reply.Match}, but the "
+                + $"leader's last index is {Core.Log.LastIndex}.");
     }
 
-    private void TakeHeartbeatReply(FollowerProgress follower, in RaftMessage reply)
+    private void HandleHeartbeatReply(FollowerProgress follower, in RaftMessage reply)
     {
-        CheckClaim(reply);
+        ValidateReply(reply);
         follower.HeardHeartbeat(reply, Core.Log.LastIndex, Core.Now, Core.Options.ResendTicks);
         Commit();
         FinishTransfer(follower);
         if (follower.CanSend && follower.Next <= Core.Log.LastIndex)
             _mustSend = true;
 
-        // Who may have forgotten a vote for a later leader can't say that there is none.
+        // An abstaining follower may have lost its vote for a later leader, so it cannot confirm this leadership.
         if (!follower.Abstains)
             follower.ReadRound = Math.Max(follower.ReadRound, reply.ReadRound);
         follower.SleepRound = reply.Sleep ? reply.ReadRound : 0;
@@ -273,7 +284,7 @@ internal sealed partial class Leader : RoleState
         {
             Core.LeaderIsReady();
             foreach (FollowerProgress follower in _followers.All)
-                TellOfTerm(follower);
+                SendFirstCommit(follower);
             BeginReads();
         }
 
@@ -282,19 +293,19 @@ internal sealed partial class Leader : RoleState
     }
 
     /// <summary>
-    /// One of them led before, and clients wait for what it appended: it can answer when it hears that this is
-    /// committed. Nothing else may be written meanwhile that would tell it.
+    /// Sends the term's first commit index without waiting for the next heartbeat. The follower may be the previous
+    /// leader, whose clients wait for its last entries to commit, and no further append may come to report that.
     /// </summary>
-    private void TellOfTerm(FollowerProgress follower)
+    private void SendFirstCommit(FollowerProgress follower)
     {
         if (follower.Match >= _termStart)
             SendHeartbeat(follower);
     }
 
     /// <summary>
-    /// A leader that is no voter any more leads no longer (4.2.2). Nor does one that is in neither half of a joint
-    /// configuration, which an earlier leader began after this one was removed: its voters are those who leave it. Who
-    /// votes does so by another entry.
+    /// A leader that is not a voter of the committed configuration steps down (§4.2.2). That includes one in neither
+    /// half of a joint configuration, which an earlier leader started after removing this one; a voter then completes
+    /// that change. A leader that is a voter of C_old,new proceeds to C_new.
     /// </summary>
     private void ConfigurationCommitted()
     {
@@ -310,10 +321,11 @@ internal sealed partial class Leader : RoleState
     }
 
     /// <summary>
-    /// Who holds the entry that removes it is told that it is committed, or it would ask for votes for ever; who is
-    /// silent is not waited for.
+    /// Stops replicating to removed servers once their removal is committed. One that has the entry gets a last
+    /// heartbeat with the commit index, or it would campaign forever. A silent one is dropped after an election
+    /// timeout.
     /// </summary>
-    private void LetLeave()
+    private void DropRemovedFollowers()
     {
         foreach (FollowerProgress follower in _followers.Leaving)
         {
@@ -321,11 +333,13 @@ internal sealed partial class Leader : RoleState
             if (holds)
                 SendHeartbeat(follower);
             if (holds || Core.Now - follower.HeardAt > Core.Options.ElectionTicks)
-                _followers.LetGo(follower);
+                _followers.Remove(follower);
         }
     }
 
-    /// <summary>Asks the follower that holds most to take over rather than wait for its timeout (3.10).</summary>
+    /// <summary>
+    /// Steps down, and sends TimeoutNow to the most up-to-date follower so that it campaigns at once (§3.10).
+    /// </summary>
     private void StepDown()
     {
         if (_followers.BestSuccessor() is { } best)
@@ -373,17 +387,17 @@ internal sealed partial class Leader : RoleState
 
     private void SendHeartbeat(FollowerProgress follower)
     {
-        bool mayCount = MayCountOnceFilled(follower);
+        bool mayReadmit = MayReadmitAtBarrier(follower);
         Core.Send(new RaftMessage
         {
             Kind = MessageKind.Heartbeat,
             To = follower.Peer,
             Term = Core.CurrentTerm,
             Commit = follower.Abstains ? Core.CommitIndex : LogIndex.Min(follower.Match, Core.CommitIndex),
-            Abstention = mayCount ? follower.Abstention : 0,
-            LastIndex = mayCount ? follower.AbstainsBefore : LogIndex.Zero,
+            Abstention = mayReadmit ? follower.Abstention : 0,
+            LastIndex = mayReadmit ? follower.BarrierIndex : LogIndex.Zero,
             ReadRound = _reads.Current,
-            Sleep = _sleep.Stands && !follower.IsOffline,
+            Sleep = _sleep.IsActive && !follower.IsOffline,
         });
     }
 

@@ -3,11 +3,13 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// Asks whether it could win, without touching its term (9.6). Legal transitions: to candidate once a majority would
-/// vote for it; to follower when a majority would not, when the leader of the term turns up, when it votes for
-/// another, when a better placed node asks too, or on any message of a higher term; to pre-candidate again when the
-/// answers stay away, or when a worse placed node asks.
+/// The pre-vote phase (§9.6): checks whether this replica could win an election, without incrementing its term.
 /// </summary>
+/// <remarks>
+/// It becomes a candidate when it wins the <see cref="Ballot"/>. It becomes a follower when it loses the ballot, hears
+/// from the term's leader, votes for another candidate, yields to a better pre-candidate, sees a higher term, or its
+/// disk fails. It restarts on an election timeout, or on a pre-vote request from a worse pre-candidate.
+/// </remarks>
 internal sealed class PreCandidate(RaftCore core) : RoleState(core)
 {
     private readonly Ballot _ballot = new(core.Configuration, core.Self, core.IsRelaxed);
@@ -53,20 +55,20 @@ internal sealed class PreCandidate(RaftCore core) : RoleState(core)
     public override void VoteGranted() => Core.BecomeFollower(Core.CurrentTerm, BrokerId.None);
 
     /// <summary>
-    /// The requester refused this node while it still followed the leader. If this node wins their tie, it asks again
-    /// ahead of its response, so that the requester gives way. Otherwise the last broker to notice a death would win
-    /// every group.
+    /// The requester rejected this replica's pre-vote while it still followed the leader. If this replica wins their
+    /// tie, it restarts its pre-vote before it responds, so that the requester yields. Otherwise the last broker to
+    /// notice a failure would win every group.
     /// </summary>
     public override void PreVoteRequested(in RaftMessage request)
     {
-        if (request.Term == Core.CurrentTerm.Next() && _ballot.WasRefusedBy(request.From) && WinsTie(request))
+        if (request.Term == Core.CurrentTerm.Next() && _ballot.WasRejectedBy(request.From) && WinsTie(request))
             Core.BecomePreCandidate(Core.LastCampaign);
     }
 
     /// <summary>
-    /// Two that ask at once would split the vote. One of them gives way to the other: the shorter log, and among
-    /// equals the id that the group does not prefer. Whatever this decides is safe;
-    /// at worst an election timeout is lost.
+    /// Two simultaneous candidates would split the vote, so one pre-candidate yields: the one with the less up-to-date
+    /// log or, if the logs are equal, with the id that the group does not prefer. Any outcome is safe, and costs at
+    /// most one election timeout.
     /// </summary>
     public override void PreVoteGranted(in RaftMessage request)
     {
@@ -75,7 +77,8 @@ internal sealed class PreCandidate(RaftCore core) : RoleState(core)
     }
 
     /// <summary>
-    /// Whoever asks misses the leader. It may have refused this node while it did not, and would not now.
+    /// The requester has lost the leader too. It may have rejected this replica's pre-vote while it still heard the
+    /// leader, and would grant it now, so the pre-vote restarts.
     /// </summary>
     public override void PreVoteOutranked() => Core.BecomePreCandidate(Core.LastCampaign);
 

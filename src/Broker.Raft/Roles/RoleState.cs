@@ -3,7 +3,8 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// What every role answers to. A role's fields live as long as the role; a transition makes a new object.
+/// The base class of the server states (§3.3). Each transition creates a new object, so a role's fields never outlive
+/// the role.
 /// </summary>
 internal abstract class RoleState(RaftCore core)
 {
@@ -11,7 +12,9 @@ internal abstract class RoleState(RaftCore core)
 
     public virtual BrokerId KnownLeader => BrokerId.None;
 
-    /// <summary>A leader was heard within the shortest election timeout, or is this node.</summary>
+    /// <summary>
+    /// Whether this replica is the leader, or heard from it within the minimum election timeout (§4.2.3).
+    /// </summary>
     public virtual bool HearsLeader => false;
 
     public virtual bool HasOutput => false;
@@ -20,7 +23,10 @@ internal abstract class RoleState(RaftCore core)
 
     public abstract void Tick();
 
-    /// <summary>A message of the current term (or a granted pre-vote), but no request for a vote.</summary>
+    /// <summary>
+    /// Handles a message of the current term, or a pre-vote response that carries the proposed term. Vote and pre-vote
+    /// requests go to the <see cref="Elector"/> instead.
+    /// </summary>
     public abstract LogChange Receive(in RaftMessage message);
 
     public virtual void Persisted()
@@ -35,7 +41,7 @@ internal abstract class RoleState(RaftCore core)
     {
     }
 
-    /// <summary>Whoever must not lead gives up what it has of leadership, as for want of room.</summary>
+    /// <summary>A quarantined replica gives up its leadership or candidacy, as it does when its disk is full.</summary>
     public void Quarantined() => AppendFailed();
 
     public virtual void PeerGone(BrokerId peer)
@@ -55,7 +61,7 @@ internal abstract class RoleState(RaftCore core)
     {
     }
 
-    /// <summary>Somebody asks who lacks entries that this node has: for their sake it can't win here.</summary>
+    /// <summary>Called after this replica rejected a pre-vote whose sender has a less up-to-date log.</summary>
     public virtual void PreVoteOutranked()
     {
     }
@@ -68,32 +74,39 @@ internal abstract class RoleState(RaftCore core)
     {
     }
 
-    /// <summary>Nobody has anything to do: whether this replica sleeps. Else whatever led towards that ends.</summary>
-    public virtual bool TrySleep(bool mayIt) => false;
+    /// <summary>Advances the sleep protocol, and returns true if the replica falls asleep.</summary>
+    /// <param name="isIdle">Whether the replica has no work. If false, a leader suspends its offer.</param>
+    public virtual bool TrySleep(bool isIdle) => false;
 
-    /// <summary>Talk about sleeping that wakes nobody.</summary>
-    public virtual bool SleepsThrough(in RaftMessage message) => false;
+    /// <summary>
+    /// Whether the message only repeats the sleep offer or its acceptance, and so does not wake the replica.
+    /// </summary>
+    public virtual bool StaysAsleepOn(in RaftMessage message) => false;
 
-    /// <summary>What wakes sleepers happened, whether or not this replica slept: no offer of before holds.</summary>
-    public virtual void Stirred()
+    /// <summary>Called for every input that would wake the replica, even if it is awake.</summary>
+    public virtual void CancelSleepOffer()
     {
     }
 
-    /// <param name="by">Whose message it was; none if it was something else.</param>
+    /// <summary>Called when the replica wakes.</summary>
+    /// <param name="by">The sender of the message that woke it, or <see cref="BrokerId.None"/>.</param>
     public virtual void Woken(BrokerId by)
     {
     }
 
-    /// <summary>For so long, a peer's broker was not heard while this replica slept.</summary>
-    public virtual void SleptThrough(Func<BrokerId, int> silence)
+    /// <summary>Called after waking, with the ticks for which each peer's broker has been silent.</summary>
+    public virtual void ApplySilence(Func<BrokerId, int> silence)
     {
     }
 
+    /// <summary>Called when the replica leaves this role.</summary>
     public virtual void Leave()
     {
     }
 
-    /// <summary>Somebody else leads the current term: follow, and let the follower take the message.</summary>
+    /// <summary>
+    /// The sender leads the current term: becomes its follower, and handles the message in that role.
+    /// </summary>
     protected LogChange Follow(in RaftMessage message)
     {
         Core.BecomeFollower(Core.CurrentTerm, message.From);

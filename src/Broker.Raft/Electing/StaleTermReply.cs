@@ -3,12 +3,12 @@ using Broker.Model;
 namespace Broker.Raft;
 
 /// <summary>
-/// A node with a lower term is always answered, or a leader that was left behind and a node that came back with a
-/// higher term would never agree on one. The answer tells the term and grants nothing.
+/// Rejects a request from an older term, so that its sender learns the current term (§3.3). Otherwise a stale leader
+/// and a replica that returns with a higher term would never converge, because pre-votes do not propagate terms.
 /// </summary>
-internal static class StaleAnswer
+internal static class StaleTermReply
 {
-    /// <summary>Null: a kind that nobody waits for an answer to.</summary>
+    /// <summary>Returns the rejection, or null if this kind of message expects no response.</summary>
     public static RaftMessage? To(in RaftMessage message, Term term)
     {
         MessageKind? reply = message.Kind switch
