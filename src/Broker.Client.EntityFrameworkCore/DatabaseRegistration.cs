@@ -17,6 +17,7 @@ public static class DatabaseRegistration
     /// Adds a singleton <see cref="IOutbox"/> and a hosted relay, which the client's health check covers. The callback
     /// receives the options that were bound from the subsection <c>Outbox</c>.
     /// </summary>
+    /// <exception cref="InvalidOperationException">The context already has an outbox.</exception>
     public static BrokerBuilder AddOutbox<TContext>(
         this BrokerBuilder broker, Func<OutboxOptions, OutboxOptions>? configure = null)
         where TContext : DbContext

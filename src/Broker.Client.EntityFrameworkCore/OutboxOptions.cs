@@ -6,25 +6,37 @@ public sealed record OutboxOptions
     /// <summary>Whether this instance may publish. If false, it only saves records. Default true.</summary>
     public bool Relay { get; init; } = true;
 
-    /// <summary>How often an idle relay looks for records. A save in its process wakes it. Default 500 ms.</summary>
+    /// <summary>
+    /// How often an idle relay polls for records. A save in its own process wakes it at once. From 1 ms to 1 h; default
+    /// 500 ms.
+    /// </summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long an instance waits before it replaces a relay that has crashed. Default 10 s.</summary>
+    /// <summary>
+    /// How long an instance waits before it replaces a relay that has crashed. From 100 ms to 1 h; default 10 s.
+    /// </summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The most records that are loaded and published together. Default 2,000.</summary>
+    /// <summary>The maximum records that are loaded and published together. At least 1; default 2,000.</summary>
     public int MaxBatchRecords { get; init; } = 2000;
 
-    /// <summary>The most bytes in such a batch. A larger record is published alone. Default 8 MiB.</summary>
+    /// <summary>The maximum bytes in a batch. A larger record is published alone. At least 1; default 8 MiB.</summary>
     public int MaxBatchBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Larger records are refused. Keep it below <c>max.message.bytes</c>. Default 1,000,000.</summary>
+    /// <summary>
+    /// The maximum size of a record in bytes; larger ones are rejected. Keep it below <c>max.message.bytes</c>. At
+    /// least 1; default 1,000,000.
+    /// </summary>
     public int MaxRecordBytes { get; init; } = 1_000_000;
 
-    /// <summary>New records are refused while a periodic check finds this many waiting. Default 10 million.</summary>
+    /// <summary>
+    /// New records are rejected while a periodic check finds this many unpublished. At least 1; default 10 million.
+    /// </summary>
     public int MaxPendingRecords { get; init; } = 10_000_000;
 
-    /// <summary>The health check fails while a record has waited longer. Default 1 min.</summary>
+    /// <summary>
+    /// The health check fails while a record has been unpublished for longer. Positive; default 1 min.
+    /// </summary>
     public TimeSpan MaxPendingTime { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>

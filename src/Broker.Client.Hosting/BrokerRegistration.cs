@@ -13,10 +13,13 @@ namespace Broker.Client.Hosting;
 public static class BrokerRegistration
 {
     /// <summary>Adds a client for a comma-separated list of <c>host:port</c>.</summary>
+    /// <exception cref="FormatException">The list is empty, or an address is malformed.</exception>
+    /// <exception cref="InvalidOperationException">A client is already registered.</exception>
     public static BrokerBuilder AddBroker(this IServiceCollection services, string bootstrapServers) =>
         services.AddBroker(ClientOptions.For(bootstrapServers));
 
     /// <summary>Adds a client. Unless the options have a logger factory, it uses the host's.</summary>
+    /// <exception cref="InvalidOperationException">A client is already registered.</exception>
     public static BrokerBuilder AddBroker(this IServiceCollection services, ClientOptions options) =>
         Add(services, new(() => options, () => new(), _ => new()));
 

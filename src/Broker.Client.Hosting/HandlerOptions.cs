@@ -6,45 +6,62 @@ namespace Broker.Client.Hosting;
 public sealed partial record HandlerOptions
 {
     /// <summary>
-    /// Handler calls at once. Partitions with failing records share the same number of those, and each starts no
-    /// further record while it has its share. Default 16.
+    /// The maximum concurrent handler calls. The same number limits the records that are failing: it is divided among
+    /// their partitions, and a partition that has used its share starts no new record. At least 1; default 16.
     /// </summary>
     public int MaxConcurrency { get; init; } = 16;
 
-    /// <summary>Default: by key.</summary>
+    /// <summary>Which records are processed in order. Default: those with the same key.</summary>
     public RecordOrdering Ordering { get; init; }
 
-    /// <summary>Handler calls per second, evenly spaced and including retries. Default: no limit.</summary>
+    /// <summary>
+    /// The maximum handler calls per second, evenly spaced and including retries. At least 0.001; default: no limit.
+    /// </summary>
     public double? RateLimit { get; init; }
 
-    /// <summary>Calls for one record before it counts as failed. Default 5.</summary>
+    /// <summary>The attempts for one record before it counts as failed. At least 1; default 5.</summary>
     public int MaxAttempts { get; init; } = 5;
 
-    /// <summary>The pause before the first retry. It doubles with each one, with jitter. Default 200 ms.</summary>
+    /// <summary>
+    /// The backoff before the first retry. It doubles with each retry, with jitter. Positive and below one day; default
+    /// 200 ms.
+    /// </summary>
     public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The pause stops growing at this value. Default 30 s.</summary>
+    /// <summary>The maximum backoff. Positive and below one day; default 30 s.</summary>
     public TimeSpan RetryBackoffMax { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Returns false for an exception that fails the record at once. Default: retry all.</summary>
+    /// <summary>Return false to fail the record without retrying. Default: retry all.</summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
     /// <summary>
-    /// Receives failed records. Without it, a failed record blocks its key and its partition's commits, and is retried
-    /// indefinitely if its error is retriable.
+    /// The topic that receives failed records; not one that the handler reads. Without it, a failed record blocks its
+    /// key and its partition's commits, and is retried indefinitely if its error is retriable.
     /// </summary>
     public string? DeadLetterTopic { get; init; }
 
-    /// <summary>Records from the first unfinished one on, divided among the partitions. Default 10,000.</summary>
+    /// <summary>
+    /// The maximum records buffered, counted from each partition's first unfinished record. The limit is divided among
+    /// the partitions. At least 1; default 10,000.
+    /// </summary>
     public int MaxBufferedRecords { get; init; } = 10_000;
 
-    /// <summary>The size of those records. A partition can exceed its share by one record. Default 32 MiB.</summary>
+    /// <summary>
+    /// The maximum bytes of buffered records. A partition can exceed its share by one record. At least 1; default 32
+    /// MiB.
+    /// </summary>
     public long MaxBufferedBytes { get; init; } = 32 << 20;
 
-    /// <summary>How long a shutdown or rebalance waits for handlers before cancelling them. Default 15 s.</summary>
+    /// <summary>
+    /// How long a shutdown or rebalance waits for handlers before cancelling them. Zero or more, and below the
+    /// consumer's <see cref="ConsumerOptions.MaxProcessingTime"/>; default 15 s.
+    /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>A record in progress for this long is logged, and degrades the health check. Default 30 s.</summary>
+    /// <summary>
+    /// A record in progress for this long is logged, and degrades the health check. Positive and below one day; default
+    /// 30 s.
+    /// </summary>
     public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The consumer's options. AutoCommit is always on, and AutoStoreOffsets always off.</summary>

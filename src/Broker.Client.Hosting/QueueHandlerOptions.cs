@@ -6,19 +6,26 @@ namespace Broker.Client.Hosting;
 /// </summary>
 public sealed record QueueHandlerOptions
 {
-    /// <summary>Records in progress at once, from 1 to 10,000. Default 16.</summary>
+    /// <summary>The maximum concurrent handler calls. From 1 to 10,000; default 16.</summary>
     public int MaxConcurrency { get; init; } = 16;
 
-    /// <summary>Returns false for an exception that rejects the record. Default: every exception releases it.</summary>
+    /// <summary>Return false to reject the record after an exception. Default: every exception releases it.</summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
-    /// <summary>How long a record's lock is renewed while its handler runs. Default 1 h.</summary>
+    /// <summary>
+    /// How long a record's lock is renewed while its handler runs. At least 1 ms and below 24 days; default 1 h.
+    /// </summary>
     public TimeSpan MaxProcessingTime { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>A record in progress for this long is logged, and degrades the health check. Default 30 s.</summary>
+    /// <summary>
+    /// A record in progress for this long is logged, and degrades the health check. Positive and below 24 days; default
+    /// 30 s.
+    /// </summary>
     public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a shutdown waits for handlers before cancelling them. Default 15 s.</summary>
+    /// <summary>
+    /// How long a shutdown waits for handlers before cancelling them. Zero or more, and below one day; default 15 s.
+    /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>

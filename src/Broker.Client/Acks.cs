@@ -1,16 +1,19 @@
 namespace Broker.Client;
 
-/// <summary>What a producer waits for before a record counts as written.</summary>
+/// <summary>
+/// The acknowledgement that a producer requires before a record counts as sent (Kafka's <c>acks</c>).
+/// </summary>
 public enum Acks : short
 {
-    /// <summary>Nothing: the record is sent, and that is all that is known.</summary>
+    /// <summary><c>acks=0</c>: no acknowledgement. The record may be lost, and its offset is unknown.</summary>
     None = 0,
 
-    /// <summary>The leader has flushed it; it may be lost with the leader.</summary>
+    /// <summary><c>acks=1</c>: the leader has flushed the record. It may be lost if the leader fails.</summary>
     Leader = 1,
 
     /// <summary>
-    /// It is flushed on a majority of the replicas, and on at least <c>min.insync.replicas</c> of them.
+    /// <c>acks=all</c>: a majority of the replicas, and at least <c>min.insync.replicas</c>, have flushed the record. A
+    /// topic with <c>broker.durability=relaxed</c> acknowledges before it flushes.
     /// </summary>
     All = -1,
 }

@@ -9,10 +9,12 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client;
 
-/// <summary>
-/// Creates, describes, alters and deletes topics, deletes their records, moves their replicas, and describes the
-/// cluster. Any thread.
-/// </summary>
+/// <summary>Manages topics, deletes records, reassigns partitions and describes the cluster. Thread-safe.</summary>
+/// <remarks>
+/// Calls wait for an unreachable cluster for up to <see cref="ClientOptions.OperationTimeout"/>. A change whose
+/// response is lost is not retried, so after <see cref="UnreachableException"/> or
+/// <see cref="ErrorCode.RequestTimedOut"/>, check whether it took effect.
+/// </remarks>
 public sealed class AdminClient : IAdminClient
 {
     private readonly ClientOptions _options;
@@ -30,10 +32,12 @@ public sealed class AdminClient : IAdminClient
         _configs = new ConfigChanges(this);
     }
 
-    /// <summary>Creates a topic and returns when its partitions have leaders.</summary>
-    /// <exception cref="RequestException">It was refused; nothing was created.</exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; the topic may have been
-    /// created.</exception>
+    /// <summary>Creates a topic, waits until its partitions have leaders, and returns its id.</summary>
+    /// <exception cref="RequestException">
+    /// The request was rejected, for example with <see cref="ErrorCode.TopicAlreadyExists"/>. After
+    /// <see cref="ErrorCode.RequestTimedOut"/>, the result is unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the topic may have been created.</exception>
     public async Task<TopicId> CreateTopicAsync(string name, TopicSettings settings, CancellationToken token = default)
     {
         CreateTopicsRequest request = new() { TimeoutMs = TimeoutMs };
@@ -60,19 +64,18 @@ public sealed class AdminClient : IAdminClient
     }
 
     /// <summary>
-    /// Changes single configs of a topic; what is not named stays. On return they are written down, and the brokers'
-    /// running partitions follow within moments.
+    /// Sets or removes configs of a topic, and keeps all others. The change is committed on return, and reaches all
+    /// brokers moments later.
     /// </summary>
-    /// <param name="name">The topic's.</param>
-    /// <param name="configs">What they are to be, by names as in Kafka's topic configuration.</param>
-    /// <param name="deleted">Those that go back to their defaults.</param>
-    /// <param name="token">Ends the wait; the change may be made all the same.</param>
+    /// <param name="name">The topic's name.</param>
+    /// <param name="configs">The values to set, by Kafka's topic config names.</param>
+    /// <param name="deleted">The names of the configs to reset to their defaults.</param>
+    /// <param name="token">Cancels the wait; the change may still be made.</param>
     /// <exception cref="RequestException">
-    /// It was refused, and nothing was changed; or, with <see cref="ErrorCode.RequestTimedOut"/>, what came of it is
-    /// not known.
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
     /// </exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; the change may have been
-    /// made.</exception>
+    /// <exception cref="UnreachableException">The connection failed; the change may have been made.</exception>
     public Task AlterTopicConfigsAsync(
         string name,
         IReadOnlyDictionary<string, string?> configs,
@@ -81,14 +84,17 @@ public sealed class AdminClient : IAdminClient
             ConfigChanges.TopicResource, name, $"topic '{name}'", configs, deleted, token);
 
     /// <summary>
-    /// Gives a topic more partitions, and returns when the new ones have leaders. Producers that choose partitions by
-    /// keys put some of the keys into other ones from then on.
+    /// Increases a topic's partition count, and waits until the new partitions have leaders. Some keys map to different
+    /// partitions afterwards.
     /// </summary>
-    /// <param name="name">The topic's.</param>
-    /// <param name="count">How many it is to have in all: more than it has.</param>
-    /// <param name="token">Ends the wait; the partitions may be added all the same.</param>
-    /// <exception cref="RequestException">It was refused; nothing was added.</exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; they may have been added.</exception>
+    /// <param name="name">The topic's name.</param>
+    /// <param name="count">The new total, which must exceed the current count.</param>
+    /// <param name="token">Cancels the wait; the partitions may still be added.</param>
+    /// <exception cref="RequestException">
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the partitions may have been added.</exception>
     public async Task AddPartitionsAsync(string name, int count, CancellationToken token = default)
     {
         CreatePartitionsRequest request = new() { TimeoutMs = TimeoutMs };
@@ -105,9 +111,12 @@ public sealed class AdminClient : IAdminClient
         ThrowIfFailed(result.ErrorCode, $"topic '{name}' was not expanded to {count} partitions", result.ErrorMessage);
     }
 
-    /// <exception cref="RequestException">It was refused; nothing was deleted.</exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; the topic may have been
-    /// deleted.</exception>
+    /// <summary>Deletes a topic and all its records.</summary>
+    /// <exception cref="RequestException">
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the topic may have been deleted.</exception>
     public async Task DeleteTopicAsync(string name, CancellationToken token = default)
     {
         DeleteTopicsRequest request = new() { TimeoutMs = TimeoutMs };
@@ -124,24 +133,22 @@ public sealed class AdminClient : IAdminClient
     }
 
     /// <summary>
-    /// Deletes a partition's records below an offset, for good: from the answer on nobody who asks its leader reads
-    /// them. Needs a topic whose <c>cleanup.policy</c> deletes.
+    /// Permanently deletes a partition's records before an offset, by advancing its log start offset. Once this
+    /// returns, the leader no longer serves them. The topic's <c>cleanup.policy</c> must include <c>delete</c>.
     /// </summary>
-    /// <param name="partition">Of which topic, and which of its partitions.</param>
-    /// <param name="before">The first record that stays; null: none of those that are committed now.</param>
-    /// <param name="token">Ends the wait; the records may be deleted all the same.</param>
-    /// <returns>
-    /// Where the partition begins now: further on than asked for, if it did so already. It never goes back.
-    /// </returns>
+    /// <param name="partition">The partition to delete from.</param>
+    /// <param name="before">The first offset to keep, or null for the high watermark.</param>
+    /// <param name="token">Cancels the wait; the records may still be deleted.</param>
+    /// <returns>The new log start offset. It never decreases, so it may be higher than requested.</returns>
     /// <exception cref="RequestException">
-    /// It was refused, and nothing was deleted; or, with <see cref="ErrorCode.RequestTimedOut"/>, what came of it is
-    /// not known.
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
     /// </exception>
     public Task<Offset> DeleteRecordsAsync(
         TopicPartition partition, Offset? before, CancellationToken token = default) =>
         _deletion.DeleteAsync(partition, before, token);
 
-    /// <summary>All topics, by name.</summary>
+    /// <summary>Lists all topics that the caller may describe, sorted by name.</summary>
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken token = default)
     {
         MetadataRequest request = new() { Topics = null, ElectedLeadersOnly = true };
@@ -155,7 +162,8 @@ public sealed class AdminClient : IAdminClient
         ];
     }
 
-    /// <exception cref="RequestException">There is no such topic.</exception>
+    /// <summary>Returns a topic's partitions with their leaders and replicas. Never creates the topic.</summary>
+    /// <exception cref="RequestException">The topic does not exist, or the caller is not authorized.</exception>
     public async Task<TopicDescription> DescribeTopicAsync(string name, CancellationToken token = default)
     {
         MetadataRequest request = new() { AllowAutoTopicCreation = false, ElectedLeadersOnly = true };
@@ -166,7 +174,9 @@ public sealed class AdminClient : IAdminClient
         return Describe(topic);
     }
 
-    /// <exception cref="RequestException">There is no such partition.</exception>
+    /// <summary>Returns a partition's leader and replicas.</summary>
+    /// <param name="asked">The partition to describe.</param>
+    /// <exception cref="RequestException">The partition does not exist, or the caller is not authorized.</exception>
     public async Task<PartitionDescription> DescribePartitionAsync(
         TopicPartition asked, CancellationToken token = default)
     {
@@ -181,13 +191,15 @@ public sealed class AdminClient : IAdminClient
     /// <summary>
     /// Returns the schema registry URLs of the reachable brokers. Empty if no broker has the listener. Needs no ACL.
     /// </summary>
-    /// <exception cref="UnreachableException">No URL was found, and a broker could not be asked.</exception>
+    /// <exception cref="UnreachableException">No URL was found, and a broker was unreachable.</exception>
     public async Task<IReadOnlyList<Uri>> FindSchemaRegistriesAsync(CancellationToken token = default)
     {
         ClusterDescription cluster = await DescribeClusterAsync(token).ConfigureAwait(false);
         return await SchemaRegistryDiscovery.FindAsync(_pool, cluster.Brokers, token).ConfigureAwait(false);
     }
 
+    /// <summary>Returns the cluster id, the controller and the live brokers.</summary>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<ClusterDescription> DescribeClusterAsync(CancellationToken token = default)
     {
         DescribeClusterResponse response = await AskAnyAsync(new DescribeClusterRequest(), token).ConfigureAwait(false);
@@ -207,7 +219,11 @@ public sealed class AdminClient : IAdminClient
         );
     }
 
-    /// <summary>The topic's settings that differ from the defaults or were set for it, by name.</summary>
+    /// <summary>
+    /// Returns the configs that are set on the topic itself. <see cref="ConfigClient.DescribeAsync"/> also returns the
+    /// defaults.
+    /// </summary>
+    /// <exception cref="RequestException">The topic does not exist, or the caller is not authorized.</exception>
     public async Task<IReadOnlyDictionary<string, string?>> DescribeTopicConfigsAsync(
         string name,
         CancellationToken token = default
@@ -230,14 +246,17 @@ public sealed class AdminClient : IAdminClient
     }
 
     /// <summary>
-    /// Has a partition's replicas moved; returns when that is written down, and
-    /// <see cref="ListReassignmentsAsync"/> tells how it goes. This pins the partition: the balancer leaves it alone.
+    /// Starts a partition reassignment, and returns when the request is committed. Follow its progress with
+    /// <see cref="ListReassignmentsAsync"/>. This pins the partition, so that the balancer does not move it.
     /// </summary>
     /// <param name="replicas">
-    /// The brokers that are to have it, the preferred leader first; null to go back to where it was before.
+    /// The target replicas, with the preferred leader first. Null cancels a reassignment in progress.
     /// </param>
-    /// <exception cref="RequestException">It was refused; nothing moves.</exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; it may have been begun.</exception>
+    /// <exception cref="RequestException">
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the reassignment may have started.</exception>
     public Task ReassignAsync(
         string topic, int partition, IReadOnlyList<BrokerId>? replicas, CancellationToken token = default) =>
         ReassignAsync(topic, [partition], replicas, pin: 0, token);
@@ -266,7 +285,7 @@ public sealed class AdminClient : IAdminClient
         }
     }
 
-    /// <summary>All partitions whose replicas are being moved, by topic and index.</summary>
+    /// <summary>Lists the reassignments in progress, sorted by topic and partition.</summary>
     public async Task<IReadOnlyList<ReassignmentDescription>> ListReassignmentsAsync(CancellationToken token = default)
     {
         ListPartitionReassignmentsResponse response = await AskAnyAsync(

@@ -16,9 +16,9 @@ using Broker.Client.Voters;
 namespace Broker.Client;
 
 /// <summary>
-/// A client of one cluster. It finds partition leaders by itself and follows them when they move. Producers,
-/// consumers and the admin client made from it share its metadata, and its connections but for those that consumers
-/// read over. Any thread may use it; dispose it last.
+/// A client for one cluster. It discovers partition leaders and follows leader changes. Its producers, consumers and
+/// admin clients share its metadata and connections, except that consumers fetch on connections of their own.
+/// Thread-safe. Create one per cluster, and dispose it after its producers and consumers.
 /// </summary>
 public sealed class BrokerClient : IBrokerClient
 {
@@ -51,13 +51,13 @@ public sealed class BrokerClient : IBrokerClient
         Groups = new GroupClient(options, _pool, Admin);
     }
 
-    /// <summary>Topics and the cluster itself.</summary>
+    /// <summary>Topics, reassignments and the cluster description.</summary>
     public AdminClient Admin { get; }
 
-    /// <summary>The group that keeps the cluster's metadata.</summary>
+    /// <summary>The metadata quorum and its voters.</summary>
     public QuorumClient Quorum { get; }
 
-    /// <summary>The feature level, which is raised once all brokers are of a new version.</summary>
+    /// <summary>The cluster's feature level, which is raised after all brokers are upgraded.</summary>
     public FeatureClient Features { get; }
 
     /// <summary>ACLs and role memberships.</summary>
@@ -69,22 +69,22 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>Client quotas.</summary>
     public QuotaClient Quotas { get; }
 
-    /// <summary>Brokers' settings, and changes of them without a restart.</summary>
+    /// <summary>Broker configs, including dynamic changes without a restart.</summary>
     public BrokerConfigClient BrokerConfigs { get; }
 
-    /// <summary>Which brokers are to leave the cluster.</summary>
+    /// <summary>Marks brokers as draining, before they are decommissioned.</summary>
     public DrainMarks Draining { get; }
 
     /// <summary>The balancer and maintenance mode.</summary>
     public BalancerClient Balancer { get; }
 
-    /// <summary>The Raft groups of partitions, replica by replica.</summary>
+    /// <summary>The Raft state of each partition replica.</summary>
     public ReplicaClient Replicas { get; }
 
-    /// <summary>How much of brokers' disks replicas take.</summary>
+    /// <summary>The disk usage of brokers and their replicas.</summary>
     public DiskClient Disks { get; }
 
-    /// <summary>Groups of consumers: who is in them, and how far they are.</summary>
+    /// <summary>Consumer groups: their members, offsets and lag.</summary>
     public GroupClient Groups { get; }
 
     /// <summary>Share groups: their progress, configs and dead letters.</summary>
@@ -122,8 +122,10 @@ public sealed class BrokerClient : IBrokerClient
 
     internal MetadataCache MetadataCache => _metadata;
 
-    /// <summary>Makes a client and asks the cluster once, so that wrong addresses show here.</summary>
-    /// <exception cref="UnreachableException">None of the bootstrap servers answers.</exception>
+    /// <summary>Creates a client and fetches the cluster's metadata, so that a wrong address fails at once.</summary>
+    /// <exception cref="UnreachableException">No bootstrap server responds.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    /// <exception cref="FormatException">There are no bootstrap servers.</exception>
     public static async Task<BrokerClient> ConnectAsync(ClientOptions options, CancellationToken token = default)
     {
         BrokerClient client = new(options.Validated());
@@ -140,15 +142,23 @@ public sealed class BrokerClient : IBrokerClient
     }
 
     /// <summary>Creates a client that connects on first use, so the cluster need not be up yet.</summary>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    /// <exception cref="FormatException">There are no bootstrap servers.</exception>
     public static BrokerClient Create(ClientOptions options) => new(options.Validated());
 
     /// <summary>Creates a typed producer. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid, or an omitted serde has no built-in default.
+    /// </exception>
     public IBrokerProducer<TKey, TValue> CreateProducer<TKey, TValue>(
         ProducerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null) =>
         new TypedProducer<TKey, TValue>(
             keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>(), CreateProducer(options), ownsProducer: true);
 
     /// <summary>Creates a typed consumer. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid, or an omitted serde has no built-in default.
+    /// </exception>
     public IBrokerConsumer<TKey, TValue> CreateConsumer<TKey, TValue>(
         ConsumerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null)
     {
@@ -159,6 +169,9 @@ public sealed class BrokerClient : IBrokerClient
     }
 
     /// <summary>Creates a member of a share group. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid, or an omitted serde has no built-in default.
+    /// </exception>
     public IQueueConsumer<TKey, TValue> CreateQueueConsumer<TKey, TValue>(
         QueueConsumerOptions options, ISerde<TKey>? keys = null, ISerde<TValue>? values = null) =>
         new QueueConsumer<TKey, TValue>(
@@ -168,6 +181,8 @@ public sealed class BrokerClient : IBrokerClient
     public IQueueConsumer<byte[], byte[]> CreateQueueConsumer(QueueConsumerOptions options) =>
         CreateQueueConsumer<byte[], byte[]>(options);
 
+    /// <summary>Creates a producer of raw bytes.</summary>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     public Producer CreateProducer(ProducerOptions? options = null)
     {
         Producer producer =
@@ -176,12 +191,22 @@ public sealed class BrokerClient : IBrokerClient
         return producer;
     }
 
+    /// <summary>
+    /// Creates a consumer of raw bytes from manually assigned partitions. Groups need a typed consumer.
+    /// </summary>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid, or <see cref="ConsumerOptions.GroupId"/> is set.
+    /// </exception>
     public Consumer CreateConsumer(ConsumerOptions? options = null) =>
         new(_options, (options ?? ConsumerOptions.Default).Validated(_options.CreateLogger()), _pool, _metadata);
 
+    /// <summary>
+    /// Closes the client's connections. It does not flush producers, so dispose those first. A client that a host's
+    /// container owns ignores this call.
+    /// </summary>
     public ValueTask DisposeAsync() => _isShared ? default : _pool.DisposeAsync();
 
-    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    /// <summary>Like <c>DisposeAsync</c>, but blocks the calling thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     /// <summary>A client that ignores disposal. Its creator closes <see cref="Connections"/>.</summary>

@@ -6,15 +6,17 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Client;
 
-/// <summary>How a client reaches its cluster. Immutable; validated when the client is created.</summary>
+/// <summary>The connection settings of a client. Immutable; validated when the client is created.</summary>
 public sealed record ClientOptions
 {
     static ClientOptions() => AddressConverter.Register();
 
-    /// <summary>Brokers to ask first; the rest of the cluster is learned from them.</summary>
+    /// <summary>
+    /// The brokers for the initial connection, from which the client discovers the rest. At least one.
+    /// </summary>
     public required IReadOnlyList<HostAndPort> BootstrapServers { get; init; }
 
-    /// <summary>Sent with every request; brokers show it in their logs.</summary>
+    /// <summary>Identifies the application in brokers' logs and quotas. Default <c>broker-dotnet</c>.</summary>
     public string ClientId { get; init; } = "broker-dotnet";
 
     /// <summary>Encrypts connections. Default: plaintext.</summary>
@@ -23,35 +25,39 @@ public sealed record ClientOptions
     /// <summary>Authenticates connections. Default: no SASL.</summary>
     public SaslOptions? Sasl { get; init; }
 
-    /// <summary>How long a connection may take to be made, and its first exchange. Default 5 s.</summary>
+    /// <summary>The timeout for opening a connection, including its handshake. Positive; default 5 s.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long one request may wait for its response before its connection is given up. Default 30 s.
+    /// How long a request waits for its response before the connection is closed. Positive; default 30 s.
     /// </summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// How long an answer may be missing before other brokers are asked as well: the same question where any can answer
-    /// it, else whether somebody else leads by now, and then the request goes there. Default 250 ms.
+    /// How late a response may be before the client also contacts other brokers. A request that any broker can serve is
+    /// sent to another one. Otherwise the client checks for a new leader, and resends the request there. Positive;
+    /// default 250 ms.
     /// </summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// The first pause before a retry; doubled with each further one, up to <see cref="RetryBackoffMax"/>.
+    /// The backoff before the first retry. It doubles with each retry, up to <see cref="RetryBackoffMax"/>. Positive;
+    /// default 10 ms.
     /// </summary>
     public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The longest pause between two retries. Default 250 ms.</summary>
+    /// <summary>The maximum backoff between retries. At least <see cref="RetryBackoff"/>; default 250 ms.</summary>
     public TimeSpan RetryBackoffMax { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long an operation is tried before it fails with what was wrong last. Default 60 s.</summary>
+    /// <summary>
+    /// How long lookups, commits and admin calls are retried before they fail with the last error. Default 60 s.
+    /// </summary>
     public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Metadata older than this is asked for again even if nothing failed. Default 5 min.</summary>
+    /// <summary>The age at which metadata is refreshed even if no request has failed. Default 5 min.</summary>
     public TimeSpan MetadataMaxAge { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>The clock for every time-out and pause.</summary>
+    /// <summary>The clock for all timeouts and backoffs. Default: the system clock.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     /// <summary>Receives the client's log, in the category <c>Broker.Client</c>. Default: no logging.</summary>
@@ -63,7 +69,7 @@ public sealed record ClientOptions
     internal ILogger CreateLogger() => LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
 
     /// <summary>Options for a comma-separated list of <c>host:port</c>.</summary>
-    /// <exception cref="FormatException">An address can't be read.</exception>
+    /// <exception cref="FormatException">The list is empty, or an address is malformed.</exception>
     public static ClientOptions For(string bootstrapServers)
     {
         List<HostAndPort> addresses = [];

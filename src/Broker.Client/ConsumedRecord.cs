@@ -2,7 +2,9 @@ using Broker.Model;
 
 namespace Broker.Client;
 
-/// <summary>A record as it stands in its partition.</summary>
+/// <summary>A consumed record as raw bytes, with its position.</summary>
+/// <param name="Key">The key, or null if the record has none.</param>
+/// <param name="Value">The value, or null for a tombstone.</param>
 public sealed record ConsumedRecord(
     TopicPartition Partition,
     Offset Offset,

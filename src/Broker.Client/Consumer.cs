@@ -6,10 +6,13 @@ using Broker.Model;
 namespace Broker.Client;
 
 /// <summary>
-/// Reads partitions that were assigned to it, in order within each, following leaders when they move. It reads ahead
-/// of its owner by a bounded amount, over connections of its own: brokers answer in order, so whatever came behind a
-/// fetch that waits for records would wait with it. One owner at a time.
+/// Reads raw records from manually assigned partitions, in order within each, and follows leader changes. Not
+/// thread-safe.
 /// </summary>
+/// <remarks>
+/// It prefetches up to <see cref="ConsumerOptions.ReadAhead"/> responses on connections of its own. A broker responds
+/// to each connection's requests in order, so a waiting fetch would delay other requests on a shared one.
+/// </remarks>
 public sealed class Consumer : IAsyncDisposable, IDisposable
 {
     private readonly TypedConsumer<byte[], byte[]> _consumer;
@@ -25,12 +28,12 @@ public sealed class Consumer : IAsyncDisposable, IDisposable
         _consumer = new(options, settings, pool, metadata, Serdes.Bytes, Serdes.Bytes);
     }
 
-    /// <summary>How many partitions a topic has.</summary>
-    /// <exception cref="RequestException">There is no such topic.</exception>
+    /// <summary>Returns the number of partitions of a topic.</summary>
+    /// <exception cref="RequestException">The topic does not exist.</exception>
     public Task<int> PartitionCountAsync(string topic, CancellationToken token = default) =>
         _consumer.PartitionCountAsync(topic, token);
 
-    /// <summary>The offset at which a position stands now.</summary>
+    /// <summary>Returns the current offset of a position, at the consumer's isolation level.</summary>
     /// <exception cref="RequestException">The partition does not exist, or had no leader in time.</exception>
     public Task<Offset> ResolveAsync(
         TopicPartition partition,
@@ -38,7 +41,8 @@ public sealed class Consumer : IAsyncDisposable, IDisposable
         CancellationToken token = default
     ) => _consumer.ResolveAsync(partition, position, token);
 
-    /// <summary>Starts reading these partitions, in place of any earlier assignment.</summary>
+    /// <summary>Replaces the assignment, and starts each partition at the given position.</summary>
+    /// <exception cref="RequestException">A partition does not exist, or had no leader in time.</exception>
     public Task AssignAsync(
         IReadOnlyDictionary<TopicPartition, StartPosition> partitions,
         CancellationToken token = default
@@ -57,9 +61,10 @@ public sealed class Consumer : IAsyncDisposable, IDisposable
         IReadOnlyDictionary<TopicPartition, Offset> ends, CancellationToken token = default) =>
         _consumer.ReadUntilAsync(ends, token).Select(Untyped);
 
+    /// <summary>Stops fetching and closes the consumer's connections.</summary>
     public ValueTask DisposeAsync() => _consumer.DisposeAsync();
 
-    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    /// <summary>Like <c>DisposeAsync</c>, but blocks the calling thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private static ConsumedRecord Untyped(ConsumedRecord<byte[], byte[]> record) =>

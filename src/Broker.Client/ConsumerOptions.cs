@@ -2,47 +2,72 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Client;
 
-/// <summary>How a consumer fetches, joins its group and commits. Immutable.</summary>
+/// <summary>
+/// How a consumer fetches, joins its group and commits. Immutable; validated when the consumer is created.
+/// </summary>
 public sealed record ConsumerOptions
 {
+    /// <summary>The default options.</summary>
     public static readonly ConsumerOptions Default = new();
 
-    /// <summary>How long a broker may wait for new records before it answers with none. Default 500 ms.</summary>
+    /// <summary>
+    /// How long a broker waits for <see cref="MinBytes"/> before it responds to a fetch (<c>fetch.max.wait.ms</c>).
+    /// Zero or more; default 500 ms.
+    /// </summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The most that one response brings, in bytes; a larger batch still comes, alone. Default 8 MiB.
+    /// The maximum size of a fetch response, in bytes (<c>fetch.max.bytes</c>). A larger record batch is still
+    /// returned, by itself. At least 1; default 8 MiB.
     /// </summary>
     public int MaxBytes { get; init; } = 8 << 20;
 
-    /// <summary>The most that one response brings of one partition, in bytes. Default 2 MiB.</summary>
+    /// <summary>
+    /// The maximum bytes per partition in a fetch response (<c>max.partition.fetch.bytes</c>). At least 1; default 2
+    /// MiB.
+    /// </summary>
     public int MaxPartitionBytes { get; init; } = 2 << 20;
 
-    /// <summary>Responses that may wait to be read before fetching pauses. Default 4.</summary>
+    /// <summary>The number of unread fetch responses at which prefetching pauses. At least 1; default 4.</summary>
     public int ReadAhead { get; init; } = 4;
 
-    /// <summary>A broker waits up to <see cref="MaxWait"/> for this many bytes. Default 1.</summary>
+    /// <summary>
+    /// A broker waits up to <see cref="MaxWait"/> for this many bytes (<c>fetch.min.bytes</c>). At least 1; default 1.
+    /// </summary>
     public int MinBytes { get; init; } = 1;
 
-    /// <summary>Records per batch, and per partition before the next partition's turn. Default 500.</summary>
+    /// <summary>
+    /// The maximum records per batch, and per partition before the next partition's turn. At least 1; default 500.
+    /// </summary>
     public int MaxBatchRecords { get; init; } = 500;
 
-    /// <summary>Default: read committed for typed consumers, read uncommitted for <see cref="Consumer"/>.</summary>
+    /// <summary>
+    /// Which transactional records are read (<c>isolation.level</c>). Default: read committed for typed consumers, read
+    /// uncommitted for <see cref="Consumer"/>.
+    /// </summary>
     public Isolation? Isolation { get; init; }
 
-    /// <summary>Default: earliest for typed consumers, an error for <see cref="Consumer"/>.</summary>
+    /// <summary>
+    /// Where to read without a valid offset (<c>auto.offset.reset</c>). Default: earliest for typed consumers, an error
+    /// for <see cref="Consumer"/>.
+    /// </summary>
     public OffsetResetPolicy? OffsetReset { get; init; }
 
     /// <summary>The consumer's rack. Brokers may direct it to a replica in that rack (KIP-392).</summary>
     public string? Rack { get; init; }
 
-    /// <summary>The group, which subscribing and committing need. Typed consumers only.</summary>
+    /// <summary>The consumer group, required to subscribe or commit. Typed consumers only. Default: none.</summary>
     public string? GroupId { get; init; }
 
-    /// <summary>Makes a static member, which keeps its partitions across a restart within the session.</summary>
+    /// <summary>
+    /// Makes the consumer a static member (KIP-345), which keeps its partitions if it restarts within the session
+    /// timeout. Default: none.
+    /// </summary>
     public string? GroupInstanceId { get; init; }
 
-    /// <summary>Default: the consumer protocol (KIP-848) if the cluster offers it, otherwise classic.</summary>
+    /// <summary>
+    /// The rebalance protocol. Default: the consumer protocol (KIP-848) if the cluster offers it, otherwise classic.
+    /// </summary>
     public RebalanceProtocol Protocol { get; init; }
 
     /// <summary>How the group's partitions are assigned to its members.</summary>
@@ -51,7 +76,7 @@ public sealed record ConsumerOptions
     /// <summary>Commits stored offsets periodically, on revocation and on disposal. Default true.</summary>
     public bool AutoCommit { get; init; } = true;
 
-    /// <summary>The time between automatic commits. Default 1 s.</summary>
+    /// <summary>The time between automatic commits. From 1 ms to 24 days; default 1 s.</summary>
     public TimeSpan AutoCommitInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -69,17 +94,25 @@ public sealed record ConsumerOptions
 
     /// <summary>
     /// The member gives up its partitions after this long without a successful heartbeat. A classic group removes it
-    /// after the same time; in the consumer protocol, the broker's own setting applies. Default 45 s.
+    /// after the same time; in the consumer protocol, the broker's own setting applies. Up to 24 days; default 45 s.
     /// </summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
 
-    /// <summary>The longest time between heartbeats. Default 1 s.</summary>
+    /// <summary>
+    /// The maximum time between heartbeats. At least 1 ms and below <see cref="SessionTimeout"/>; default 1 s.
+    /// </summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>A member that does not read for this long leaves its group until it does. Default 5 min.</summary>
+    /// <summary>
+    /// A member that does not read for this long leaves its group until it reads again (<c>max.poll.interval.ms</c>).
+    /// From 1 ms to 24 days; default 5 min.
+    /// </summary>
     public TimeSpan MaxProcessingTime { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>How often a member looks for new partitions and topics that match its pattern. Default 10 s.</summary>
+    /// <summary>
+    /// How often a member checks for new partitions, and for topics that match its pattern. From 1 ms to 24 days;
+    /// default 10 s.
+    /// </summary>
     public TimeSpan SubscriptionRefreshInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     internal ConsumerOptions WithDefaults(Isolation isolation, OffsetResetPolicy reset) =>

@@ -63,14 +63,23 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
     IConfigClient Configs { get; }
 
     /// <summary>Creates a typed producer. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid, or an omitted serde has no built-in default.
+    /// </exception>
     IBrokerProducer<TKey, TValue> CreateProducer<TKey, TValue>(
         ProducerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null);
 
     /// <summary>Creates a typed consumer. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid, or an omitted serde has no built-in default.
+    /// </exception>
     IBrokerConsumer<TKey, TValue> CreateConsumer<TKey, TValue>(
         ConsumerOptions? options = null, ISerde<TKey>? keys = null, ISerde<TValue>? values = null);
 
     /// <summary>Creates a member of a share group. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid, or an omitted serde has no built-in default.
+    /// </exception>
     IQueueConsumer<TKey, TValue> CreateQueueConsumer<TKey, TValue>(
         QueueConsumerOptions options, ISerde<TKey>? keys = null, ISerde<TValue>? values = null);
 

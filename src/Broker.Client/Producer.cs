@@ -8,8 +8,8 @@ using Broker.Protocol;
 namespace Broker.Client;
 
 /// <summary>
-/// Writes records: collects them into batches for each partition, sends each batch to the partition's leader, and tries
-/// again when leaders move. Order within a partition is the order of the calls. Any thread may send.
+/// Sends raw records. It batches them by partition, sends each batch to the partition's leader, and retries through
+/// leader changes. Each partition stores records in call order. Thread-safe.
 /// </summary>
 public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDisposable
 {
@@ -67,14 +67,18 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     /// call returns. The token cancels only a record that is still waiting for metadata or buffer space.
     /// </summary>
     /// <exception cref="RequestException">
-    /// The record was refused, or was not acknowledged within <see cref="ProducerOptions.DeliveryTimeout"/>.
+    /// The record was rejected, or was not acknowledged within <see cref="ProducerOptions.DeliveryTimeout"/>. See
+    /// <see cref="RequestException.MayHaveBeenWritten"/>.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// The producer is transactional, and no transaction is open.
     /// </exception>
     public Task<RecordPosition> SendAsync(ProducerRecord record, CancellationToken token = default) =>
         Admission.SendAsync(Outgoing(record), token);
 
     /// <summary>
-    /// As <see cref="SendAsync"/>, in two steps: what is awaited here is room in the buffer, the task inside is the
-    /// acknowledgement. For callers that keep many records under way and their order.
+    /// Like <see cref="SendAsync"/>, in two steps: the outer task completes when the record is buffered, and the inner
+    /// one when it is acknowledged. Use it to keep many records in flight, in order and with backpressure.
     /// </summary>
     public async ValueTask<Task<RecordPosition>> EnqueueAsync(ProducerRecord record, CancellationToken token = default)
     {
@@ -111,7 +115,7 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
         _closing.Dispose();
     }
 
-    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    /// <summary>Like <c>DisposeAsync</c>, but blocks the calling thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     /// <summary>Applies <see cref="ProducerOptions.EmptyMemoryIsNull"/> to a key or value.</summary>

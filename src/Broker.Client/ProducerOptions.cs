@@ -3,53 +3,62 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Client;
 
-/// <summary>How a producer batches, sends and gives up. Immutable.</summary>
+/// <summary>How a producer batches, sends and retries. Immutable; validated when the producer is created.</summary>
 public sealed record ProducerOptions
 {
+    /// <summary>The default options.</summary>
     public static readonly ProducerOptions Default = new();
 
-    /// <summary>What a record's acknowledgement means. Default <see cref="Acks.All"/>.</summary>
+    /// <summary>The acknowledgement that each record requires. Default <see cref="Acks.All"/>.</summary>
     public Acks Acks { get; init; } = Acks.All;
 
     /// <summary>
-    /// Numbers the batches so that a retry is never written twice and order per partition holds (KIP-98).
-    /// Needs <see cref="Acks.All"/>; ignored without. Default true.
+    /// Enables idempotence (KIP-98): retries neither duplicate nor reorder a partition's records. Ignored unless
+    /// <see cref="Acks"/> is <see cref="Acks.All"/>. Default true.
     /// </summary>
     public bool Idempotent { get; init; } = true;
 
-    /// <summary>How long a record may wait for company before it is sent. Default 2 ms.</summary>
+    /// <summary>
+    /// How long a batch waits for more records before it is sent (<c>linger.ms</c>). Zero or more; default 2 ms.
+    /// </summary>
     public TimeSpan Linger { get; init; } = TimeSpan.FromMilliseconds(2);
 
     /// <summary>
-    /// A batch that has reached this many bytes is closed. A record larger than it travels alone. Default 512 KiB.
+    /// The size in bytes at which a batch is complete (<c>batch.size</c>). A larger record gets a batch of its own. At
+    /// least 1; default 512 KiB.
     /// </summary>
     public int BatchBytes { get; init; } = 512 * 1024;
 
     /// <summary>
-    /// Bytes of records that may wait for their acknowledgement; beyond it sending waits. Default 64 MiB.
+    /// The bytes of unacknowledged records beyond which sends wait (<c>buffer.memory</c>). At least
+    /// <see cref="BatchBytes"/>; default 64 MiB.
     /// </summary>
     public long BufferBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// How long a record is tried before it fails, from the moment it was handed over. Default 2 min.
+    /// How long a record is retried before it fails, counted from the send call (<c>delivery.timeout.ms</c>). A request
+    /// in flight can extend this by up to <see cref="ClientOptions.RequestTimeout"/>. Positive; default 2 min.
     /// </summary>
     public TimeSpan DeliveryTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>How batches are compressed. Default not at all.</summary>
+    /// <summary>The compression codec for batches. Default: none.</summary>
     public CompressionType Compression { get; init; } = CompressionType.None;
 
     /// <summary>The hash that maps keys to partitions. Default: murmur2, as in the Java client.</summary>
     public KeyHash KeyHash { get; init; }
 
-    /// <summary>Places records that name no partition, instead of <see cref="KeyHash"/>.</summary>
+    /// <summary>Chooses the partition of records that specify none, instead of <see cref="KeyHash"/>.</summary>
     public IPartitioner? Partitioner { get; init; }
 
     /// <summary>
     /// Makes the producer transactional: it sends only inside transactions, and fences earlier producers with this id.
+    /// Requires <see cref="Acks.All"/> and <see cref="Idempotent"/>. Default: none.
     /// </summary>
     public string? TransactionalId { get; init; }
 
-    /// <summary>The coordinator aborts a transaction that stays open this long. Default 1 min.</summary>
+    /// <summary>
+    /// The coordinator aborts a transaction that stays open this long. From 1 ms to 24 days; default 1 min.
+    /// </summary>
     public TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>

@@ -1,17 +1,21 @@
 namespace Broker.Client;
 
-/// <summary>A record to be written.</summary>
+/// <summary>A record of raw bytes to send.</summary>
 public sealed record ProducerRecord
 {
     /// <summary>A key or value of zero bytes, which is never sent as null.</summary>
     public static ReadOnlyMemory<byte> Empty { get; } = Array.Empty<byte>();
 
+    /// <summary>The topic to send to.</summary>
     public required string Topic { get; init; }
 
-    /// <summary>Where to; null lets the key decide, and without a key the records are spread batch by batch.</summary>
+    /// <summary>
+    /// The target partition. If null, the key selects it, and records without a key move to another partition with each
+    /// batch.
+    /// </summary>
     public int? Partition { get; init; }
 
-    /// <summary>Null is no key. Null and empty are distinguished as for <see cref="Value"/>.</summary>
+    /// <summary>The key, or null for none. Null and empty are distinguished as for <see cref="Value"/>.</summary>
     public ReadOnlyMemory<byte>? Key { get => NullIfDefault(GivenKey); init => GivenKey = value; }
 
     /// <summary>
@@ -20,9 +24,10 @@ public sealed record ProducerRecord
     /// </summary>
     public ReadOnlyMemory<byte>? Value { get => NullIfDefault(GivenValue); init => GivenValue = value; }
 
+    /// <summary>The headers, in order, or null for none. Names may repeat.</summary>
     public IReadOnlyList<KeyValuePair<string, byte[]?>>? Headers { get; init; }
 
-    /// <summary>Null is now.</summary>
+    /// <summary>The record's timestamp. Null uses the time of the call.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
     internal ReadOnlyMemory<byte>? GivenKey { get; private init; }

@@ -2,12 +2,12 @@ using Broker.Model;
 
 namespace Broker.Client;
 
-/// <summary>A partition whose replicas are being moved.</summary>
+/// <summary>A partition reassignment in progress.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Partition">From 0.</param>
-/// <param name="Replicas">All that have one, those that are to stay before those that are to go.</param>
-/// <param name="Adding">Those that had none before.</param>
-/// <param name="Removing">Those that are to have none in the end.</param>
+/// <param name="Partition">The partition number, from 0.</param>
+/// <param name="Replicas">The target replicas, followed by those being removed.</param>
+/// <param name="Adding">The replicas being added.</param>
+/// <param name="Removing">The replicas being removed.</param>
 public sealed record ReassignmentDescription(
     string Topic,
     int Partition,

@@ -5,18 +5,20 @@ using Broker.Protocol.Records;
 namespace Broker.Client;
 
 /// <summary>
-/// The cluster answered with an error that is final, or that did not pass in the time that was allowed.
+/// A request failed with a non-retriable error, or with a retriable one that lasted until the timeout.
 /// </summary>
 public sealed class RequestException : Exception
 {
-    /// <summary>The message is <paramref name="what"/> failed, followed by the detail or the code's text.</summary>
+    /// <summary>Creates an exception for a Kafka error code.</summary>
+    /// <param name="what">The operation that failed, which begins the message.</param>
+    /// <param name="detail">The cause. Null uses the code's standard text.</param>
     public RequestException(ErrorCode code, string what, string? detail = null, Exception? inner = null)
         : base($"{what}: {detail ?? ErrorText.MessageFor(code)} ({ErrorText.NameOf(code)})", inner) => Code = code;
 
     private RequestException(string message, RequestException cause)
         : base(message, cause.InnerException) => (Code, RecordErrors) = (cause.Code, cause.RecordErrors);
 
-    /// <summary>The protocol's error code.</summary>
+    /// <summary>The Kafka error code.</summary>
     public ErrorCode Code { get; }
 
     /// <summary>

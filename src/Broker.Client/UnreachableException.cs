@@ -1,6 +1,9 @@
 namespace Broker.Client;
 
-/// <summary>A broker can't be reached, or its connection broke before the answer came.</summary>
+/// <summary>
+/// A broker is unreachable, or the connection failed before the response arrived. In the latter case, the request may
+/// have taken effect.
+/// </summary>
 public sealed class UnreachableException : IOException
 {
     public UnreachableException(string message, Exception? inner = null)

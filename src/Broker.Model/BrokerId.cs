@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Broker.Model;
 
-/// <summary>A broker's number, unique in its cluster: Kafka's node id.</summary>
+/// <summary>A broker's id, unique in its cluster (Kafka's <c>node.id</c>).</summary>
 public readonly record struct BrokerId(int Value) : IComparable<BrokerId>
 {
     public static bool operator <(BrokerId left, BrokerId right) => left.Value < right.Value;
@@ -10,7 +10,7 @@ public readonly record struct BrokerId(int Value) : IComparable<BrokerId>
     public static bool operator <=(BrokerId left, BrokerId right) => left.Value <= right.Value;
     public static bool operator >=(BrokerId left, BrokerId right) => left.Value >= right.Value;
 
-    /// <summary>What the wire says where no broker is meant.</summary>
+    /// <summary>No broker: -1, as in the Kafka protocol.</summary>
     public static readonly BrokerId None = new(-1);
 
     public int CompareTo(BrokerId other) => Value.CompareTo(other.Value);

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Broker.Model;
 
-/// <summary>An address as it is written in configuration and metadata; nothing is resolved here.</summary>
+/// <summary>A host name or IP address, and a port. The name is not resolved.</summary>
 public readonly record struct HostAndPort(string Host, int Port)
 {
-    /// <summary>Reads <c>host:port</c> or <c>[ipv6]:port</c>.</summary>
+    /// <summary>Parses <c>host:port</c> or <c>[ipv6]:port</c>. Returns false if the text is malformed.</summary>
     public static bool TryParse(string text, out HostAndPort address)
     {
         address = default;

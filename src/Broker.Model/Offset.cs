@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Broker.Model;
 
-/// <summary>The position of a record in a partition as Kafka clients see it: dense, from 0.</summary>
+/// <summary>
+/// A record's offset in its partition, from 0. Consumers can see gaps, which compaction and transactions leave.
+/// </summary>
 public readonly record struct Offset(long Value) : IComparable<Offset>
 {
     public static bool operator <(Offset left, Offset right) => left.Value < right.Value;

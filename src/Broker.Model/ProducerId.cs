@@ -10,7 +10,7 @@ public readonly record struct ProducerId(long Value) : IComparable<ProducerId>
     public static bool operator <=(ProducerId left, ProducerId right) => left.Value <= right.Value;
     public static bool operator >=(ProducerId left, ProducerId right) => left.Value >= right.Value;
 
-    /// <summary>A batch of a producer that is not idempotent.</summary>
+    /// <summary>The id in batches of a producer that is not idempotent: -1.</summary>
     public static readonly ProducerId None = new(-1);
 
     public int CompareTo(ProducerId other) => Value.CompareTo(other.Value);

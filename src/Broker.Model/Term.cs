@@ -10,7 +10,7 @@ public readonly record struct Term(int Value) : IComparable<Term>
     public static bool operator <=(Term left, Term right) => left.Value <= right.Value;
     public static bool operator >=(Term left, Term right) => left.Value >= right.Value;
 
-    /// <summary>Before the first election.</summary>
+    /// <summary>The term before the first election.</summary>
     public static readonly Term Zero = new(0);
 
     public Term Next() => new(checked(Value + 1));

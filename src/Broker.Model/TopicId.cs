@@ -1,16 +1,16 @@
 namespace Broker.Model;
 
-/// <summary>A topic's identity: deleted and created again under its name, a topic gets a new one (KIP-516).</summary>
+/// <summary>A topic's unique id (KIP-516). A topic that is deleted and created again gets a new one.</summary>
 public readonly record struct TopicId(Guid Value)
 {
     public static readonly TopicId Empty = new(Guid.Empty);
 
     public bool IsEmpty => Value == Guid.Empty;
 
-    /// <summary>Draws a new identity from the randomness that was handed in.</summary>
+    /// <summary>Generates an id from the given random source.</summary>
     public static TopicId New(Random random) => new(RandomGuid.Next(random));
 
-    /// <summary>Reads what <see cref="ToString"/> wrote.</summary>
+    /// <summary>Parses the format of <see cref="ToString"/>. Returns false if the text is malformed.</summary>
     public static bool TryParse(string text, out TopicId id)
     {
         bool parsed = KafkaUuid.TryParse(text, out Guid value);

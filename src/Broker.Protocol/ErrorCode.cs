@@ -1,8 +1,8 @@
 namespace Broker.Protocol;
 
 /// <summary>
-/// Kafka's error codes, all of them: a client may be told of one that this broker never gives. Kafka's own spelling is
-/// <see cref="ErrorText.NameOf"/>.
+/// The error codes of the Kafka protocol, including those that this broker never returns.
+/// <see cref="ErrorText.NameOf"/> gives a code's name as Kafka spells it.
 /// </summary>
 public enum ErrorCode : short
 {

@@ -37,6 +37,7 @@ public enum FaultKinds
     /// <summary><see cref="TestBroker.FillDisk"/>.</summary>
     FullDisk = 1 << 10,
 
+    /// <summary>Every kind of fault.</summary>
     All = Kill | Restart | PowerLoss | Pause | Isolation | ClientPartition | ClientLatency | LostResponse | SlowDisk
         | HungDisk | FullDisk,
 }

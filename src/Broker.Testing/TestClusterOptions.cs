@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Testing;
 
-/// <summary>The shape of a <see cref="TestCluster"/>. Immutable; validated when the cluster starts.</summary>
+/// <summary>The settings of a <see cref="TestCluster"/>. Immutable; validated when the cluster starts.</summary>
 public sealed record TestClusterOptions
 {
     internal const int PeerPortOffset = 100;

@@ -30,7 +30,9 @@ public sealed class UserClient : IUserClient
     }
 
     /// <summary>Creates a user or changes its password, for both SCRAM mechanisms. Only salted keys are sent.</summary>
+    /// <param name="iterations">The SCRAM iteration count, from 4,096 (the default) to 16,384.</param>
     /// <exception cref="RequestException">The name is invalid, or the caller is not authorized.</exception>
+    /// <exception cref="ArgumentException">The password is empty, or the iteration count is out of range.</exception>
     public Task SetPasswordAsync(
         string user, string password, int iterations = ScramMechanism.MinIterations, CancellationToken token = default)
     {
@@ -53,7 +55,7 @@ public sealed class UserClient : IUserClient
         return AlterAsync(request, $"cannot set the password of '{user}'", token);
     }
 
-    /// <summary>Deletes a user's credentials. Its ACLs stay, and so do its sessions until they expire.</summary>
+    /// <summary>Deletes a user's credentials. Its ACLs remain, and its open sessions last until they expire.</summary>
     /// <exception cref="RequestException">The user does not exist, or the caller is not authorized.</exception>
     public async Task DeleteAsync(string user, CancellationToken token = default)
     {

@@ -1,6 +1,6 @@
 namespace Broker.Client.Administration;
 
-/// <summary>The kinds of resources that have configs, with Kafka's numbers.</summary>
+/// <summary>The kinds of resources that have configs. The values are those of the Kafka protocol.</summary>
 public enum ConfigResourceType
 {
     Unknown = 0,

@@ -24,7 +24,10 @@ public sealed class PartitionClient : IPartitionClient
         _lookup = isolation => new OffsetLookup(options, pool, metadata, isolation);
     }
 
-    /// <summary>The offset of a position in each partition. A time after the last record gives the end.</summary>
+    /// <summary>
+    /// Returns the offset of a position in each partition. A time after the last record gives the end offset, which is
+    /// the last stable offset with <see cref="Isolation.ReadCommitted"/>, and otherwise the high watermark.
+    /// </summary>
     /// <exception cref="RequestException">A partition does not exist, or had no leader in time.</exception>
     public async Task<IReadOnlyDictionary<TopicPartition, Offset>> ListOffsetsAsync(
         IEnumerable<TopicPartition> partitions,
@@ -59,7 +62,9 @@ public sealed class PartitionClient : IPartitionClient
         }
     }
 
-    /// <summary>Moves leadership to the first replica of the given partitions, or of all for null.</summary>
+    /// <summary>
+    /// Transfers leadership to each partition's preferred (first) replica. Null selects all partitions.
+    /// </summary>
     /// <returns>The partitions whose leader changed.</returns>
     /// <exception cref="RequestException">An election failed. The others were still attempted.</exception>
     public Task<IReadOnlyList<TopicPartition>> ElectPreferredLeadersAsync(
@@ -67,8 +72,8 @@ public sealed class PartitionClient : IPartitionClient
         ElectAsync(partitions, PreferredElection, token);
 
     /// <summary>
-    /// Brings a partition online whose checkpoint is lost on every reachable replica. Its records stay, but queue
-    /// positions and the sequence numbers of idle producers may be lost for good.
+    /// Brings a partition online whose checkpoint is lost on every reachable replica. Its records remain, but queue
+    /// positions and the sequence numbers of idle producers may be lost permanently.
     /// </summary>
     /// <returns>False if the partition already had a leader, and nothing changed.</returns>
     /// <exception cref="RequestException">The partition does not exist, or is offline for another reason.</exception>

@@ -1,8 +1,8 @@
 namespace Broker.Client.Configs;
 
-/// <summary>A setting of a broker as it is in force.</summary>
-/// <param name="Name">As in the broker's configuration.</param>
-/// <param name="Value">As it would be written there.</param>
+/// <summary>An effective broker config.</summary>
+/// <param name="Name">The key, as in the broker's configuration file.</param>
+/// <param name="Value">The value, in the syntax of that file.</param>
 /// <param name="Source">Where the value comes from.</param>
-/// <param name="IsReadOnly">It can be changed by a restart only.</param>
+/// <param name="IsReadOnly">Whether changing it requires a restart.</param>
 public sealed record BrokerConfig(string Name, string? Value, BrokerConfigSource Source, bool IsReadOnly);

@@ -7,8 +7,7 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Configs;
 
 /// <summary>
-/// Shows brokers' settings, and changes those that can be changed while brokers run (KIP-226), of one broker or of all.
-/// Any thread.
+/// Describes broker configs, and changes the dynamic ones for one broker or the whole cluster (KIP-226). Thread-safe.
 /// </summary>
 public sealed class BrokerConfigClient : IBrokerConfigClient
 {
@@ -26,19 +25,20 @@ public sealed class BrokerConfigClient : IBrokerConfigClient
     }
 
     /// <summary>
-    /// Changes single settings; what is not named stays. On return they are written down, and the brokers follow within
-    /// moments.
+    /// Sets or removes dynamic configs, and keeps all others. The change is committed on return, and reaches all
+    /// brokers moments later.
     /// </summary>
-    /// <param name="broker">Null for all brokers that have no value of their own.</param>
-    /// <param name="configs">What they are to be.</param>
-    /// <param name="deleted">Those that go back to what they would be without this.</param>
-    /// <param name="token">Ends the wait; the change may be made all the same.</param>
+    /// <param name="broker">The broker to change, or null for the cluster-wide default.</param>
+    /// <param name="configs">The values to set.</param>
+    /// <param name="deleted">
+    /// The names of the configs to remove, so that the next <see cref="BrokerConfigSource"/> applies.
+    /// </param>
+    /// <param name="token">Cancels the wait; the change may still be made.</param>
     /// <exception cref="RequestException">
-    /// It was refused, and nothing was changed; or, with <see cref="ErrorCode.RequestTimedOut"/>, what came of it is
-    /// not known.
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
     /// </exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; the change may have been
-    /// made.</exception>
+    /// <exception cref="UnreachableException">The connection failed; the change may have been made.</exception>
     public Task AlterAsync(
         BrokerId? broker,
         IReadOnlyDictionary<string, string?> configs,
@@ -46,9 +46,13 @@ public sealed class BrokerConfigClient : IBrokerConfigClient
         CancellationToken token = default) => _changes.AlterAsync(
             ConfigChanges.BrokerResource, NameOf(broker), Told(broker), configs, deleted, token);
 
-    /// <summary>What a broker goes by, by name; for null, what is set on all brokers and nothing else.</summary>
-    /// <exception cref="RequestException">There is no such broker, or it can't tell just now.</exception>
-    /// <exception cref="UnreachableException">The broker does not answer; nobody else knows.</exception>
+    /// <summary>
+    /// Returns a broker's effective configs, sorted by name. For null, returns only the cluster-wide dynamic defaults.
+    /// </summary>
+    /// <exception cref="RequestException">The broker returned an error.</exception>
+    /// <exception cref="UnreachableException">
+    /// The broker is unknown, down or unreachable. No other broker can report its configs.
+    /// </exception>
     public async Task<IReadOnlyList<BrokerConfig>> DescribeAsync(BrokerId? broker, CancellationToken token = default)
     {
         DescribeConfigsRequest request = new();

@@ -1,17 +1,19 @@
 namespace Broker.Client.Configs;
 
-/// <summary>Where a broker's setting comes from, with Kafka's numbers; each goes before those below it.</summary>
+/// <summary>
+/// The source of a broker config, in order of precedence. The values are those of the Kafka protocol.
+/// </summary>
 public enum BrokerConfigSource
 {
-    /// <summary>Set on that broker while it ran.</summary>
+    /// <summary>A dynamic config of this broker (<c>DYNAMIC_BROKER_CONFIG</c>).</summary>
     Broker = 2,
 
-    /// <summary>Set on all brokers while they ran.</summary>
+    /// <summary>A cluster-wide dynamic default (<c>DYNAMIC_DEFAULT_BROKER_CONFIG</c>).</summary>
     AllBrokers = 3,
 
-    /// <summary>Given when the broker was started.</summary>
+    /// <summary>Set when the broker started (<c>STATIC_BROKER_CONFIG</c>).</summary>
     Configuration = 4,
 
-    /// <summary>Nobody said anything.</summary>
+    /// <summary>The built-in default (<c>DEFAULT_CONFIG</c>).</summary>
     Default = 5,
 }

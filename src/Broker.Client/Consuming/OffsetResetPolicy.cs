@@ -6,7 +6,9 @@ public enum OffsetResetPolicy
     /// <summary>From the start of the log.</summary>
     Earliest,
 
-    /// <summary>From the end of the log. Partitions created under a group are read from their start.</summary>
+    /// <summary>
+    /// From the end of the log. Partitions created after a group began to read are read from their start.
+    /// </summary>
     Latest,
 
     /// <summary>Reading throws until the application seeks. Log truncation is reported the same way.</summary>

@@ -3,16 +3,19 @@ namespace Broker.Client;
 /// <summary>How <see cref="ConsumerCallbacks"/> retries a callback that throws. Immutable.</summary>
 public sealed record RetryOptions
 {
-    /// <summary>Calls for one record before its exception is thrown; at least 1. Default 10.</summary>
+    /// <summary>The attempts for one record before its exception is thrown. At least 1; default 10.</summary>
     public int MaxAttempts { get; init; } = 10;
 
-    /// <summary>The pause before the first retry. It doubles with each one, with jitter. Default 200 ms.</summary>
+    /// <summary>
+    /// The backoff before the first retry. It doubles with each retry, with jitter. From 1 ms to 24 days; default 200
+    /// ms.
+    /// </summary>
     public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The longest pause. Default 5 s.</summary>
+    /// <summary>The maximum backoff. From 1 ms to 24 days; default 5 s.</summary>
     public TimeSpan RetryBackoffMax { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns false for an exception that is thrown at once. Default: retry all.</summary>
+    /// <summary>Return false to throw an exception without retrying. Default: retry all.</summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
     internal TimeSpan PauseAfter(int attempt) => TimeSpan.FromSeconds(Math.Min(

@@ -5,7 +5,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Disks;
 
-/// <summary>Asks brokers how much of their disks their replicas take, by DescribeLogDirs. Any thread.</summary>
+/// <summary>Reports the disk usage of brokers and their replicas, using DescribeLogDirs. Thread-safe.</summary>
 public sealed class DiskClient : IDiskClient
 {
     private readonly ClientOptions _options;
@@ -17,8 +17,9 @@ public sealed class DiskClient : IDiskClient
         _pool = pool;
     }
 
-    /// <exception cref="UnreachableException">It does not answer.</exception>
-    /// <exception cref="RequestException">It refuses to, or is of a version that does not tell.</exception>
+    /// <summary>Returns one broker's disk capacity and replica sizes.</summary>
+    /// <exception cref="UnreachableException">The broker does not respond.</exception>
+    /// <exception cref="RequestException">The broker rejected the request, or does not support it.</exception>
     public async Task<DiskDescription> DescribeAsync(BrokerDescription broker, CancellationToken token = default)
     {
         BrokerConnection connection = await _pool.GetAsync(broker.Address, token).ConfigureAwait(false);
@@ -45,7 +46,9 @@ public sealed class DiskClient : IDiskClient
         return new DiskDescription(broker.Id, total, usable, replicas);
     }
 
-    /// <summary>Asks all the brokers given; one that does not answer is named in what comes back.</summary>
+    /// <summary>
+    /// Describes each of the given brokers. Those that fail are listed in <see cref="DiskSurvey.Silent"/>.
+    /// </summary>
     public async Task<DiskSurvey> SurveyAsync(
         IEnumerable<BrokerDescription> brokers, CancellationToken token = default)
     {

@@ -2,9 +2,9 @@ using Broker.Model;
 
 namespace Broker.Client.Disks;
 
-/// <summary>What a broker tells of its disk.</summary>
-/// <param name="TotalBytes">The size of the file system of its data directory; −1 where it does not tell.</param>
-/// <param name="UsableBytes">What records may still take there; −1 where it does not tell.</param>
-/// <param name="Replicas">How many bytes the log of each of its replicas takes.</param>
+/// <summary>A broker's disk usage.</summary>
+/// <param name="TotalBytes">The size of the file system that holds its data directory, or -1 if not reported.</param>
+/// <param name="UsableBytes">The space still available for records, or -1 if not reported.</param>
+/// <param name="Replicas">The log size of each of its replicas, in bytes.</param>
 public sealed record DiskDescription(
     BrokerId Broker, long TotalBytes, long UsableBytes, IReadOnlyDictionary<TopicPartition, long> Replicas);

@@ -2,8 +2,8 @@ using Broker.Model;
 
 namespace Broker.Client.Features;
 
-/// <summary>The feature levels that a broker supports.</summary>
-/// <param name="Broker">Which broker.</param>
-/// <param name="Oldest">The oldest one; null if its version does not tell.</param>
-/// <param name="Newest">The newest one; null if its version does not tell.</param>
+/// <summary>The range of feature levels that a broker supports.</summary>
+/// <param name="Broker">The broker's id.</param>
+/// <param name="Oldest">The minimum level, or null if the broker does not report it.</param>
+/// <param name="Newest">The maximum level, or null if the broker does not report it.</param>
 public sealed record BrokerLevels(BrokerId Broker, int? Oldest, int? Newest);

@@ -6,8 +6,8 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Features;
 
 /// <summary>
-/// Describes and raises the cluster's feature level, which says what its brokers may write while some of them are of an
-/// older version (KIP-584). Any thread.
+/// Describes and raises the cluster's feature level (KIP-584). The level limits brokers to the formats that all of them
+/// support, which makes rolling upgrades safe. Thread-safe.
 /// </summary>
 public sealed class FeatureClient : IFeatureClient
 {
@@ -25,7 +25,8 @@ public sealed class FeatureClient : IFeatureClient
         _admin = admin;
     }
 
-    /// <exception cref="UnreachableException">A broker that is taken for alive does not answer.</exception>
+    /// <summary>Returns the finalized level, and the levels that each live broker supports.</summary>
+    /// <exception cref="UnreachableException">A broker that is listed as alive does not respond.</exception>
     public async Task<FeatureDescription> DescribeAsync(CancellationToken token = default)
     {
         ClusterDescription cluster = await _admin.DescribeClusterAsync(token).ConfigureAwait(false);
@@ -48,10 +49,14 @@ public sealed class FeatureClient : IFeatureClient
         return new FeatureDescription(finalized.Level, brokers);
     }
 
-    /// <summary>Raises the level; returns at once where the cluster is there already.</summary>
-    /// <exception cref="RequestException">It was refused and nothing was changed, or, with
-    /// <see cref="ErrorCode.RequestTimedOut"/>, it is not known what became of it.</exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; it may be raised.</exception>
+    /// <summary>
+    /// Raises the finalized level, which cannot be lowered again. Does nothing if the cluster has that level.
+    /// </summary>
+    /// <exception cref="RequestException">
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the level may have been raised.</exception>
     public async Task RaiseAsync(int level, CancellationToken token = default)
     {
         UpdateFeaturesRequest request = new() { TimeoutMs = (int)(_options.RequestTimeout.TotalMilliseconds * 0.8) };

@@ -1,14 +1,14 @@
 namespace Broker.Client.Features;
 
-/// <summary>What the brokers of a cluster have agreed to write, and what each of them could.</summary>
-/// <param name="Level">The cluster's feature level; null if no broker's version tells.</param>
-/// <param name="Brokers">The brokers that live, by id.</param>
+/// <summary>The cluster's finalized feature level, and the levels that its brokers support.</summary>
+/// <param name="Level">The finalized level, or null if no broker reports one.</param>
+/// <param name="Brokers">The live brokers, sorted by id.</param>
 public sealed record FeatureDescription(int? Level, IReadOnlyList<BrokerLevels> Brokers)
 {
-    /// <summary>The newest level that every broker supports that tells; null if none does.</summary>
+    /// <summary>The highest level supported by every broker that reports its levels, or null if none does.</summary>
     public int? SupportedByAll => Brokers.Min(broker => broker.Newest);
 
-    /// <summary>Those that support no level as new as others do, by id.</summary>
+    /// <summary>The brokers that report no maximum level, or a lower one than another broker.</summary>
     public IEnumerable<BrokerLevels> HoldingBack
     {
         get

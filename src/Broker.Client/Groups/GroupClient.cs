@@ -6,8 +6,8 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Groups;
 
 /// <summary>
-/// Lists, describes, deletes and resets groups of consumers, without being a member of any. A group's coordinator that
-/// moves or loads is waited for, 15 s at most. Any thread.
+/// Lists, describes, deletes and resets consumer groups, without joining them. A call waits up to 15 s for a
+/// coordinator that is moving or loading. Thread-safe.
 /// </summary>
 public sealed class GroupClient : IGroupClient
 {
@@ -28,8 +28,10 @@ public sealed class GroupClient : IGroupClient
         _resets = new OffsetResets(admin, _coordinators, _bounds);
     }
 
-    /// <summary>Asks every broker that is alive; one that does not tell is named in what comes back.</summary>
-    /// <exception cref="UnreachableException">No broker answers.</exception>
+    /// <summary>
+    /// Lists the groups of all live brokers. Brokers that fail are listed in <see cref="GroupSurvey.Silent"/>.
+    /// </summary>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<GroupSurvey> ListAsync(CancellationToken token = default)
     {
         ClusterDescription cluster = await _admin.DescribeClusterAsync(token).ConfigureAwait(false);
@@ -37,14 +39,13 @@ public sealed class GroupClient : IGroupClient
     }
 
     /// <summary>
-    /// A group's members, and how far it is in each partition. A partition whose leader is missing is waited for 5 s,
-    /// and then described without the end of its log.
+    /// Returns a group's members, committed offsets and lag. A partition that has no leader for 5 s is reported without
+    /// its end offset.
     /// </summary>
     /// <exception cref="RequestException">
-    /// There is no such group (<see cref="ErrorCode.GroupIdNotFound"/>), or nobody coordinates it; the message says
-    /// why.
+    /// The group does not exist (<see cref="ErrorCode.GroupIdNotFound"/>), or its coordinator is unavailable.
     /// </exception>
-    /// <exception cref="UnreachableException">No broker answers.</exception>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<GroupDescription> DescribeAsync(string group, CancellationToken token = default)
     {
         string failed = $"group '{group}' can't be described";
@@ -89,13 +90,12 @@ public sealed class GroupClient : IGroupClient
         return new GroupDescription(group, state, type, protocol, answer.Coordinator, members, progress);
     }
 
-    /// <summary>Deletes a group that has no members, with its offsets; returns when that is committed.</summary>
+    /// <summary>Deletes an empty group and its offsets, and returns when the deletion is committed.</summary>
     /// <exception cref="RequestException">
-    /// It was refused and nothing was deleted: there is no such group (<see cref="ErrorCode.GroupIdNotFound"/>), or it
-    /// has members (<see cref="ErrorCode.NonEmptyGroup"/>). Or it is not known what came of it; the message says so,
-    /// and to try again does no harm.
+    /// Nothing was deleted, because the group does not exist (<see cref="ErrorCode.GroupIdNotFound"/>) or has members
+    /// (<see cref="ErrorCode.NonEmptyGroup"/>). If the message says that the result is unknown, it is safe to retry.
     /// </exception>
-    /// <exception cref="UnreachableException">No broker answers; the group may be deleted.</exception>
+    /// <exception cref="UnreachableException">No broker responds; the group may have been deleted.</exception>
     public async Task DeleteAsync(string group, CancellationToken token = default)
     {
         DeleteGroupsRequest question = new();
@@ -118,20 +118,20 @@ public sealed class GroupClient : IGroupClient
     }
 
     /// <summary>
-    /// What <see cref="ResetAsync"/> is to be given so that a group goes on elsewhere in a topic: changes nothing.
+    /// Computes new offsets for a group in one topic, to pass to <see cref="ResetAsync"/>. Changes nothing.
     /// </summary>
-    /// <param name="group">Has to exist and must have no members.</param>
-    /// <param name="topic">All of its partitions are meant.</param>
+    /// <param name="group">The group, which must exist and have no members.</param>
+    /// <param name="topic">The topic. The plan covers all its partitions.</param>
     /// <param name="to">
-    /// The earliest or latest offset, or one offset for all: where a partition begins later or ends earlier, that is
-    /// taken. A time selects the first record at or after it, or the end if there is none.
+    /// The target position. A fixed offset is clamped to each partition's range. A time selects the first record at or
+    /// after it, or the end offset if there is none.
     /// </param>
-    /// <param name="token">Ends the wait.</param>
+    /// <param name="token">Cancels the call.</param>
     /// <exception cref="RequestException">
-    /// There is no such group or topic, the group has members (<see cref="ErrorCode.NonEmptyGroup"/>), or a partition
-    /// has no leader that could say where it begins and ends.
+    /// The group or topic does not exist, the group has members (<see cref="ErrorCode.NonEmptyGroup"/>), or a partition
+    /// has no leader to report its offsets.
     /// </exception>
-    /// <exception cref="UnreachableException">No broker answers.</exception>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<IReadOnlyList<OffsetReset>> PlanResetAsync(
         string group, string topic, StartPosition to, CancellationToken token = default)
     {
@@ -140,15 +140,14 @@ public sealed class GroupClient : IGroupClient
     }
 
     /// <summary>
-    /// Commits where a group without members goes on, in one step for all partitions; returns when that is durable.
-    /// A consumer that uses the group's offsets without being a member is not noticed.
+    /// Resets an empty group's committed offsets in one commit, and returns when that is durable. It does not detect a
+    /// consumer that uses the group's offsets with a manual assignment.
     /// </summary>
     /// <exception cref="RequestException">
-    /// It was refused and nothing was committed, because the group has members (<see cref="ErrorCode.NonEmptyGroup"/>);
-    /// or a partition is no more, and all others are committed; or it is not known what came of it, and to try again
-    /// does no harm.
+    /// The group has members (<see cref="ErrorCode.NonEmptyGroup"/>), and nothing was committed. Or a partition no
+    /// longer exists, and all others were committed. Or the result is unknown, and it is safe to retry.
     /// </exception>
-    /// <exception cref="UnreachableException">No broker answers; the offsets may be committed.</exception>
+    /// <exception cref="UnreachableException">No broker responds; the offsets may have been committed.</exception>
     public Task ResetAsync(string group, IReadOnlyList<OffsetReset> resets, CancellationToken token = default) =>
         _resets.CommitAsync(group, resets, token);
 

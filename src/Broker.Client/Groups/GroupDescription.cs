@@ -3,16 +3,19 @@ using Broker.Model;
 namespace Broker.Client.Groups;
 
 /// <summary>
-/// A group, as its coordinator describes it. Members, offsets and ends of logs are not of one moment.
+/// A group's members and progress. Members, committed offsets and end offsets come from separate requests, so they are
+/// not a consistent snapshot.
 /// </summary>
-/// <param name="State"><c>Stable</c>, <c>PreparingRebalance</c>, <c>CompletingRebalance</c> or <c>Empty</c>; in
-/// the newer protocol also <c>Assigning</c> or <c>Reconciling</c>.</param>
-/// <param name="ProtocolType"><c>consumer</c> for groups of consumers; empty for one that only has offsets.</param>
-/// <param name="Protocol">How its work is divided, while it is stable; else empty.</param>
-/// <param name="Coordinator">The broker that answered.</param>
-/// <param name="Members">By client id and id.</param>
+/// <param name="State">
+/// <c>Stable</c>, <c>PreparingRebalance</c>, <c>CompletingRebalance</c> or <c>Empty</c>; in the consumer protocol
+/// (KIP-848) also <c>Assigning</c> or <c>Reconciling</c>.
+/// </param>
+/// <param name="ProtocolType"><c>consumer</c> for a consumer group; empty for a group that only stores offsets.</param>
+/// <param name="Protocol">The partition assignor while the group is stable; otherwise empty.</param>
+/// <param name="Coordinator">The group's coordinator.</param>
+/// <param name="Members">The members, sorted by client id and member id.</param>
 /// <param name="Progress">
-/// Of each partition with a committed offset or an owner, by topic and partition.
+/// Each partition that has a committed offset or an owner, sorted by topic and partition.
 /// </param>
 public sealed record GroupDescription(
     string Id,

@@ -2,13 +2,12 @@ using Broker.Model;
 
 namespace Broker.Client.Groups;
 
-/// <summary>How far a group is in one partition.</summary>
-/// <param name="Committed">The offset that it goes on from; null: none is committed.</param>
+/// <summary>A group's committed offset and lag in one partition.</summary>
+/// <param name="Committed">The offset of the next record to consume, or null if none is committed.</param>
 /// <param name="LogEnd">
-/// The offset behind the last record that consumers may read; null if it could not be found out, because the partition
-/// has no leader or is no more.
+/// The offset after the last readable record, or null if the partition has no leader or no longer exists.
 /// </param>
-/// <param name="Owner">The id of the member that reads it; null: none does.</param>
+/// <param name="Owner">The id of the member that is assigned the partition, or null.</param>
 public sealed record GroupProgress(TopicPartition Partition, Offset? Committed, Offset? LogEnd, string? Owner)
 {
     /// <summary>The log start offset, if records that the group had not consumed were deleted; else null.</summary>

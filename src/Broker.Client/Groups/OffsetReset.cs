@@ -2,9 +2,9 @@ using Broker.Model;
 
 namespace Broker.Client.Groups;
 
-/// <summary>Where a group is to go on in one partition.</summary>
-/// <param name="From">What was committed when the reset was planned; null: nothing.</param>
-/// <param name="To">What is to be committed.</param>
+/// <summary>A planned change of a group's offset in one partition.</summary>
+/// <param name="From">The committed offset when the reset was planned, or null if there was none.</param>
+/// <param name="To">The offset to commit.</param>
 public sealed record OffsetReset(TopicPartition Partition, Offset? From, Offset To)
 {
     /// <summary>Within what the partition holds, so that no consumer has to guess where to begin.</summary>

@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Client.Health;
 
-/// <summary>One finding of a health check, in words.</summary>
+/// <summary>One finding of a health check, with a human-readable cause and remedy.</summary>
 public sealed record HealthProblem(HealthSeverity Severity, string Cause, string Remedy)
 {
     /// <summary>The broker concerned, if any.</summary>

@@ -3,7 +3,7 @@ namespace Broker.Client.Health;
 /// <summary>How urgent a finding is.</summary>
 public enum HealthSeverity
 {
-    /// <summary>The cluster is healthy all the same.</summary>
+    /// <summary>Informational: the cluster is healthy.</summary>
     Note,
 
     /// <summary>Everything works, but the next failure may cause an outage.</summary>

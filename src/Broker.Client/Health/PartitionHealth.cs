@@ -27,7 +27,7 @@ public sealed class PartitionHealth
         RebuildObstacle = partition.Offline.Count == 0 ? null : FindObstacle(hosts, disks);
     }
 
-    /// <summary>The topic and index.</summary>
+    /// <summary>The topic and partition number.</summary>
     public TopicPartition Name { get; }
 
     /// <summary>The leader and replicas.</summary>
@@ -45,7 +45,10 @@ public sealed class PartitionHealth
     /// <summary>The follower that holds back retention, or null.</summary>
     public BrokerId? RetentionWaitsFor => _leader?.HeldBackBy == BrokerId.None ? null : _leader?.HeldBackBy;
 
-    /// <summary>leaderless, quarantined, underReplicated, behind or storageFull.</summary>
+    /// <summary>
+    /// The most serious problem: <c>leaderless</c>, <c>quarantined</c>, <c>underReplicated</c>, <c>behind</c> or
+    /// <c>storageFull</c>.
+    /// </summary>
     public string State => Diagnosis.State;
 
     internal bool HasProblem =>
@@ -69,7 +72,7 @@ public sealed class PartitionHealth
             ? _leader.LastIndex.Value - seen.Match.Value
             : null;
 
-    /// <summary>Further findings, in words.</summary>
+    /// <summary>Returns further findings as human-readable text.</summary>
     public IEnumerable<string> Details()
     {
         foreach (BrokerId broker in NotInSync.Where(broker => LagOf(broker) > 0))

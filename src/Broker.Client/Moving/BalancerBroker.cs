@@ -15,12 +15,13 @@ public sealed record BalancerBroker
 
     public bool IsInMaintenance { get; init; }
 
+    /// <summary>The number of replicas that it hosts.</summary>
     public int Replicas { get; init; }
 
-    /// <summary>The partitions that it leads now.</summary>
+    /// <summary>The number of partitions that it leads.</summary>
     public int Leaders { get; init; }
 
-    /// <summary>The size of its replicas.</summary>
+    /// <summary>The total size of its replicas, in bytes.</summary>
     public long Bytes { get; init; }
 
     /// <summary>The client traffic of the partitions that it leads.</summary>

@@ -8,8 +8,8 @@ namespace Broker.Client.Moving;
 
 /// <summary>
 /// Observes and controls the cluster's balancer, and maintenance mode. Thread-safe. A method throws
-/// <see cref="RequestException"/> if the cluster refuses, with <see cref="ErrorCode.UnsupportedVersion"/> if it has no
-/// balancer yet, and <see cref="UnreachableException"/> if no broker responds.
+/// <see cref="RequestException"/> if the cluster rejects it, with <see cref="ErrorCode.UnsupportedVersion"/> if the
+/// cluster has no balancer yet, and <see cref="UnreachableException"/> if no broker responds.
 /// </summary>
 public sealed class BalancerClient : IBalancerClient
 {
@@ -30,13 +30,15 @@ public sealed class BalancerClient : IBalancerClient
     /// </summary>
     public Task<BalancerStatus> PreviewAsync(CancellationToken token = default) => QueryAsync(true, token);
 
-    /// <summary>No move starts after this returns; running ones finish. Needs AlterConfigs on the cluster.</summary>
+    /// <summary>
+    /// Pauses the balancer. No move starts after this returns; running ones finish. Needs AlterConfigs on the cluster.
+    /// </summary>
     public Task PauseAsync(CancellationToken token = default) => SetAsync(null, "balancer.paused", true, token);
 
-    /// <summary>Ends a pause.</summary>
+    /// <summary>Resumes a paused balancer. Needs AlterConfigs on the cluster.</summary>
     public Task ResumeAsync(CancellationToken token = default) => SetAsync(null, "balancer.paused", false, token);
 
-    /// <summary>Switches the balancer on or off, whatever the brokers' files say.</summary>
+    /// <summary>Enables or disables the balancer, overriding the brokers' static configuration.</summary>
     public Task SetEnabledAsync(bool isEnabled, CancellationToken token = default) =>
         SetAsync(null, "balancer.enable", isEnabled, token);
 

@@ -10,7 +10,7 @@ namespace Broker.Client.Moving;
 /// "drain", "disk", "rack", "replicas", "bytes", "leaders" or "traffic"; for a move that this balancer did not start,
 /// also "rebuild", "manual" or "planned".
 /// </param>
-/// <param name="Explanation">The measurement that led to it, for people.</param>
+/// <param name="Explanation">The measurement that caused the move, as human-readable text.</param>
 public sealed record BalancerMove(
     string Topic,
     int Partition,

@@ -15,6 +15,7 @@ public enum BalancerState
     /// <summary>It waits for <c>balancer.delay.ms</c>, or for a broker that is down or in maintenance.</summary>
     Waiting,
 
+    /// <summary>Replicas are being moved.</summary>
     Moving,
 
     /// <summary>A problem needs an operator. Other moves continue.</summary>

@@ -5,7 +5,7 @@ public sealed record BalancerStatus
 {
     public required BalancerState State { get; init; }
 
-    /// <summary>What the balancer does, waits for or is stuck on, for people.</summary>
+    /// <summary>A human-readable description of the state.</summary>
     public required string Message { get; init; }
 
     /// <summary>Every registered broker, by id.</summary>
@@ -26,6 +26,6 @@ public sealed record BalancerStatus
     /// <summary>The bytes that all planned moves will copy.</summary>
     public required long PlannedBytes { get; init; }
 
-    /// <summary>The partitions that were placed manually, and are left alone.</summary>
+    /// <summary>The number of manually placed partitions, which the balancer does not move.</summary>
     public required int PinnedPartitions { get; init; }
 }

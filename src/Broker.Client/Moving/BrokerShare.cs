@@ -2,8 +2,8 @@ using Broker.Model;
 
 namespace Broker.Client.Moving;
 
-/// <summary>What a broker carries.</summary>
-/// <param name="Replicas">How many it has, or is about to get.</param>
-/// <param name="Leads">Of how many of them it is the preferred leader.</param>
-/// <param name="Bytes">What they take, once all that moves is there; 0 where sizes are not known.</param>
+/// <summary>A broker's load in a <see cref="RebalancePlan"/>.</summary>
+/// <param name="Replicas">The number of its replicas, including those being added.</param>
+/// <param name="Leads">The number of partitions for which it is the preferred leader.</param>
+/// <param name="Bytes">The size of its replicas after all moves, or 0 if sizes are unknown.</param>
 public sealed record BrokerShare(BrokerId Broker, int Replicas, int Leads, long Bytes);

@@ -6,21 +6,25 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Moving;
 
-/// <summary>What plans are made of: who is there, where replicas are, and how large they are.</summary>
+/// <summary>
+/// The input of <see cref="RebalancePlan"/> and <see cref="DrainPlan"/>: the brokers, and the placement and size of all
+/// replicas.
+/// </summary>
 public sealed record ClusterLayout
 {
-    /// <summary>Those that are alive.</summary>
+    /// <summary>The live brokers.</summary>
     public required IReadOnlyList<BrokerDescription> Brokers { get; init; }
 
-    /// <summary>Those that are to leave: they get no replicas.</summary>
+    /// <summary>The draining brokers, which get no new replicas.</summary>
     public required IReadOnlySet<BrokerId> Draining { get; init; }
 
-    /// <summary>All of them.</summary>
+    /// <summary>All topics.</summary>
     public required IReadOnlyList<TopicDescription> Topics { get; init; }
 
-    /// <summary>What is being moved already.</summary>
+    /// <summary>The reassignments in progress.</summary>
     public required IReadOnlyList<ReassignmentDescription> Moves { get; init; }
 
+    /// <summary>The brokers' disk usage.</summary>
     public required DiskSurvey Disks { get; init; }
 
     /// <summary>The partitions that were placed manually. Only a drain moves them.</summary>
@@ -32,7 +36,7 @@ public sealed record ClusterLayout
     /// <summary>A rebalance moves replicas off a disk that is fuller than this fraction. Default 0.8.</summary>
     public double DiskThreshold { get; init; } = BalanceLimits.Default.DiskThreshold;
 
-    /// <summary>Without all of them a plan does not look at bytes.</summary>
+    /// <summary>Whether every live broker reported its disk usage. If not, plans ignore sizes.</summary>
     public bool AreSizesKnown => Brokers.All(broker => Disks.Disks.ContainsKey(broker.Id));
 
     /// <summary>Brokers that have replicas and are not alive, ascending.</summary>
@@ -42,7 +46,8 @@ public sealed record ClusterLayout
             .Where(replica => Brokers.All(broker => broker.Id != replica)).Order(),
     ];
 
-    /// <exception cref="UnreachableException">No broker answers.</exception>
+    /// <summary>Reads the current layout from the cluster.</summary>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
     public static async Task<ClusterLayout> ReadAsync(BrokerClient client, CancellationToken token = default)
     {
         ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token).ConfigureAwait(false);

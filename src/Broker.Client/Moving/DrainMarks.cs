@@ -6,8 +6,8 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Moving;
 
 /// <summary>
-/// Marks brokers as ones that are to leave: they get no new replicas, and no leadership that another replica can have.
-/// What they have stays until it is moved. Any thread.
+/// Marks brokers as draining, before they are decommissioned. A draining broker gets no new replicas, and leads only
+/// partitions that no other replica can lead. It keeps its replicas until they are reassigned. Thread-safe.
 /// </summary>
 public sealed class DrainMarks : IDrainMarks
 {
@@ -20,10 +20,14 @@ public sealed class DrainMarks : IDrainMarks
 
     internal DrainMarks(AdminClient admin) => _admin = admin;
 
-    /// <summary>Sets the mark, or takes it back; returns when that is written down. Twice is as good as once.</summary>
-    /// <exception cref="RequestException">It was refused, and nothing was changed; or, with
-    /// <see cref="ErrorCode.RequestTimedOut"/>, it is not known what became of it.</exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; it may be done.</exception>
+    /// <summary>
+    /// Sets or clears a broker's draining mark, and returns when the change is committed. Idempotent.
+    /// </summary>
+    /// <exception cref="RequestException">
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the change may have been made.</exception>
     public async Task SetAsync(BrokerId broker, bool isDraining, CancellationToken token = default)
     {
         IncrementalAlterConfigsRequest request = new();
@@ -41,10 +45,9 @@ public sealed class DrainMarks : IDrainMarks
     }
 
     /// <summary>
-    /// Those of the brokers that are marked. Of which that can't be told just now, or by the broker that is asked, it
-    /// is taken that they are not.
+    /// Returns those of the given brokers that are draining. A broker whose mark cannot be read counts as not draining.
     /// </summary>
-    /// <exception cref="UnreachableException">No broker answers.</exception>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<IReadOnlySet<BrokerId>> FindAsync(
         IReadOnlyList<BrokerDescription> brokers, CancellationToken token = default)
     {

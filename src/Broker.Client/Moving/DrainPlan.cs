@@ -3,16 +3,16 @@ using Broker.Model.Balancing;
 
 namespace Broker.Client.Moving;
 
-/// <summary>
-/// Where the replicas of a broker that is to leave the cluster go. Pure: a function of what is given.
-/// </summary>
+/// <summary>Plans the reassignments that move all replicas off a broker. Deterministic; performs no I/O.</summary>
 public static class DrainPlan
 {
-    /// <param name="leaving">The broker that is to have no replica any more.</param>
-    /// <param name="layout">What else is to leave gets nothing.</param>
-    /// <returns>One move for each partition that is not leaving the broker yet; none if all are.</returns>
-    /// <exception cref="NoRoomException">A partition has a replica on every other broker that is alive and has room on
-    /// its disk.</exception>
+    /// <summary>Computes the moves, without starting them.</summary>
+    /// <param name="leaving">The broker to drain.</param>
+    /// <param name="layout">The cluster's layout. Other draining brokers get no replicas.</param>
+    /// <returns>One move for each partition on the broker that is not already being moved off it.</returns>
+    /// <exception cref="NoRoomException">
+    /// Every other live broker already has a replica of some partition, or lacks the disk space for it.
+    /// </exception>
     public static IReadOnlyList<ReplicaMove> Make(BrokerId leaving, ClusterLayout layout)
     {
         ReplicaLayout planned = PlannerInput.Of(layout, leaving);

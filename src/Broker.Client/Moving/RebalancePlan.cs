@@ -25,18 +25,22 @@ public sealed class RebalancePlan
         ];
     }
 
-    /// <summary>By topic and index; those that copy nothing only change the order. Empty where all is even.</summary>
+    /// <summary>
+    /// The moves, sorted by topic and partition; empty if the cluster is balanced. A move that only reorders the
+    /// replicas changes the preferred leader and copies no data.
+    /// </summary>
     public IReadOnlyList<ReplicaMove> Moves { get; }
 
     /// <summary>The reason for each move, as a sentence.</summary>
     public IReadOnlyDictionary<TopicPartition, string> Explanations { get; }
 
-    /// <summary>Of every broker that takes replicas, by id.</summary>
+    /// <summary>The load of each broker that can take replicas, before the moves and sorted by id.</summary>
     public IReadOnlyList<BrokerShare> Before { get; }
 
+    /// <summary>The load of the same brokers after the moves.</summary>
     public IReadOnlyList<BrokerShare> After { get; }
 
-    /// <summary>Those whose bytes would still be more than a tenth off, by id.</summary>
+    /// <summary>The brokers whose bytes would still differ from the mean by more than 10%, sorted by id.</summary>
     public IReadOnlyList<UnevenBroker> Uneven { get; }
 
     /// <summary>

@@ -2,10 +2,12 @@ using Broker.Model;
 
 namespace Broker.Client.Moving;
 
-/// <summary>A broker whose bytes no plan of this kind brings close to the others'.</summary>
-/// <param name="Bytes">What it would still carry.</param>
-/// <param name="Mean">What each would carry if all carried as much.</param>
-/// <param name="Largest">A partition that is too large to be shared out evenly; null: racks, or what stays where it is
-/// or moves already, leave nothing better.</param>
-/// <param name="LargestBytes">What each of its replicas takes.</param>
+/// <summary>A broker whose disk usage a <see cref="RebalancePlan"/> cannot bring close to the mean.</summary>
+/// <param name="Bytes">The size of its replicas after the plan.</param>
+/// <param name="Mean">The mean bytes per broker.</param>
+/// <param name="Largest">
+/// A partition that is too large to allow an even assignment. Null if the cause is rack constraints, or partitions that
+/// cannot be moved or are already moving.
+/// </param>
+/// <param name="LargestBytes">The size of one replica of that partition, or 0.</param>
 public sealed record UnevenBroker(BrokerId Broker, long Bytes, long Mean, TopicPartition? Largest, long LargestBytes);

@@ -7,7 +7,7 @@ namespace Broker.Client.Queues;
 
 /// <summary>The origin of a record in the dead-letter topic of a share group or a hosted topic handler.</summary>
 /// <param name="Reason"><c>rejected</c>, <c>delivery-limit</c>, <c>expired</c> or <c>handler-failed</c>.</param>
-/// <param name="Timestamp">That of the original record, if it had one.</param>
+/// <param name="Timestamp">The original record's timestamp, if it had one.</param>
 public sealed record DeadLetter(
     string Group, TopicPartition Partition, Offset Offset, int DeliveryCount, string Reason, DateTimeOffset? Timestamp)
 {
@@ -17,7 +17,7 @@ public sealed record DeadLetter(
     /// <summary>The type and message of a hosted topic handler's exception; null for a share group.</summary>
     public string? Error { get; init; }
 
-    /// <summary>Null if the dead-letter headers are missing or malformed.</summary>
+    /// <summary>Parses a record's dead-letter headers. Returns null if they are missing or malformed.</summary>
     public static DeadLetter? From(IReadOnlyList<KeyValuePair<string, byte[]?>> headers)
     {
         // A record that has failed in both ways has both sets, and the newer one comes last.

@@ -18,14 +18,16 @@ public interface IQueueConsumer<TKey, TValue> : IAsyncDisposable, IDisposable
     bool? HasDeadLetterTopic => null;
 
     /// <summary>Joins the group in the background, or replaces the subscription. Topics need not exist yet.</summary>
+    /// <exception cref="ArgumentException">No topic was given.</exception>
     void Subscribe(params IEnumerable<string> topics);
 
     /// <summary>Returns records until the token is cancelled. Retries through broker failures.</summary>
-    /// <exception cref="RequestException">Joining or fetching was refused. A later read tries again.</exception>
+    /// <exception cref="RequestException">The broker rejected a join or fetch. A later read tries again.</exception>
     /// <exception cref="InvalidOperationException">There is no subscription.</exception>
     IAsyncEnumerable<QueueRecord<TKey, TValue>> ReadAsync(CancellationToken token = default);
 
-    /// <summary>As <see cref="ReadAsync"/>, but returns the records that are ready in non-empty batches.</summary>
+    /// <summary>Like <see cref="ReadAsync"/>, but returns the available records in non-empty batches.</summary>
+    /// <param name="maxRecords">The maximum records per batch; at least 1.</param>
     IAsyncEnumerable<IReadOnlyList<QueueRecord<TKey, TValue>>> ReadBatchesAsync(
         int maxRecords, CancellationToken token = default);
 
@@ -37,6 +39,6 @@ public interface IQueueConsumer<TKey, TValue> : IAsyncDisposable, IDisposable
     /// <returns>How many of them were not confirmed since the last flush.</returns>
     Task<long> FlushAsync(CancellationToken token = default);
 
-    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    /// <summary>Like <c>DisposeAsync</c>, but blocks the calling thread.</summary>
     void IDisposable.Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

@@ -13,6 +13,6 @@ public interface IRecordLock
     /// <exception cref="InvalidOperationException">The record was already acknowledged in another way.</exception>
     void Acknowledge(AckType type);
 
-    /// <summary>As <see cref="Acknowledge"/>, but sends the batch without lingering and returns the outcome.</summary>
+    /// <summary>Like <see cref="Acknowledge"/>, but sends the batch without lingering and returns the result.</summary>
     Task<AckResult> AcknowledgeAsync(AckType type);
 }

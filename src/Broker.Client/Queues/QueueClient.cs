@@ -7,7 +7,9 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Queues;
 
-/// <summary>Manages queues and share groups. A refusal throws <see cref="RequestException"/>. Thread-safe.</summary>
+/// <summary>
+/// Manages queues and share groups. A rejected call throws <see cref="RequestException"/>. Thread-safe.
+/// </summary>
 public sealed class QueueClient : IQueueClient
 {
     private const string DeadLetterConfig = QueueLifecycle.DeadLetterConfig;
@@ -55,7 +57,10 @@ public sealed class QueueClient : IQueueClient
         return all with { Groups = [.. all.Groups.Where(group => group.ProtocolType == "share")] };
     }
 
-    /// <summary>Fails with <see cref="ErrorCode.GroupIdNotFound"/> if no share group has this id.</summary>
+    /// <summary>Returns a share group's members and its progress in each partition.</summary>
+    /// <exception cref="RequestException">
+    /// No share group has this id (<see cref="ErrorCode.GroupIdNotFound"/>).
+    /// </exception>
     public async Task<QueueDescription> DescribeAsync(string group, CancellationToken token = default)
     {
         QueueDescription found = await DescribeMembersAsync(group, "can't be described", token).ConfigureAwait(false);

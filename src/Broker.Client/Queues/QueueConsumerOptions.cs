@@ -10,20 +10,26 @@ public sealed record QueueConsumerOptions
     public string? GroupId { get; init; }
 
     /// <summary>
-    /// The consumer fetches ahead what its loops process in 100 ms, up to about this many records. Default 2,000.
+    /// The consumer prefetches as many records as its loops process in 100 ms, up to about this many. Zero or more;
+    /// default 2,000.
     /// </summary>
     public int MaxPrefetch { get; init; } = 2000;
 
-    /// <summary>How long to keep renewing the lock of a record after returning it. Default 0: no renewal.</summary>
+    /// <summary>How long a returned record's lock keeps being renewed, up to 24 days. Default 0: no renewal.</summary>
     public TimeSpan AutoRenewFor { get; init; }
 
-    /// <summary>The size of a fetch response, and of unread records before prefetching stops. Default 8 MiB.</summary>
+    /// <summary>
+    /// The maximum bytes in a fetch response, and of unread records before prefetching stops. At least 1; default 8
+    /// MiB.
+    /// </summary>
     public int MaxBytes { get; init; } = 8 << 20;
 
-    /// <summary>How long a fetch waits for records. Default 500 ms.</summary>
+    /// <summary>How long a fetch waits for records. From 1 ms to 24 days; default 500 ms.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The longest time between heartbeats; the group may ask for less. Default 1 s.</summary>
+    /// <summary>
+    /// The maximum time between heartbeats; the coordinator may request less. From 1 ms to 24 days; default 1 s.
+    /// </summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>

@@ -20,9 +20,11 @@ public sealed class QueueRecord<TKey, TValue>(
 
     public IReadOnlyList<KeyValuePair<string, byte[]?>> Headers => record.Headers;
 
+    /// <summary>The deserialized key, or the type's default if the record has none.</summary>
     /// <exception cref="RecordDeserializationException">See <see cref="Error"/>.</exception>
     public TKey Key => Error is null ? record.Key : throw Error;
 
+    /// <summary>The deserialized value, or the type's default for a tombstone.</summary>
     /// <exception cref="RecordDeserializationException">See <see cref="Error"/>.</exception>
     public TValue Value => Error is null ? record.Value! : throw Error;
 
@@ -32,6 +34,7 @@ public sealed class QueueRecord<TKey, TValue>(
     /// <summary>1 for the first delivery. A delivery that a failover interrupted may not be counted.</summary>
     public int DeliveryCount => deliveryCount;
 
+    /// <summary>The acquisition lock of this delivery.</summary>
     public IRecordLock Lock => recordLock;
 
     /// <inheritdoc cref="AckType.Accept"/>

@@ -2,10 +2,11 @@ using Broker.Model;
 
 namespace Broker.Client.Replicas;
 
-/// <summary>A leader that a partition has had.</summary>
-/// <param name="At">When the broker that told it knew of it.</param>
+/// <summary>A leader election of a partition.</summary>
+/// <param name="At">When the reporting broker learned of the leader.</param>
 /// <param name="Reason">
-/// Why it campaigned, as it says itself: <c>asked</c> (the first of a new partition), <c>silence</c> (no leader was
-/// heard), <c>processGone</c> or <c>handedOver</c>; empty where only another broker tells.
+/// Why the leader campaigned: <c>asked</c> (the first election of a new partition), <c>silence</c> (election timeout),
+/// <c>processGone</c> (the previous leader's process ended) or <c>handedOver</c> (leadership transfer). Empty if
+/// another broker reported the election.
 /// </param>
 public sealed record ElectionDescription(Term Term, BrokerId Leader, DateTimeOffset At, string Reason);

@@ -6,8 +6,8 @@ using Broker.Protocol.Messages;
 namespace Broker.Client.Replicas;
 
 /// <summary>
-/// Describes the Raft groups of partitions, replica by replica, for operators: by DescribeQuorum, with fields that only
-/// this cluster's brokers fill in. Any thread.
+/// Describes the Raft state of partition replicas, for operators. It uses DescribeQuorum with extra fields that Apache
+/// Kafka does not return. Thread-safe.
 /// </summary>
 public sealed class ReplicaClient : IReplicaClient
 {
@@ -23,11 +23,11 @@ public sealed class ReplicaClient : IReplicaClient
     }
 
     /// <summary>
-    /// What one broker tells of its replicas. Missing are those that it does not have (yet), and all if it is of a
-    /// version that does not tell.
+    /// Describes one broker's replicas of the given partitions. The result omits partitions that the broker does not
+    /// host, and is empty if the broker does not support the extra fields.
     /// </summary>
-    /// <exception cref="UnreachableException">It does not answer.</exception>
-    /// <exception cref="RequestException">It refuses to.</exception>
+    /// <exception cref="UnreachableException">The broker does not respond.</exception>
+    /// <exception cref="RequestException">The broker rejected the request.</exception>
     public async Task<IReadOnlyDictionary<TopicPartition, ReplicaDescription>> DescribeAsync(
         BrokerDescription broker, IReadOnlyCollection<TopicPartition> partitions, CancellationToken token = default)
     {
@@ -56,7 +56,10 @@ public sealed class ReplicaClient : IReplicaClient
         return found;
     }
 
-    /// <summary>Asks all the brokers given; one that does not answer is named in what comes back.</summary>
+    /// <summary>
+    /// Describes the replicas on each of the given brokers. Brokers that fail are listed in
+    /// <see cref="ReplicaSurvey.Silent"/>.
+    /// </summary>
     public async Task<ReplicaSurvey> SurveyAsync(
         IEnumerable<BrokerDescription> brokers,
         IReadOnlyCollection<TopicPartition> partitions,

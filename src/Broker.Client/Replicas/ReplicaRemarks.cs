@@ -1,8 +1,9 @@
 namespace Broker.Client.Replicas;
 
-/// <summary>What is out of the ordinary with a replica, in words.</summary>
+/// <summary>Describes a replica's unusual conditions as human-readable text.</summary>
 public static class ReplicaRemarks
 {
+    /// <summary>Returns the conditions separated by commas, or an empty string if there are none.</summary>
     public static string Of(ReplicaDescription replica, bool isLearner) => string.Join(
         ", ",
         new[]

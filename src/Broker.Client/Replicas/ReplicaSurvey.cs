@@ -2,25 +2,27 @@ using Broker.Model;
 
 namespace Broker.Client.Replicas;
 
-/// <summary>What all brokers that answered told of their replicas.</summary>
-/// <param name="Replicas">By partition, and there by broker.</param>
-/// <param name="Silent">The brokers that did not answer, and why.</param>
+/// <summary>The replicas of the brokers that responded.</summary>
+/// <param name="Replicas">Each partition's replicas, sorted by broker id.</param>
+/// <param name="Silent">The brokers that did not respond or returned an error, with the reason.</param>
 public sealed record ReplicaSurvey(
     IReadOnlyDictionary<TopicPartition, IReadOnlyList<ReplicaDescription>> Replicas,
     IReadOnlyDictionary<BrokerId, string> Silent)
 {
+    /// <summary>Returns a partition's replicas, or an empty list if no broker reported one.</summary>
     public IReadOnlyList<ReplicaDescription> Of(TopicPartition partition) =>
         Replicas.TryGetValue(partition, out IReadOnlyList<ReplicaDescription>? replicas) ? replicas : [];
 
     /// <summary>
-    /// The leader of the highest term: one of an older term that has not heard of the newer one may still take itself
-    /// for one. Null if nobody that answered leads.
+    /// Returns the leader with the highest term, or null if no responding replica leads. A stale leader of an older
+    /// term may still report itself as the leader.
     /// </summary>
     public ReplicaDescription? LeaderOf(TopicPartition partition) =>
         Of(partition).Where(replica => replica.IsLeader).MaxBy(replica => replica.Term.Value);
 
     /// <summary>
-    /// The latest first, each term once: as its winner tells it, who alone knows why, and else as it was heard first.
+    /// Returns one election per term, latest first. It prefers the winner's report, which has the reason, and otherwise
+    /// takes the earliest.
     /// </summary>
     public IReadOnlyList<ElectionDescription> ElectionsOf(TopicPartition partition) =>
     [

@@ -3,7 +3,10 @@ namespace Broker.Client.Security;
 /// <summary>SASL credentials. Connections re-authenticate by themselves before their session expires.</summary>
 public sealed record SaslOptions
 {
-    /// <summary>Default SCRAM-SHA-256.</summary>
+    /// <summary>
+    /// The mechanism. OAUTHBEARER needs <see cref="TokenEndpoint"/> or <see cref="TokenProvider"/>, and the others a
+    /// user name and password. Default SCRAM-SHA-256.
+    /// </summary>
     public SaslMechanism Mechanism { get; init; }
 
     /// <summary>The user name, or the OAuth client id for <see cref="TokenEndpoint"/>.</summary>

@@ -8,9 +8,12 @@ namespace Broker.Client;
 /// </summary>
 public interface ISerde<T>
 {
+    /// <summary>Writes a non-null key or value to <paramref name="output"/>.</summary>
     void Serialize(T value, IBufferWriter<byte> output);
 
-    /// <summary>An exception reaches the reader as a <see cref="RecordDeserializationException"/>.</summary>
+    /// <summary>
+    /// Reads a key or value. An exception reaches the reader as a <see cref="RecordDeserializationException"/>.
+    /// </summary>
     T Deserialize(ReadOnlySpan<byte> data);
 
     /// <summary>Whether this non-null value is sent as a null key or tombstone.</summary>

@@ -19,26 +19,32 @@ public static class Serdes
     /// <summary>UTF-8. Invalid text is an error, and is never replaced.</summary>
     public static ISerde<string> String { get; } = Create((text, to) => Utf8.GetBytes(text, to), Utf8Text);
 
+    /// <summary>Raw bytes. Each read allocates a new array.</summary>
     public static ISerde<byte[]> Bytes { get; } = Create<byte[]>((bytes, to) => to.Write(bytes), d => d.ToArray());
 
     /// <summary>Bytes that the application may keep. Default memory, as from a null array, is sent as null.</summary>
     public static ISerde<ReadOnlyMemory<byte>> Memory { get; } = new PooledMemorySerde(null);
 
-    /// <summary>As <see cref="Memory"/> without allocating: the bytes are valid only until the next read.</summary>
+    /// <summary>Like <see cref="Memory"/> without allocating: the bytes are valid only until the next read.</summary>
     public static ISerde<ReadOnlyMemory<byte>> PooledMemory { get; } = new PooledMemorySerde(null);
 
+    /// <summary>Two bytes, big-endian.</summary>
     public static ISerde<short> Int16 { get; } =
         Fixed(2, BinaryPrimitives.WriteInt16BigEndian, BinaryPrimitives.ReadInt16BigEndian);
 
+    /// <summary>Four bytes, big-endian.</summary>
     public static ISerde<int> Int32 { get; } =
         Fixed(4, BinaryPrimitives.WriteInt32BigEndian, BinaryPrimitives.ReadInt32BigEndian);
 
+    /// <summary>Eight bytes, big-endian.</summary>
     public static ISerde<long> Int64 { get; } =
         Fixed(8, BinaryPrimitives.WriteInt64BigEndian, BinaryPrimitives.ReadInt64BigEndian);
 
+    /// <summary>Four bytes of IEEE 754, big-endian.</summary>
     public static ISerde<float> Single { get; } =
         Fixed(4, BinaryPrimitives.WriteSingleBigEndian, BinaryPrimitives.ReadSingleBigEndian);
 
+    /// <summary>Eight bytes of IEEE 754, big-endian.</summary>
     public static ISerde<double> Double { get; } =
         Fixed(8, BinaryPrimitives.WriteDoubleBigEndian, BinaryPrimitives.ReadDoubleBigEndian);
 
@@ -57,7 +63,7 @@ public static class Serdes
     public static ISerde<T> For<T>() => Find<T>() ?? throw new ArgumentException(
         $"{typeof(T).Name} has no built-in serde; pass one, such as Serdes.Json<{typeof(T).Name}>()");
 
-    /// <summary>As <see cref="For{T}"/>, but null if there is none.</summary>
+    /// <summary>Like <see cref="For{T}"/>, but returns null if there is no built-in serde.</summary>
     public static ISerde<T>? Find<T>() => BuiltIn.OfType<ISerde<T>>().FirstOrDefault();
 
     /// <summary>JSON with source-generated metadata, which works under Native AOT.</summary>

@@ -11,8 +11,8 @@ public static class ExactlyOnce
     /// outage, the transaction is aborted and its records are read again, so effects outside the producer can repeat.
     /// </summary>
     /// <exception cref="RequestException">
-    /// The producer is fenced, a record was rejected for good, or one record repeatedly takes longer than
-    /// <see cref="ProducerOptions.TransactionTimeout"/>. The consumer is back at the last commit.
+    /// The producer is fenced, a record failed with a non-retriable error, or one record repeatedly takes longer than
+    /// <see cref="ProducerOptions.TransactionTimeout"/>. The consumer is rewound to the last commit.
     /// </exception>
     public static Task TransformAsync<TKey, TValue>(
         this IBrokerConsumer<TKey, TValue> consumer,

@@ -21,11 +21,13 @@ public interface IBrokerTransaction : IAsyncDisposable
     /// The transaction was aborted or, with <see cref="RequestException.MayHaveBeenWritten"/>, its result is unknown.
     /// </exception>
     /// <exception cref="OperationCanceledException">The result is unknown.</exception>
+    /// <exception cref="InvalidOperationException">The transaction has already ended.</exception>
     Task CommitAsync(CancellationToken token = default);
 
     /// <summary>
     /// Discards the transaction's records and offsets, and releases its queue records. If the coordinator is
     /// unavailable, the abort is completed by the next transaction or by the transaction timeout.
     /// </summary>
+    /// <exception cref="InvalidOperationException">The transaction is already committed.</exception>
     Task AbortAsync();
 }

@@ -3,8 +3,9 @@ using System.Collections;
 namespace Broker.Client;
 
 /// <summary>
-/// Records of one or more partitions, in offset order within each. The storage is reused: once the loop asks for the
-/// next batch, this one throws. Records that were copied out of it stay valid.
+/// Records of one or more partitions, in offset order within each. The storage is reused: once the loop requests the
+/// next batch, reading this one throws <see cref="InvalidOperationException"/>. Records that were copied out of it stay
+/// valid.
 /// </summary>
 public sealed class ConsumedBatch<TKey, TValue>(ArraySegment<ConsumedRecord<TKey, TValue>> records)
     : IReadOnlyList<ConsumedRecord<TKey, TValue>>

@@ -15,13 +15,17 @@ public interface IBrokerConsumer<TKey, TValue> : IConsumerControl
     /// <exception cref="InvalidOperationException">There is no subscription or assignment.</exception>
     IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync(CancellationToken token = default);
 
-    /// <summary>As <see cref="ReadAsync"/>, but returns the records that are ready in non-empty batches.</summary>
+    /// <summary>
+    /// Like <see cref="ReadAsync"/>, but returns the available records in non-empty batches of up to
+    /// <see cref="ConsumerOptions.MaxBatchRecords"/>.
+    /// </summary>
     IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync(CancellationToken token = default);
 
     /// <summary>
     /// Reads these manually assigned partitions up to, but not including, their end offsets. It ends even if the last
     /// offsets are transaction markers, aborted or compacted away.
     /// </summary>
+    /// <exception cref="InvalidOperationException">The consumer has a subscription.</exception>
     IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadUntilAsync(
         IReadOnlyDictionary<TopicPartition, Offset> ends, CancellationToken token = default);
 }

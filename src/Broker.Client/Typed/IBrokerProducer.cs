@@ -10,16 +10,25 @@ namespace Broker.Client;
 /// </remarks>
 public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncDisposable, IDisposable
 {
-    /// <summary>Returns the record's position once it is acknowledged. A cancelled send may still be written.</summary>
-    /// <exception cref="RequestException">See <see cref="RequestException.MayHaveBeenWritten"/>.</exception>
+    /// <summary>
+    /// Sends a record and returns its position once it is acknowledged. A cancelled send may still be written.
+    /// </summary>
+    /// <exception cref="RequestException">
+    /// The record was rejected, or was not acknowledged within <see cref="ProducerOptions.DeliveryTimeout"/>. See
+    /// <see cref="RequestException.MayHaveBeenWritten"/>.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// The producer is transactional, and no transaction is open.
+    /// </exception>
     Task<RecordPosition> SendAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default);
 
     /// <inheritdoc cref="SendAsync(ProducerRecord{TKey, TValue}, CancellationToken)"/>
     Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default);
 
     /// <summary>
-    /// Waits only for buffer space, and allocates nothing per record. A later delivery failure is thrown by the next
-    /// <see cref="FlushAsync"/>, transaction commit or disposal. In a hosted handler, it fails the handler's call.
+    /// Buffers a record for sending. It waits only for buffer space, and allocates nothing per record. A later delivery
+    /// failure is thrown by the next <see cref="FlushAsync"/>, transaction commit or disposal. In a hosted handler, it
+    /// fails the handler's call.
     /// </summary>
     ValueTask PostAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default);
 
@@ -42,6 +51,6 @@ public interface IBrokerProducer<TKey, TValue> : ITransactionalProducer, IAsyncD
     IBrokerProducer<TOtherKey, TOtherValue> As<TOtherKey, TOtherValue>(
         ISerde<TOtherKey>? keys = null, ISerde<TOtherValue>? values = null);
 
-    /// <summary>As asynchronous disposal, but blocks the calling thread.</summary>
+    /// <summary>Like <c>DisposeAsync</c>, but blocks the calling thread.</summary>
     void IDisposable.Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

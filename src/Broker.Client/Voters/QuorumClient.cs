@@ -4,7 +4,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Client.Voters;
 
-/// <summary>Describes the group that keeps the cluster's metadata, and changes who votes in it. Any thread.</summary>
+/// <summary>Describes the metadata quorum, and adds and removes its voters. Thread-safe.</summary>
 public sealed class QuorumClient : IQuorumClient
 {
     private const string MetadataTopic = "__cluster_metadata";
@@ -18,7 +18,8 @@ public sealed class QuorumClient : IQuorumClient
         _admin = admin;
     }
 
-    /// <exception cref="RequestException">The broker that was asked can't tell.</exception>
+    /// <summary>Returns the quorum's leader, voters and observers.</summary>
+    /// <exception cref="RequestException">The broker returned an error.</exception>
     public async Task<QuorumDescription> DescribeAsync(CancellationToken token = default)
     {
         DescribeQuorumRequest request = new();
@@ -48,10 +49,12 @@ public sealed class QuorumClient : IQuorumClient
         };
     }
 
-    /// <summary>Makes a running broker a voter; returns when it is one.</summary>
-    /// <exception cref="RequestException">It was refused and nothing was changed, or, with
-    /// <see cref="ErrorCode.RequestTimedOut"/>, it is not known what became of it.</exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; it may be one.</exception>
+    /// <summary>Adds a running broker to the voters, and returns when the change is complete.</summary>
+    /// <exception cref="RequestException">
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the voter may have been added.</exception>
     public async Task AddVoterAsync(BrokerId broker, CancellationToken token = default)
     {
         AddRaftVoterRequest request = new()
@@ -63,9 +66,12 @@ public sealed class QuorumClient : IQuorumClient
         AdminClient.ThrowIfFailed(response.ErrorCode, $"broker {broker} was not added", response.ErrorMessage);
     }
 
-    /// <summary>Takes a broker's vote, whether it runs or not.</summary>
-    /// <exception cref="RequestException">As with adding.</exception>
-    /// <exception cref="UnreachableException">The connection broke on the way; it may be done.</exception>
+    /// <summary>Removes a broker from the voters, whether or not it is running.</summary>
+    /// <exception cref="RequestException">
+    /// The request was rejected, and nothing changed. After <see cref="ErrorCode.RequestTimedOut"/>, the result is
+    /// unknown.
+    /// </exception>
+    /// <exception cref="UnreachableException">The connection failed; the voter may have been removed.</exception>
     public async Task RemoveVoterAsync(BrokerId broker, CancellationToken token = default)
     {
         RemoveRaftVoterResponse response = await _admin

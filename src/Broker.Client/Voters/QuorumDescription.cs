@@ -2,12 +2,12 @@ using Broker.Model;
 
 namespace Broker.Client.Voters;
 
-/// <summary>The group of brokers that keeps the cluster's metadata.</summary>
-/// <param name="Leader">Who leads it; none while it elects.</param>
-/// <param name="Epoch">The term of the leader.</param>
-/// <param name="HighWatermark">The last entry of its log that the answering broker knows to be committed.</param>
-/// <param name="Voters">Who votes, by id.</param>
-/// <param name="Observers">Who follows without a vote, by id.</param>
+/// <summary>The metadata quorum: the Raft group that replicates the cluster's metadata.</summary>
+/// <param name="Leader">The leader, or <see cref="BrokerId.None"/> during an election.</param>
+/// <param name="Epoch">The leader epoch, which is the Raft term.</param>
+/// <param name="HighWatermark">The last index that the responding broker knows to be committed.</param>
+/// <param name="Voters">The voters, sorted by id.</param>
+/// <param name="Observers">The brokers that follow the log without voting, sorted by id.</param>
 public sealed record QuorumDescription(
     BrokerId Leader,
     Term Epoch,

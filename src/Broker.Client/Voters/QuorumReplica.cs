@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Client.Voters;
 
-/// <summary>One broker's copy of the cluster's metadata.</summary>
-/// <param name="Broker">Which broker.</param>
-/// <param name="LogEnd">The last entry that it has; −1 if it does not answer, or has lost its vote.</param>
+/// <summary>One broker's replica of the metadata log.</summary>
+/// <param name="Broker">The broker's id.</param>
+/// <param name="LogEnd">The index of its last entry, or -1 if it does not respond or has lost its log.</param>
 public sealed record QuorumReplica(BrokerId Broker, long LogEnd);

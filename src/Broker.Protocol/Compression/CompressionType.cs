@@ -1,6 +1,6 @@
 namespace Broker.Protocol.Compression;
 
-/// <summary>How the records of a batch are compressed; the numbers are the protocol's.</summary>
+/// <summary>The compression codec of a record batch. The values are those of the Kafka protocol.</summary>
 public enum CompressionType : byte
 {
     None = 0,
