@@ -50,7 +50,8 @@ internal sealed class LoadFlags
         _workload.Description += $" [default: {defaults.Workload}]";
         _workload.AcceptOnlyFromAmong([.. ScenarioFile.WorkloadsFor(use)]);
         Option[] options = [_scenario, _time, _seed, _rate, _writePause, _deliveryTimeout, _healTimeout, _report];
-        Array.ForEach(use == ScenarioUse.Exec ? options : [_workload, .. options], command.Options.Add);
+        foreach (Option option in use == ScenarioUse.Exec ? options : [_workload, .. options])
+            command.Options.Add(option);
     }
 
     /// <exception cref="ClusterException">An option or the scenario file is invalid.</exception>

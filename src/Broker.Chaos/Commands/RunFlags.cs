@@ -68,7 +68,8 @@ internal sealed class RunFlags
         Load = new LoadFlags(command, use, defaults, time);
         Option[] options =
             [_faults, _aims, _longestFault, _throughout, _nodes, _replicas, _network, _secure, _tiered, _recovery];
-        Array.ForEach(defaults.IsSequential ? [.. options, _overlap] : options, command.Options.Add);
+        foreach (Option option in defaults.IsSequential ? [.. options, _overlap] : options)
+            command.Options.Add(option);
     }
 
     public LoadFlags Load { get; }

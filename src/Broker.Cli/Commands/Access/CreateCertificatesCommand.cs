@@ -32,7 +32,7 @@ internal sealed class CreateCertificatesCommand : Command
         : base("create", "Create a CA, and certificates for brokers and clients")
     {
         Arguments.Add(_directory);
-        Array.ForEach<Option>([_brokers, _clients, _days, _renew], Options.Add);
+        Options.AddAll(_brokers, _clients, _days, _renew);
         SetAction(Run);
     }
 

@@ -58,7 +58,7 @@ internal sealed class ChaosVerifyCommand : ClientCommand
     {
         _flags = new LoadFlags(this, ScenarioUse.Verify, Defaults, "How long to run [default: 1m, or the scenario]");
         Option[] options = [_prefix, _replicas, _configs, _canary, _listen, _partitions];
-        Array.ForEach(options, Options.Add);
+        Options.AddAll(options);
         _output = new ChaosOutput(this);
     }
 

@@ -33,7 +33,7 @@ internal sealed class LogLevelCommand : ClientCommand
         : base("log-level", "Show the brokers' log levels, or change them until the next restart")
     {
         Arguments.Add(_broker);
-        Array.ForEach<Option>([_set, _reset, _format], Options.Add);
+        Options.AddAll(_set, _reset, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

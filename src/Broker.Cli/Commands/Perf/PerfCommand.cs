@@ -39,7 +39,7 @@ internal sealed class PerfCommand : ClientCommand
         Arguments.Add(_topic);
         Option[] options =
             [_count, _duration, .. produce?.All ?? [], .. consume?.All ?? [], _timeout, _interval, _format];
-        Array.ForEach(options, Options.Add);
+        Options.AddAll(options);
     }
 
     public static Command Group() => new("perf", "Measure the throughput and latency of any Kafka cluster")

@@ -21,7 +21,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     {
         Aliases.Add("alter");
         Arguments.Add(_group);
-        Array.ForEach<Option>([_configs, _deleted, _format], Options.Add);
+        Options.AddAll(_configs, _deleted, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

@@ -46,8 +46,8 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         : base("consume", "Join a share group, and print and acknowledge the records of a topic")
     {
         Arguments.Add(_topic);
-        Array.ForEach<Option>([_group, _from, _ack, _count, _untilEmpty, _idle, _format, _separator], Options.Add);
-        Array.ForEach<Option>([_decode, _registry], Options.Add);
+        Options.AddAll(_group, _from, _ack, _count, _untilEmpty, _idle, _format, _separator);
+        Options.AddAll(_decode, _registry);
     }
 
     private enum Outcome

@@ -40,7 +40,7 @@ internal sealed class CreateQueueCommand : ClientCommand
         : base("create", "Create a queue that keeps each job until it is finished or dead-lettered; safe to repeat")
     {
         Arguments.Add(_name);
-        Array.ForEach<Option>([_partitions, _replication, _maxBytes, _configs, _convert, _format], Options.Add);
+        Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

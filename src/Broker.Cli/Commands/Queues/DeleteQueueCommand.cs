@@ -24,7 +24,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
         : base("delete", "Delete an empty queue with its topics, or another share group's state; stop workers first")
     {
         Arguments.Add(_group);
-        Array.ForEach<Option>([_topic, _force, _format], Options.Add);
+        Options.AddAll(_topic, _force, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

@@ -27,7 +27,7 @@ internal sealed class RedriveCommand : ClientCommand
         : base("redrive", "Send a group's dead letters back for processing, except those already redriven")
     {
         Arguments.Add(_group);
-        Array.ForEach<Option>([_count, _from, _to, _plan, _format], Options.Add);
+        Options.AddAll(_count, _from, _to, _plan, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

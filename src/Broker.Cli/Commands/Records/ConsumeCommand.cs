@@ -54,7 +54,7 @@ internal sealed class ConsumeCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Option[] options = [_from, _last, _count, _untilEnd, _partition, _group, _isolation, _format, _separator];
-        Array.ForEach<Option>([.. options, _decode, _registry], Options.Add);
+        Options.AddAll([.. options, _decode, _registry]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

@@ -74,7 +74,7 @@ internal sealed class ProduceCommand : ClientCommand
             _files, _input, _separator, _tombstones, _nullMarker, _headers, _partition, _repartition, _acks,
             _compression, _format, .. _valueSchema.Options, .. _keySchema.Options, _registry,
         ];
-        Array.ForEach(options, Options.Add);
+        Options.AddAll(options);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

@@ -21,7 +21,7 @@ internal sealed class DeleteSchemaCommand : SchemaCommand
         : base("delete", "Soft-delete a subject or one version; its schemas can still be read by id")
     {
         Arguments.Add(_subject);
-        Array.ForEach<Option>([_version, _permanent, _ifExists], Options.Add);
+        Options.AddAll(_version, _permanent, _ifExists);
     }
 
     protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)

@@ -22,7 +22,7 @@ internal sealed class GetSchemaCommand : SchemaCommand
         : base("get", "Print a schema")
     {
         Arguments.Add(_subject);
-        Array.ForEach<Option>([_version, _id, _deleted], Options.Add);
+        Options.AddAll(_version, _id, _deleted);
     }
 
     protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)

@@ -22,7 +22,7 @@ internal sealed class ImportSchemasCommand : SchemaCommand
 
     public ImportSchemasCommand()
         : base("import", "Copy another registry with its ids, versions and compatibility levels; can be repeated") =>
-        Array.ForEach<Option>([_from, _fromProfile, _plan], Options.Add);
+        Options.AddAll(_from, _fromProfile, _plan);
 
     protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {

@@ -30,7 +30,7 @@ internal sealed class SchemaFileOptions
     public void AddTo(Command command)
     {
         command.Arguments.Add(_files);
-        Array.ForEach<Option>([_subject, _type, _references, Normalize], command.Options.Add);
+        command.Options.AddAll(_subject, _type, _references, Normalize);
     }
 
     public SchemaFile[] Read(ParseResult parsed)

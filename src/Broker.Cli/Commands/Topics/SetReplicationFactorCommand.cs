@@ -27,7 +27,7 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Arguments.Add(_factor);
-        Array.ForEach<Option>([_plan, _noWait, _format], Options.Add);
+        Options.AddAll(_plan, _noWait, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
