@@ -165,6 +165,33 @@ public sealed class RegistryServiceTests : IDisposable
     }
 
     [Fact]
+    public async Task An_import_of_the_highest_id_and_version_leaves_ids_for_other_schemas()
+    {
+        await Service.SetModeAsync(Caller, null, RegistryMode.Import, force: false);
+        await _bench.RegisterAsync("s", First with { Id = int.MaxValue, Version = int.MaxValue });
+        await Service.SetModeAsync(Caller, null, RegistryMode.ReadWrite, force: false);
+
+        Assert.Equal(1, await _bench.RegisterAsync("t", Second));
+        Assert.Equal(int.MaxValue, await _bench.RegisterAsync("u", First));
+        Assert.Contains("highest", (await RefusedAsync(NotPermitted, () => _bench.RegisterAsync("s", Second))).Message);
+    }
+
+    [Fact]
+    public void The_last_ids_skip_imported_and_retired_ones_and_do_not_wrap_around()
+    {
+        var draft = new Draft(RegistryState.Empty, new ClusterId(Guid.NewGuid()), 0, 0, long.MaxValue);
+        draft.UpdateHead(draft.State.Head with { LastId = int.MaxValue - 4, ForgottenId = int.MaxValue - 3 });
+        draft.Put(new StoredSchema(int.MaxValue - 2));
+        draft.Put(new RetiredId(int.MaxValue - 1, 0));
+
+        Assert.Equal(int.MaxValue, Register("a", First));
+        Assert.Equal(NotPermitted, Assert.Throws<RegistryException>(() => Register("b", Second)).Code);
+
+        int Register(string subject, SchemaRequest schema) => Registration.Register(
+            draft, new Candidate(draft.State, subject, schema), new SchemaParser(0), Token).Schema.Id;
+    }
+
+    [Fact]
     public async Task An_invalid_Avro_default_can_be_imported_but_not_registered()
     {
         SchemaRequest invalid = Record("R", "a:string=null");

@@ -9,6 +9,9 @@ internal static class Registration
     /// <summary>Bounds a transitive check, and the batch that deletes a subject.</summary>
     public const int MaxVersionsPerSubject = 10_000;
 
+    /// <summary>New ids follow imported ones up to here. A higher import must not use up the ids for good.</summary>
+    public const int MaxFollowedId = 2_000_000_000;
+
     /// <summary>The version that makes the request a repetition, or null.</summary>
     public static SubjectVersion? FindExisting(RegistryState state, Candidate candidate)
     {
@@ -72,7 +75,13 @@ internal static class Registration
         string subject = candidate.Subject;
         long next = (state.LatestOf(subject, Deleted.Include)?.Version ?? 0) + 1L;
         long version = candidate.Request.Version ?? next;
-        if (state.CountVersions(subject) >= MaxVersionsPerSubject || version > int.MaxValue)
+        if (version > int.MaxValue)
+        {
+            throw new RegistryException(NotPermitted, $"Subject '{subject}' has version {int.MaxValue}, the highest "
+                + "possible. Permanently delete that version, or use another subject.");
+        }
+
+        if (state.CountVersions(subject) >= MaxVersionsPerSubject)
         {
             throw new RegistryException(NotPermitted, $"Subject '{subject}' can have no more versions; the limit is "
                 + $"{MaxVersionsPerSubject}. Permanently delete some, or use another subject.");
@@ -89,12 +98,20 @@ internal static class Registration
     private static StoredSchema Store(Draft draft, Candidate candidate)
     {
         StoredSchema wanted = candidate.Schema;
-        int last = draft.State.Head.LastId;
         return draft.State.Equivalents(wanted)
                 .FirstOrDefault(each => each.Hash == wanted.Hash && each.Metadata == wanted.Metadata)
-            ?? (last < int.MaxValue
-                ? Add(draft, candidate, last + 1)
-                : throw new RegistryException(NotPermitted, $"All schema ids up to {last} are used or skipped."));
+            ?? Add(draft, candidate, NextId(draft.State), isFollowed: true);
+    }
+
+    private static int NextId(RegistryState state)
+    {
+        for (long id = Math.Max(state.Head.LastId, state.Head.ForgottenId) + 1L; id <= int.MaxValue; id++)
+        {
+            if (!state.Schemas.ContainsKey((int)id) && !state.Retired.ContainsKey((int)id))
+                return (int)id;
+        }
+
+        throw new RegistryException(NotPermitted, $"All schema ids up to {int.MaxValue} are used or skipped.");
     }
 
     // Another registry's text may be normalized or not, so equivalent schemas count as the same.
@@ -117,13 +134,14 @@ internal static class Registration
 
         if (retired is not null)
             draft.Remove(retired);
-        return Add(draft, candidate, id);
+        return Add(draft, candidate, id, isFollowed: id <= MaxFollowedId);
     }
 
-    private static StoredSchema Add(Draft draft, Candidate candidate, int id)
+    private static StoredSchema Add(Draft draft, Candidate candidate, int id, bool isFollowed)
     {
         StoredSchema schema = candidate.ToStored(id);
-        draft.UpdateHead(draft.State.Head with { LastId = Math.Max(id, draft.State.Head.LastId) });
+        if (isFollowed)
+            draft.UpdateHead(draft.State.Head with { LastId = Math.Max(id, draft.State.Head.LastId) });
         draft.Put(schema);
         return schema;
     }

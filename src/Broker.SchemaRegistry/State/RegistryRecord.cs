@@ -93,7 +93,7 @@ internal sealed record RetiredId(int Id, UInt128 Hash) : RegistryRecord
 }
 
 /// <summary>The last record of every batch. It is never deleted.</summary>
-/// <param name="LastId">No higher id was ever assigned.</param>
+/// <param name="LastId">No higher id was ever assigned, except by an import near the limit.</param>
 /// <param name="ForgottenId">The highest retired id whose <see cref="RetiredId"/> was dropped.</param>
 /// <param name="Count">The number of all other live keys, by which a reader detects a missed tombstone.</param>
 /// <param name="Cluster">The cluster that wrote it.</param>
