@@ -33,6 +33,14 @@ AVRO = {"type": "record", "name": "Order", "fields": [
 PROTOBUF = """syntax = "proto3";
 message Order { int64 id = 1; repeated Line lines = 2; string note = 3; }
 message Line { string product = 1; int32 count = 2; double price = 3; }"""
+JSON = {"type": "object", "required": ["id", "lines"], "additionalProperties": False, "properties": {
+    "id": {"type": "integer"},
+    "lines": {"type": "array", "items": {
+        "type": "object", "required": ["product", "count", "price"], "additionalProperties": False, "properties": {
+            "product": {"type": "string"}, "count": {"type": "integer"}, "price": {"type": "number"}}}},
+    "note": {"type": "string"}}}
+SCHEMAS = {"AVRO": json.dumps(AVRO), "PROTOBUF": PROTOBUF, "JSON": json.dumps(JSON)}
+LEVELS = ["none", "id", "payload"]
 
 
 def varint(number: int) -> bytes:
@@ -43,6 +51,9 @@ def record(kind: str, schema_id: int) -> bytes:
     """An order of RECORD_BYTES with 62 values. Its note, whose length takes two bytes, fills it."""
     product, price = b"product-0123456789ab", bytes(8)
     head = bytes(1) + schema_id.to_bytes(4, "big")
+    if kind == "JSON":
+        lines = b",".join([b'{"product":"p-0123","count":3,"price":9.95}'] * LINES)
+        return (head + b'{"id":1073741824,"lines":[' + lines + b'],"note":"').ljust(RECORD_BYTES - 2, b"n") + b'"}'
     if kind == "AVRO":
         line = varint(2 * len(product)) + product + varint(6) + price
         head += varint(2 << 30) + varint(2 * LINES) + line * LINES + bytes(1)
@@ -75,14 +86,16 @@ def produce(bootstrap: str, topic: str, content: str, pids: list[int]) -> tuple[
     return float(result["msgs_s"]), float(result["broker_cpu_us_per_record"])
 
 
-def throughput(records: int, rounds: int) -> None:
+def throughput(kinds: Iterable[str], records: int, rounds: int) -> None:
     with fresh_cluster() as cluster:
         address = restart_with_registry(cluster)[0]
         content = os.path.join(cluster.folder, "records")
-        for kind, text in (("AVRO", json.dumps(AVRO)), ("PROTOBUF", PROTOBUF)):
-            results: dict[str, list[tuple[float, float]]] = {"none": [], "id": [], "payload": []}
-            topics = [(f"{kind}-{level}-{turn}", level) for turn in range(rounds + 1) for level in results]
-            body = {"schemaType": kind, "schema": text}
+        for kind in kinds:
+            results: dict[str, list[tuple[float, float]]] = {level: [] for level in LEVELS}
+            # The order rotates, so that no level always runs after the same one.
+            topics = [(f"{kind}-{level}-{turn}", level) for turn in range(rounds + 1)
+                      for level in LEVELS[turn % len(LEVELS):] + LEVELS[:turn % len(LEVELS)]]
+            body = {"schemaType": kind, "schema": SCHEMAS[kind]}
             added = call(address, [("POST", f"/subjects/{topic}-value/versions", body) for topic, _ in topics])
             with open(content, "wb") as file:
                 file.writelines([record(kind, json.loads(added[0])["id"])] * records)
@@ -93,7 +106,8 @@ def throughput(records: int, rounds: int) -> None:
             # The first round warms up.
             rates = {level: statistics.median(rate for rate, _ in runs[1:]) for level, runs in results.items()}
             for level, runs in results.items():
-                print(f"{kind} {level}: {rates[level]:,.0f} records/s, {rates[level] / rates['none']:.2f}x, "
+                print(f"{kind} {level}: {rates[level]:,.0f} records/s ({min(runs[1:])[0]:,.0f} to "
+                      f"{max(runs[1:])[0]:,.0f}), {rates[level] / rates['none']:.2f}x, "
                       f"{statistics.median(cpu for _, cpu in runs[1:]):.2f} us of broker CPU each", flush=True)
 
 
@@ -148,6 +162,8 @@ def restart_with_registry(cluster: Cluster) -> list[str]:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/bench schemas", description=__doc__)
     parser.add_argument("--only", choices=["throughput", "memory"], help="one of the two measurements")
+    parser.add_argument("--format", action="append", type=str.upper, choices=SCHEMAS,
+                        help="a format for the throughput; may be repeated (all)")
     parser.add_argument("--records", type=int, default=500_000, help="records of 1 KiB per run (500000)")
     parser.add_argument("--rounds", type=int, default=5, help="rounds, after one to warm up (5)")
     parser.add_argument("--versions", type=int, default=100_000, help="schema versions, ten per subject (100000)")
@@ -156,6 +172,6 @@ def main() -> None:
     if min(options.records, options.rounds, options.versions, options.brokers) < 1:
         parser.error("the numbers must be positive")
     if options.only != "memory":
-        throughput(options.records, options.rounds)
+        throughput(options.format or SCHEMAS, options.records, options.rounds)
     if options.only != "throughput":
         memory(options.versions, options.brokers)
