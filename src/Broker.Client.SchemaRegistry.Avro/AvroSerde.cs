@@ -42,7 +42,7 @@ internal sealed class AvroSerde<T>(
 
     public async ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte> data, SerdeContext context, CancellationToken token)
     {
-        int id = SchemaIdPrefix.Read(data.Span);
+        int id = SchemaIdPrefix.Read(data.Span, context);
         Schema writer = (await _schemas.ForReadingAsync(id, token).ConfigureAwait(false)).Schema;
         return AvroReader.Read(data.Span[SchemaIdPrefix.Size..], writer, reader ?? writer, model) is T value
             ? value

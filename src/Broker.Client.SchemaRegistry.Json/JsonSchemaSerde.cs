@@ -28,7 +28,7 @@ internal sealed class JsonSchemaSerde<T>(
 
     public ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte> data, SerdeContext context, CancellationToken token)
     {
-        SchemaIdPrefix.Read(data.Span);
+        SchemaIdPrefix.Read(data.Span, context);
         return new(_json.Deserialize(data.Span[SchemaIdPrefix.Size..]));
     }
 

@@ -31,7 +31,7 @@ internal sealed class ProtobufSerde<T>(
 
     public async ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte> data, SerdeContext context, CancellationToken token)
     {
-        int id = SchemaIdPrefix.Read(data.Span);
+        int id = SchemaIdPrefix.Read(data.Span, context);
         ReadOnlyMemory<byte> payload = data[SchemaIdPrefix.Size..];
         int start = MessageIndexes.SizeIn(payload.Span);
         Parsed writer = await _schemas.ForReadingAsync(id, token).ConfigureAwait(false);

@@ -28,6 +28,8 @@ internal sealed class RegistryException(int code, string message) : Exception(me
     public const int TimedOut = 50002;
     public const int NotReady = 503;
 
+    public const string NoContexts = "Schema contexts are not supported; use a plain subject name.";
+
     public int Code => code;
 
     public int Status => code < 1000 ? code : code / 100;
@@ -35,7 +37,9 @@ internal sealed class RegistryException(int code, string message) : Exception(me
     public IReadOnlyList<Conflict> Conflicts { get; init; } = [];
 
     public static RegistryException NoSubject(string subject) =>
-        new(SubjectNotFound, $"Subject '{subject}' not found.");
+        new(SubjectNotFound, $"Subject '{subject}' not found.{(IsInContext(subject) ? $" {NoContexts}" : "")}");
+
+    public static bool IsInContext(string subject) => subject.StartsWith(":.", StringComparison.Ordinal);
 
     public static RegistryException NoVersion(string subject, int version) =>
         new(VersionNotFound, $"Version {version} of subject '{subject}' not found.");

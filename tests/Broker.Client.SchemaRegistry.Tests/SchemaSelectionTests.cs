@@ -74,6 +74,32 @@ public sealed class SchemaSelectionTests : SerdeTest
     }
 
     [Fact]
+    public async Task A_schema_GUID_in_a_header_is_an_error_even_if_the_data_seems_to_have_a_prefix()
+    {
+        var serde = AvroSerdes.Primitive<int>(Registry);
+        byte[] data = await WriteAsync(serde, 1);
+        SerdeContext context = new("t", IsKey: false) { Headers = [new("__value_schema_id", new byte[17])] };
+
+        var error = await Assert.ThrowsAsync<InvalidDataException>(
+            () => serde.DeserializeAsync(data, context, Token).AsTask());
+
+        Assert.Contains("__value_schema_id", error.Message, StringComparison.Ordinal);
+        Assert.Equal(1, await serde.DeserializeAsync(data, context with { IsKey = true }, Token));
+    }
+
+    [Fact]
+    public async Task The_latest_version_is_not_used_if_it_has_rules()
+    {
+        var serde = AvroSerdes.Primitive<int>(Registry, new() { Selection = SchemaSelection.Latest });
+        Server.Respond(_ => Response(
+            """{"subject":"s","version":1,"id":1,"schema":"\"int\"","ruleSet":{"domainRules":[{"name":"a"}]}}"""));
+
+        var error = await Assert.ThrowsAsync<InvalidDataException>(() => WriteAsync(serde, 1));
+
+        Assert.Contains("rule set", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Data_without_the_prefix_or_of_another_format_is_corrupt()
     {
         var serde = AvroSerdes.Primitive<string>(Registry);

@@ -85,6 +85,19 @@ public sealed class SchemaTests(ApiCluster cluster) : IDisposable
         Assert.Equal([.. values[2..^1], "1"], Column(page["records"], "value")[2..]);
     }
 
+    [Fact]
+    public async Task A_record_with_a_schema_GUID_in_a_header_is_not_decoded()
+    {
+        await Api.CreateAsync("guids");
+        string value = Framed(await RegisterAsync("guids-value", "{}", SchemaType.Json), [.. "1"u8]);
+        await Api.ProduceAsync(
+            "guids", $"{{'valueBase64':'{value}','headers':[{{'key':'__value_schema_id','value':'guid'}}]}}");
+
+        JsonNode page = await Api.OkAsync("GET topics/guids/records?encoding=schema");
+
+        Assert.Contains("header __value_schema_id", Assert.Single(Column(page["records"], "valueError")));
+    }
+
     [Theory]
     [InlineData("{'value':{'id':'x'},'valueEncoding':'schema'}", 400, "$.id")]
     [InlineData("{'value':{},'valueSubject':'absent'}", 404, "SUBJECT_NOT_FOUND")]

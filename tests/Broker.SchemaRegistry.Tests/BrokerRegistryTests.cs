@@ -117,7 +117,7 @@ public sealed class BrokerRegistryTests
         Assert.Empty(await client.Admin.FindSchemaRegistriesAsync(Token));
         await cluster.CreateTopicAsync("orders", Validated, Token);
 
-        // The broker has not read the log yet, so the first batch waits. Tombstones alone would not.
+        // Id 2 is unknown, so its batches wait for the log. The others must not overtake them.
         await RegistryService.Of(cluster[1].Node)!.RegisterAsync(RegistryBench.Caller, "orders-value", Record("R"));
         ProduceOutcome[] outcomes = await Task.WhenAll(Enumerable.Range(0, 30).Select(i =>
             SchemaValidatorTests.ProduceAsync(

@@ -113,7 +113,11 @@ internal sealed class SchemaResolver<TParsed>
         if (_options.Selection == SchemaSelection.Latest)
         {
             RegisteredSchema latest = await _registry.GetVersionAsync(subject).ConfigureAwait(false);
-            return (latest.Id, latest.Schema);
+
+            // Ignoring a rule could send a field in the clear that has to be encrypted.
+            return latest.RuleSet is null ? (latest.Id, latest.Schema) : throw new InvalidDataException(
+                $"version {latest.Version} of subject '{subject}' has a rule set, which is not supported; "
+                + "write it with Confluent's serializers");
         }
 
         SchemaDefinition schema = await WithImportsAsync(local, []).ConfigureAwait(false);

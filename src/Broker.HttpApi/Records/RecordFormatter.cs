@@ -27,20 +27,23 @@ internal sealed class RecordFormatter(ApiCall call, string topic, PayloadEncodin
         for (int index = 0; index < page.Length; index++)
         {
             IncomingRecord record = records[index];
-            page[index] = RecordInfo.Of(record, PayloadEncoding.Text)
-                .With(await DecodeAsync(keys, record.Key), await DecodeAsync(values, record.Value));
+            RecordInfo raw = RecordInfo.Of(record, PayloadEncoding.Text);
+            IEnumerable<string> headers = raw.Headers.Select(header => header.Key);
+            page[index] = raw.With(
+                await DecodeAsync(keys, record.Key, headers), await DecodeAsync(values, record.Value, headers));
         }
 
         return page;
 
-        async ValueTask<DecodedPayload?> DecodeAsync(PayloadConverter converter, ReadOnlyMemory<byte>? payload)
+        async ValueTask<DecodedPayload?> DecodeAsync(
+            PayloadConverter converter, ReadOnlyMemory<byte>? payload, IEnumerable<string> headers)
         {
             if (payload is not { } bytes)
                 return null;
             call.Token.ThrowIfCancellationRequested();
             if (Stopwatch.GetElapsedTime(start) > MaxDecodingTime)
                 return new(null, "decoding this response reached its time limit; read fewer records at once");
-            DecodedPayload? decoded = remaining < 0 ? null : await converter.DecodeAsync(bytes, call.Token);
+            DecodedPayload? decoded = remaining < 0 ? null : await converter.DecodeAsync(bytes, headers, call.Token);
             remaining -= decoded?.Json?.Length ?? 0;
             if (remaining < 0)
                 return new(null, "the JSON of this response reached its size limit; read fewer records at once");

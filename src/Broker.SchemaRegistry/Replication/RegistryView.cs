@@ -30,8 +30,9 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
         _failure is { } failure && time.GetElapsedTime(failure.Since) >= HealthDelay ? failure.Reason : null;
 
     /// <summary>Returns a state that has all that was committed before the call.</summary>
+    /// <param name="maxOutage">Gives up early if the log has had no reachable leader for this long.</param>
     /// <exception cref="RegistryException">That timed out, or the broker is stopping.</exception>
-    public async Task<RegistryState> SyncAsync(TimeSpan timeout)
+    public async Task<RegistryState> SyncAsync(TimeSpan timeout, TimeSpan? maxOutage = null)
     {
         using var expiry = new CancellationTokenSource(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, stop);
@@ -39,11 +40,14 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
         try
         {
             long end;
+            long? failedAt = null;
             while (true)
             {
                 (end, error) = await log.FindEndAsync().WaitAsync(either.Token);
                 if (error is null)
                     break;
+                if (time.GetElapsedTime(failedAt ??= time.GetTimestamp()) > maxOutage)
+                    throw TimedOut("read", error.Message);
                 await Task.Delay(RetryPause, time, either.Token);
             }
 

@@ -18,8 +18,20 @@ internal sealed class RestRoutes(RestCall call, CallContext caller, RegistryServ
         return Route(call.Method, path)?.Invoke() ?? throw (
             Array.Exists(Methods, method => Route(method, path) is not null)
                 ? new RegistryException(405, "HTTP 405 Method Not Allowed")
-                : new RegistryException(404, "HTTP 404 Not Found"));
+                : NotFound(path));
     }
+
+    // Stock serializers ask for associations, and continue without them after a 404.
+    private static RegistryException NotFound(string[] path) => path switch
+    {
+        ["schemas", "guids", ..] => new(
+            RegistryException.SchemaNotFound,
+            "Schema GUIDs are not supported. Configure the producer's serializer to write the schema id as a prefix, "
+            + "which is its default."),
+        ["contexts", _, ..] => new(404, "Schema contexts are not supported; remove /contexts/NAME from the URL."),
+        ["associations" or "exporters" or "dek-registry", ..] => new(404, $"/{path[0]} is not supported."),
+        _ => new(404, "HTTP 404 Not Found"),
+    };
 
     private Func<Task>? Route(string method, string[] path) => (method, path) switch
     {

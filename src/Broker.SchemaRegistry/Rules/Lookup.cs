@@ -26,8 +26,8 @@ internal static class Lookup
     /// <summary>Checks the name of a subject that is about to be stored.</summary>
     public static void RequireValidName(string subject)
     {
-        if (subject.StartsWith(":.", StringComparison.Ordinal))
-            throw new RegistryException(InvalidSubject, "Schema contexts are not supported; use a plain subject name.");
+        if (IsInContext(subject))
+            throw new RegistryException(InvalidSubject, NoContexts);
         if (subject is "" or "*" || subject.Any(char.IsControl)
             || Encoding.UTF8.GetByteCount(subject) > MaxSubjectBytes)
         {

@@ -26,7 +26,15 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
     /// <summary>Below the request timeouts of producers, which then retry.</summary>
     private static readonly TimeSpan MaxRefreshTime = TimeSpan.FromSeconds(10);
 
+    /// <summary>Covers a leader change. A batch that waits delays its partition and its connection.</summary>
+    private static readonly TimeSpan MaxOutageWait = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan MaxRecoveryWait = TimeSpan.FromHours(1);
+
     private long _rejected;
+
+    /// <summary>1 from a failed refresh until the log can be read again. Meanwhile no batch waits for it.</summary>
+    private int _isUnavailable;
 
     public long RejectedRecords => Interlocked.Read(ref _rejected);
 
@@ -46,21 +54,55 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
 
     public async Task<bool> RefreshAsync(TimeSpan timeout)
     {
+        if (Volatile.Read(ref _isUnavailable) == 1 || timeout <= TimeSpan.Zero)
+            return false;
         try
         {
-            await view.SyncAsync(timeout < MaxRefreshTime ? timeout : MaxRefreshTime);
-            return true;
+            // The sync outlives a short timeout, which must neither count as an outage nor hide one.
+            return await (timeout < MaxRefreshTime ? TrySyncAsync().WaitAsync(timeout, time) : TrySyncAsync());
         }
-        catch (RegistryException)
+        catch (TimeoutException)
         {
             return false;
         }
     }
 
-    /// <summary>The keys or the values of a batch, and what is known of the last one that passed.</summary>
-    private struct Part(string name, SchemaRule rule)
+    private async Task<bool> TrySyncAsync()
     {
-        public readonly string Name = name;
+        try
+        {
+            await view.SyncAsync(MaxRefreshTime, MaxOutageWait);
+            return true;
+        }
+        catch (RegistryException)
+        {
+            if (Interlocked.Exchange(ref _isUnavailable, 1) == 0)
+                _ = WaitForRecoveryAsync();
+            return false;
+        }
+    }
+
+    private async Task WaitForRecoveryAsync()
+    {
+        try
+        {
+            await view.SyncAsync(MaxRecoveryWait);
+        }
+        catch (RegistryException)
+        {
+            // The next batch with an unknown id starts another attempt.
+        }
+        finally
+        {
+            Volatile.Write(ref _isUnavailable, 0);
+        }
+    }
+
+    /// <summary>The keys or the values of a batch, and what is known of the last one that passed.</summary>
+    private struct Part(bool isKey, SchemaRule rule)
+    {
+        public readonly bool IsKey = isKey;
+        public readonly string Name = isKey ? "key" : "value";
         public readonly SchemaRule Rule = rule;
         public int? Id;
         public string? TypeName;
@@ -73,8 +115,8 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
     {
         private long _lastStep = isInline ? 0 : owner.Time.GetTimestamp();
         private TimeSpan _spent;
-        private Part _key = new("key", settings.KeySchema);
-        private Part _value = new("value", settings.ValueSchema);
+        private Part _key = new(isKey: true, settings.KeySchema);
+        private Part _value = new(isKey: false, settings.ValueSchema);
         private WorkBudget _inlineWork = new(InlineBytes);
         private int _inlineBytes;
         private int _errors;
@@ -87,7 +129,8 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
             if (!record.HasValue || Need != IntakeNeed.None || _errors == MaxErrors)
                 return null;
 
-            string? error = (record.HasKey ? Check(ref _key, record.Key) : null) ?? Check(ref _value, record.Value);
+            string? error = (record.HasKey ? Check(ref _key, record.Key, record) : null)
+                ?? Check(ref _value, record.Value, record);
             _errors += error is null ? 0 : 1;
             return error;
         }
@@ -98,10 +141,12 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
                 Interlocked.Add(ref owner._rejected, _errors);
         }
 
-        private string? Check(ref Part part, ReadOnlySpan<byte> bytes)
+        private string? Check(ref Part part, ReadOnlySpan<byte> bytes, in RecordView record)
         {
             if (part.Rule.Validation == SchemaValidation.None)
                 return null;
+            if (record.HeaderCount > 0 && HasHeader(record, GuidHeader.Utf8Name(part.IsKey)))
+                return $"The {part.Name} {GuidHeader.Explain(part.IsKey)}";
             if (!WireFormat.TryRead(bytes, out int id, out ReadOnlySpan<byte> payload))
             {
                 return $"The {part.Name} does not start with a zero byte and a schema id, which topic '{topic}' "
@@ -172,6 +217,17 @@ internal sealed class SchemaValidator(RegistryView view, SchemaParser parser, Ti
             return IsOvertime() ? Defer(IntakeNeed.SmallerBatch)
                 : schema.Validate(payload) is { } error ? $"The {part.Name} does not match schema {part.Id} at {error}"
                 : null;
+        }
+
+        private static bool HasHeader(in RecordView record, ReadOnlySpan<byte> name)
+        {
+            foreach (RecordHeaderView header in record.Headers)
+            {
+                if (header.Key.SequenceEqual(name))
+                    return true;
+            }
+
+            return false;
         }
 
         private static string? TypeOf(ParsedSchema schema, ReadOnlySpan<byte> payload) =>

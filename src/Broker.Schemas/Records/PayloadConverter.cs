@@ -26,8 +26,11 @@ public abstract class PayloadConverter(string topic, bool isKey, TimeProvider ti
     public virtual int MaxJsonBytes => SchemaLimits.MaxConvertedBytes;
 
     /// <summary>Null for a key without a schema id, since many topics have schemas only for their values.</summary>
-    public async ValueTask<DecodedPayload?> DecodeAsync(ReadOnlyMemory<byte> bytes, CancellationToken token)
+    public async ValueTask<DecodedPayload?> DecodeAsync(
+        ReadOnlyMemory<byte> bytes, IEnumerable<string> headerNames, CancellationToken token)
     {
+        if (headerNames.Contains(GuidHeader.Name(isKey)))
+            return new(null, $"it {GuidHeader.Explain(isKey)}");
         if (!WireFormat.TryRead(bytes.Span, out int id, out _) || id < 1)
             return isKey ? null : new(null, "it does not start with a schema id");
         if (!_schemas.ContainsKey(id) && await LoadOrExplainAsync(id, token) is { } failure)

@@ -47,6 +47,20 @@ public sealed class RegistryViewTests
         await RefusedAsync(RegistryException.SchemaNotFound, () => unknown);
     }
 
+    [Fact]
+    public async Task The_broker_that_makes_the_first_registration_follows_the_log_without_another_request()
+    {
+        using var broker = new RegistryBench();
+        int id = await broker.RegisterAsync("s", Record("R"));
+        broker.Log.IsDown = true;
+
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!broker.View.State.Schemas.ContainsKey(id))
+            await Task.Delay(5, timeout.Token);
+
+        Assert.Equal("s", Assert.Single(broker.View.State.Versions).Subject);
+    }
+
     /// <summary>Holds back one broker's reads, and then repeats them.</summary>
     private sealed class LaggingLog(ISchemaLog log) : ISchemaLog
     {

@@ -123,6 +123,14 @@ public sealed class RestRoutesTests(OneBroker broker) : IClassFixture<OneBroker>
     public async Task Bad_input_gets_its_error_code(int code, string line, string? body) =>
         Assert.NotEmpty($"{(await Rest.RefusedAsync(code, line, body))["message"]}");
 
+    [Theory]
+    [InlineData(40403, "GET /schemas/guids/8f0e4a9c-0000-4000-8000-000000000001")]
+    [InlineData(40401, "GET /subjects/:.context:s/versions/latest")]
+    [InlineData(404, "GET /contexts/.context/subjects")]
+    [InlineData(404, "GET /dek-registry/v1/keks")]
+    public async Task An_unsupported_feature_is_named(int code, string line) =>
+        Assert.Contains("not supported", $"{(await Rest.RefusedAsync(code, line))["message"]}");
+
     [Fact]
     public async Task An_oversized_body_is_refused() =>
         await Rest.RefusedAsync(413, "POST /subjects/big/versions", new string(' ', RestCall.MaxBodyBytes + 1));

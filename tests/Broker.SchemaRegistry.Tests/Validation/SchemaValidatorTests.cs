@@ -130,6 +130,24 @@ public sealed class SchemaValidatorTests(OneBroker broker) : IClassFixture<OneBr
     }
 
     [Fact]
+    public async Task A_record_with_a_schema_GUID_in_a_header_is_refused_even_if_it_seems_to_have_a_prefix()
+    {
+        await CreateAsync("guids", Ids);
+        byte[] value = Frame(await broker.Rest.RegisterAsync("guids-value", Order));
+        await using BrokerClient client = await Cluster.ConnectAsync(Token);
+        await using Producer producer = client.CreateProducer();
+
+        await SendAsync("__key_schema_id");
+        RequestException refusal = await Assert.ThrowsAsync<RequestException>(() => SendAsync("__value_schema_id"));
+
+        Assert.Equal(ErrorCode.InvalidRecord, refusal.Code);
+        Assert.Contains("header __value_schema_id, which is not supported", refusal.Message);
+
+        Task SendAsync(string header) => producer.SendAsync(
+            new ProducerRecord { Topic = "guids", Value = value, Headers = [new(header, new byte[17])] }, Token);
+    }
+
+    [Fact]
     public async Task Dead_letters_do_not_bypass_validation()
     {
         await CreateAsync("dead", Payloads);

@@ -32,6 +32,36 @@ public sealed class SlowValidationTests
         Assert.Equal(passes ? IntakeNeed.None : IntakeNeed.SmallerBatch, check.Need);
     }
 
+    [Fact]
+    public async Task Once_the_log_is_found_unavailable_no_batch_waits_for_it_until_it_is_back()
+    {
+        using var broker = new RegistryBench();
+        var validator = new SchemaValidator(broker.View, new SchemaParser(1 << 20), TimeProvider.System);
+        TimeSpan timeout = TimeSpan.FromMinutes(1);
+        int known = await broker.RegisterAsync("t-value", Samples.Record("R"));
+        Assert.True(await validator.RefreshAsync(timeout));
+
+        broker.Log.IsDown = true;
+        Assert.False(await validator.RefreshAsync(timeout));
+        Task<bool> next = validator.RefreshAsync(timeout);
+
+        Assert.True(next.IsCompleted);
+        Assert.False(await next);
+        Assert.Equal((IntakeNeed.None, IntakeNeed.Refresh), (NeedOf(known), NeedOf(known + 1)));
+
+        broker.Log.IsDown = false;
+        using var expiry = new CancellationTokenSource(timeout);
+        while (!await validator.RefreshAsync(timeout))
+            await Task.Delay(5, expiry.Token);
+
+        IntakeNeed NeedOf(int id)
+        {
+            ISchemaCheck check = validator.Begin("t", Settings, 100, isInline: false, isCurrent: false);
+            Assert.Null(check.Check(new RecordView { HasValue = true, Value = WireFormat.Frame(id, []) }));
+            return check.Need;
+        }
+    }
+
     /// <summary>A minute passes between two readings.</summary>
     private sealed class RacingClock : TimeProvider
     {

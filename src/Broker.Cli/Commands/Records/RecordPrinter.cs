@@ -25,6 +25,11 @@ internal sealed class RecordPrinter(
         DecodedPayload? key = format == ConsumeFormat.Value ? null : await DecodeAsync(decoder?.Keys, record.Key);
         DecodedPayload? value = await DecodeAsync(decoder?.Values, record.Value);
         Print(record, deliveryCount, key, value);
+
+        async ValueTask<DecodedPayload?> DecodeAsync(PayloadConverter? converter, byte[]? bytes) =>
+            converter is null || bytes is null
+                ? null
+                : await converter.DecodeAsync(bytes, record.Headers.Select(header => header.Key), token);
     }
 
     private static void Warn(ConsumedRecord<byte[], byte[]> record, string name, DecodedPayload? decoded)
@@ -60,9 +65,6 @@ internal sealed class RecordPrinter(
         if (decoded?.Error is { } error)
             json.WriteString(names.Error, error);
     }
-
-    private async ValueTask<DecodedPayload?> DecodeAsync(PayloadConverter? converter, byte[]? bytes) =>
-        converter is null || bytes is null ? null : await converter.DecodeAsync(bytes, token);
 
     private void Print(
         ConsumedRecord<byte[], byte[]> record, int? deliveryCount, DecodedPayload? key, DecodedPayload? value)
