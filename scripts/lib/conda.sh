@@ -4,7 +4,8 @@
 need_conda() {
     local prefix=$1
     shift
-    if command -v micromamba >/dev/null && ! grep -qsFx "$*" "$prefix/installed"; then
+    if [ -z "${BROKER_NO_INSTALL:-}" ] && command -v micromamba >/dev/null \
+        && ! grep -qsFx "$*" "$prefix/installed"; then
         echo "installing $*" >&2
         rm -rf "$prefix"
         micromamba create -q -y -p "$prefix" -c conda-forge "$@" >&2 || return

@@ -1,26 +1,54 @@
 # Sourced by the scripts: installs what they need and is quick when it is there already.
+# With BROKER_NO_INSTALL=1 it installs nothing.
+
+# unavailable NEED: exits with the code for which a test is skipped (tests/Tiers/Requires.cs).
+unavailable() {
+    echo "$(basename "$0"): needs $*" >&2
+    exit 77
+}
+
+# may_install NEED
+may_install() {
+    [ -z "${BROKER_NO_INSTALL:-}" ] || unavailable "$1 (installing is turned off)"
+}
+
+# Asks for a password only at a terminal, and only if the user is an administrator.
+can_be_root() {
+    [ "$(id -u)" != 0 ] || return 0
+    command -v sudo >/dev/null || return 1
+    sudo -n true 2>/dev/null && return
+    [[ -t 0 && -z ${no_password:-} && " $(id -nG) " =~ \ (sudo|wheel|admin)\  ]] && sudo -v
+}
 
 as_root() {
-    if [ "$(id -u)" = 0 ]; then
-        "$@"
-    elif command -v sudo >/dev/null; then
-        sudo "$@"
-    else
-        die "needs root or sudo for: $*"
-    fi
+    if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
 }
 
 # need_packages PACKAGE...: Debian packages that are missing are installed.
 need_packages() {
-    local missing=() package
-    command -v dpkg-query >/dev/null || die "this is not a Debian system; install these manually: $*"
+    local missing=() package apt=(env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=300)
+    command -v dpkg-query >/dev/null || unavailable "the equivalent of Debian's $* (this is not a Debian system)"
     for package in "$@"; do
         [ "$(dpkg-query -W -f='${db:Status-Abbrev}' "$package" 2>/dev/null)" = 'ii ' ] || missing+=("$package")
     done
     [ ${#missing[@]} -eq 0 ] && return
+    may_install "${missing[*]}"
+    can_be_root || unavailable "${missing[*]} (installing needs root or sudo)"
     echo "installing ${missing[*]}" >&2
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get update -q >&2
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >&2
+    as_root "${apt[@]}" update >&2 || unavailable "${missing[*]} (apt-get update failed)"
+    as_root "${apt[@]}" install -y --no-install-recommends "${missing[@]}" >&2 \
+        || unavailable "${missing[*]} (apt-get install failed)"
+}
+
+# need_server PACKAGE UNIT...: Debian would start and enable the service. The tests need only its programs.
+need_server() {
+    local package=$1
+    shift
+    may_install "$package"
+    if [ -d /run/systemd/system ] && command -v dpkg-query >/dev/null && can_be_root; then
+        as_root systemctl mask "$@" >&2
+    fi
+    need_packages "$package"
 }
 
 need_node() {
@@ -29,56 +57,100 @@ need_node() {
 
 # need_npm FOLDER: what the folder's lock file names is in its node_modules.
 need_npm() {
-    local folder=$1
+    local folder=$1 name="the npm packages of ${1#"$ROOT/"}"
     cmp -s "$folder/package-lock.json" "$folder/node_modules/.installed-lock" && return
+    may_install "$name"
     need_node
-    echo "installing the npm packages of ${folder#"$ROOT/"}" >&2
-    (cd "$folder" && npm ci --no-audit --no-fund --loglevel=error >&2) || die "npm ci failed in $folder"
+    echo "installing $name" >&2
+    (cd "$folder" && npm ci --no-audit --no-fund --loglevel=error >&2) || unavailable "$name (npm ci failed)"
     cp "$folder/package-lock.json" "$folder/node_modules/.installed-lock"
 }
 
-# Debian's package would start and enable a service. The tests need only its programs, so the unit is masked.
+need_chromium() {
+    command -v chromium >/dev/null || need_packages chromium
+}
+
 need_prometheus() {
-    command -v prometheus >/dev/null && command -v promtool >/dev/null && return
-    if [ -d /run/systemd/system ] && ! command -v prometheus >/dev/null; then
-        as_root systemctl mask prometheus.service >&2
-    fi
-    need_packages prometheus
+    command -v prometheus >/dev/null || need_server prometheus prometheus.service
     command -v promtool >/dev/null || need_packages promtool
 }
 
-# Like Prometheus. Where it cannot be installed, its tests are skipped, except in CI.
 need_postgresql() {
-    command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || (
-        [ ! -d /run/systemd/system ] || as_root systemctl mask postgresql.service postgresql@.service >&2
-        need_packages postgresql
-    ) || [ -z "${CI:-}" ]
+    command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null \
+        || need_server postgresql postgresql.service postgresql@.service
 }
 
-# The object stores. Where they cannot be installed, their tests are skipped, except in CI.
-need_object_stores() {
+need_minio() {
     . "$ROOT/scripts/lib/conda.sh"
-    (need_conda "$STATE/minio" minio-server=2025.01.20.14.49.07 && command -v minio >/dev/null) || [ -z "${CI:-}" ] \
-        || die "the tests need minio: install micromamba, or put minio on the PATH"
-    (need_npm "$ROOT/tests/azurite") || [ -z "${CI:-}" ]
+    need_conda "$STATE/minio" minio-server=2025.01.20.14.49.07 || true
+    command -v minio >/dev/null || unavailable "minio on the PATH, or micromamba to install it"
+}
+
+need_deployment_tools() {
+    . "$ROOT/scripts/lib/conda.sh"
+    need_packages systemd python3-yaml jq
+    need_conda "$STATE/deployment-tools" kubernetes-helm=4.2.0 docker-compose=5.5.1 || true
+    hash helm docker-compose 2>/dev/null \
+        || unavailable "helm and docker-compose on the PATH, or micromamba to install them"
+}
+
+# What scripts/load is compiled with.
+need_load_tools() {
+    command -v gcc >/dev/null && [ -f /usr/include/librdkafka/rdkafka.h ] && [ -f /usr/include/stdio.h ] \
+        || need_packages gcc libc6-dev librdkafka-dev
 }
 
 # What breaks networks, clocks and disks.
 need_chaos_tools() {
-    command -v ip >/dev/null && command -v nft >/dev/null && command -v mkfs.ext4 >/dev/null \
-        && command -v gcc >/dev/null && compgen -G '/usr/lib*/*/faketime/*' >/dev/null \
+    (PATH=$PATH:/usr/sbin:/sbin && hash ip nft mkfs.ext4 gcc 2>/dev/null) \
+        && compgen -G '/usr/lib*/*/faketime/*' >/dev/null \
         || need_packages iproute2 nftables e2fsprogs gcc libc6-dev libfaketime
 }
 
-# Everything that stock clients, the load driver and the chaos runs need.
+need_wine() {
+    [ "$(uname -m)" = x86_64 ] || unavailable "an x64 machine, for wine"
+    need_packages wine64
+}
+
+# qemu-user, and the libraries that .NET needs in .build/arm64. They are unpacked there, because installing a second
+# architecture would upgrade this machine's own libc and OpenSSL to the same versions.
+need_arm64_emulation() {
+    local root=$STATE/arm64 name="Debian's arm64 libraries" archive
+    local state=$root.new/apt
+    local apt=(apt-get -q -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o Dir::State="$state"
+        -o Dir::State::status=/dev/null -o Dir::Cache="$state" -o APT::Sandbox::User="$(id -un)")
+    command -v qemu-aarch64 >/dev/null || need_packages qemu-user
+    [ ! -d "$root" ] || return 0
+    may_install "$name"
+    echo "downloading $name" >&2
+    rm -rf "$root.new"
+    mkdir -p "$state/lists/partial"
+    (cd "$state" && "${apt[@]}" update && "${apt[@]}" download libc6 libgcc-s1 libstdc++6 libssl3) >&2 \
+        || unavailable "$name (apt-get failed)"
+    for archive in "$state"/*.deb; do
+        dpkg-deb -x "$archive" "$root.new"
+    done
+    rm -rf "$state"
+    mv "$root.new" "$root"
+}
+
+# optional FUNCTION [ARGUMENT]...: outside CI, what cannot be installed is left out, and its tests are skipped.
+optional() {
+    ("$@") && return
+    [ -z "${CI:-}" ] || die "CI must run every test, but '$*' failed"
+    no_password=1 is_incomplete=1
+}
+
+# What the default tier needs. Tests of the full tier install the rest themselves.
 install_test_tools() {
-    need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
+    optional need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
         python3-qpid-proton librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
-    command -v chromium >/dev/null || need_packages chromium
-    need_chaos_tools
-    need_prometheus
-    need_postgresql
-    need_node
-    need_npm "$ROOT/tests/Broker.Interop.Tests/node"
-    need_object_stores
+    optional need_chromium
+    optional need_chaos_tools
+    optional need_prometheus
+    optional need_postgresql
+    optional need_npm "$ROOT/tests/Broker.Interop.Tests/node"
+    optional need_npm "$ROOT/tests/azurite"
+    optional need_minio
+    [ -z "${is_incomplete:-}" ] || echo "The tests that need these will be skipped." >&2
 }

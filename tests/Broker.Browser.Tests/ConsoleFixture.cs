@@ -16,16 +16,28 @@ public sealed class ConsoleFixture : IAsyncLifetime
 
     public IBrowser Browser { get; private set; } = null!;
 
-    public string Address { get; private set; } = "";
+    /// <summary>Every test's constructor reads this, and is skipped here if there is no browser.</summary>
+    public string Address
+    {
+        get
+        {
+            Requires.Programs("chromium");
+            return field;
+        }
+        private set;
+    } = "";
 
     public ClientOptions ClientOptions => ClientOptions.For($"127.0.0.1:{_dev.Port}");
 
     public async ValueTask InitializeAsync()
     {
+        if (Requires.Find("chromium") is not { } chromium)
+            return;
+
         _playwright = await Playwright.CreateAsync();
         Browser = await _playwright.Chromium.LaunchAsync(new()
         {
-            ExecutablePath = FindChromium(),
+            ExecutablePath = chromium,
             Args =
             [
                 "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
@@ -44,8 +56,4 @@ public sealed class ConsoleFixture : IAsyncLifetime
             await Browser.CloseAsync();
         _playwright?.Dispose();
     }
-
-    private static string FindChromium() => Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator)
-        .Select(folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists)
-        ?? throw new InvalidOperationException("chromium is not on the PATH. Run scripts/test, which installs it.");
 }

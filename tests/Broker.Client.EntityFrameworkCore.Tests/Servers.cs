@@ -23,9 +23,8 @@ public sealed class Servers : IAsyncLifetime
 
     public string PostgresDatabase(string name)
     {
-        const string Missing = "PostgreSQL is not installed: initdb is not on the PATH or in /usr/lib/postgresql";
-        Assert.SkipWhen(_postgres is null && Environment.GetEnvironmentVariable("CI") is null, Missing);
-        return _postgres?.ConnectionString(name) ?? throw new InvalidOperationException(Missing);
+        Requires.That(_postgres is not null, "PostgreSQL: initdb on the PATH or in /usr/lib/postgresql");
+        return _postgres.ConnectionString(name);
     }
 
     public async ValueTask DisposeAsync()

@@ -15,6 +15,7 @@ public sealed class ManualTests
     [InlineData(true)]
     public async Task The_curl_examples_print_what_the_page_shows(bool isSecure)
     {
+        Requires.Programs("bash", "curl", "jq");
         await using ApiCluster cluster = isSecure ? new SecureApiCluster() : new ApiCluster();
         await cluster.InitializeAsync();
         string page = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "http-api.md"), Token);

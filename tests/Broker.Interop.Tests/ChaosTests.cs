@@ -21,6 +21,10 @@ public sealed class ChaosTests
         await RunAsync("kill-all", "--rounds", "2", "--records", "100000"),
         StringComparison.Ordinal);
 
-    private static Task<string> RunAsync(string script, params string[] arguments) =>
-        ChildProcess.RunAsync(Path.Combine(Tree.Scripts, script), arguments, "", Limit);
+    private static Task<string> RunAsync(string script, params string[] arguments)
+    {
+        Requires.Programs("python3");
+        Requires.Installed("need_load_tools");
+        return ChildProcess.RunAsync(Path.Combine(Tree.Scripts, script), arguments, "", Limit);
+    }
 }

@@ -20,6 +20,7 @@ public sealed class RestoreTests : IDisposable
     [Fact]
     public async Task A_backlog_of_ten_times_the_disks_survives_the_loss_of_all_disks()
     {
+        Requires.Programs("kcat");
         string input = WriteInput();
         await using (ProcessCluster lost = await ProcessCluster.StartAsync(count: 0, more: 3, configure: Configure))
         {

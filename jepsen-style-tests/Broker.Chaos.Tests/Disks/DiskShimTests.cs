@@ -15,6 +15,7 @@ public sealed class DiskShimTests : IDisposable
     public async Task Flushes_wait_as_long_as_is_wanted_and_are_counted()
     {
         string library = Path.Combine(_folder, "slow.so");
+        Requires.Programs("gcc");
         await DiskShim.BuildAsync(library);
         DiskShim delay = new(Path.Combine(_folder, "disk"));
         delay.Prepare();
@@ -37,6 +38,7 @@ public sealed class DiskShimTests : IDisposable
     public async Task A_hung_flush_blocks_until_released_and_spares_other_directories()
     {
         string library = Path.Combine(_folder, "hang.so");
+        Requires.Programs("gcc");
         await DiskShim.BuildAsync(library);
         DiskShim shim = new(Path.Combine(_folder, "disk"));
         shim.Prepare();

@@ -14,6 +14,12 @@ internal sealed class ChaosScript : IDisposable
 
     public ChaosScript(params string[] arguments)
     {
+        Requires.Installed("need_chaos_tools");
+        Requires.Namespaces();
+        if (arguments.Any(argument => argument.Split(',').Contains("power")))
+            Requires.LoopDevices();
+
+        Report = Directory.CreateTempSubdirectory("chaos-test-").FullName;
         _process = Process.Start(
             new ProcessStartInfo(
                 Path.Combine(Tree.Root, "scripts", "chaos"), [.. arguments, "--report", Report])
@@ -27,7 +33,7 @@ internal sealed class ChaosScript : IDisposable
         _errors = _process.StandardError.ReadToEndAsync();
     }
 
-    public string Report { get; } = Directory.CreateTempSubdirectory("chaos-test-").FullName;
+    public string Report { get; }
 
     /// <summary>Processes whose command line names the report folder: the harness and its brokers.</summary>
     public IEnumerable<(int Id, string Command)> Processes =>

@@ -14,6 +14,8 @@ internal static class ChildProcess
     public static async Task<string> RunAsync(
         string program, IEnumerable<string> arguments, string input, TimeSpan limit)
     {
+        if (!Path.IsPathRooted(program))
+            Requires.Programs(program);
         var start = new ProcessStartInfo(program, arguments)
         {
             RedirectStandardInput = true,

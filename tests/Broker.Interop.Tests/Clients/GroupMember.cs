@@ -18,6 +18,7 @@ internal sealed class GroupMember : IDisposable
 
     public GroupMember(string interpreter, string script, JsonObject question)
     {
+        StockClients.RequireScript(script);
         _process = Process.Start(new ProcessStartInfo(interpreter, [script])
         {
             RedirectStandardInput = true,

@@ -13,6 +13,7 @@ internal sealed class ScriptProcess : IDisposable
 
     public ScriptProcess(string interpreter, string script)
     {
+        StockClients.RequireScript(script);
         _name = Path.GetFileName(script);
         _process = Process.Start(new ProcessStartInfo(interpreter, [script])
         {

@@ -11,6 +11,7 @@ internal static class FailingDisk
 {
     public static async Task MakeAsync(string data, int mebibytes)
     {
+        Requires.LoopDevices();
         string image = Image(data);
         await using (FileStream file = File.Create(image))
             file.SetLength((long)mebibytes << 20);

@@ -10,6 +10,7 @@ internal static class SmallDisk
     /// <param name="environment">NAME=VALUE pairs for the broker.</param>
     public static string Wrap(string data, int mebibytes, params string[] environment)
     {
+        Requires.Namespaces();
         string script = $"{data}.sh";
         File.WriteAllText(script, $"""
             #!/bin/sh

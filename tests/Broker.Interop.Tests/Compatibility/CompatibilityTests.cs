@@ -33,6 +33,7 @@ public sealed class CompatibilityTests(SharedCluster cluster)
     [Fact]
     public async Task Every_client_does_all_that_it_can()
     {
+        StockClients.RequireAll();
         string?[][] failures = await Task.WhenAll(Capabilities.Clients.Select(async client =>
         {
             var found = new List<string?>();
@@ -56,6 +57,7 @@ public sealed class CompatibilityTests(SharedCluster cluster)
     [Trait("Tier", "Full")]
     public async Task Every_client_does_it_also_while_a_broker_dies()
     {
+        StockClients.RequireAll();
         await using ProcessCluster mortal = await ProcessCluster.StartAsync(configure: broker =>
         {
             // A member that leaves while nobody coordinates is missed only when its time is over.

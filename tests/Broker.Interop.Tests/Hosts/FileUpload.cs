@@ -21,6 +21,7 @@ internal sealed class FileUpload : IDisposable
     /// <param name="host">Null is the test's own network.</param>
     public FileUpload(NetworkNamespace? host, string bootstrap, string topic, byte[] content)
     {
+        Requires.Programs("kcat");
         string[] arguments =
             ["-P", "-E", "-b", bootstrap, "-t", topic, "-p", "0", "-D", Delimiter, "-X", "enable.idempotence=true"];
         _kcat = host?.Start(["kcat", .. arguments]) ?? Process.Start(

@@ -29,6 +29,8 @@ internal sealed class HostNetwork : IDisposable
 
     public static async Task<HostNetwork> CreateAsync(bool isIPv6 = false)
     {
+        Requires.Namespaces();
+        Requires.Programs("nsenter", "ip", "kcat", "curl");
         var network = new HostNetwork(await NetworkNamespace.CreateAsync(), isIPv6);
         try
         {

@@ -10,8 +10,6 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
 {
     private const string Password = "initial-admin-password";
 
-    private static readonly SemaphoreSlim Rendering = new(1);
-
     private readonly List<BrokerProcess> _brokers = [];
 
     public BrokerProcess this[int index] => _brokers[index];
@@ -19,19 +17,9 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
     /// <summary>One of the files that <c>scripts/check-deployment</c> renders.</summary>
     public static async Task<JsonNode> RenderAsync(HostNetwork network, string name)
     {
+        Requires.Installed("need_deployment_tools");
         string script = Path.Combine(Tree.Root, "scripts", "check-deployment");
-
-        // Its first run installs tools, which two runs cannot do at once.
-        await Rendering.WaitAsync();
-        try
-        {
-            await ChildProcess.RunAsync(script, [network.Folder], "", TimeSpan.FromMinutes(10));
-        }
-        finally
-        {
-            Rendering.Release();
-        }
-
+        await ChildProcess.RunAsync(script, [network.Folder], "", TimeSpan.FromMinutes(10));
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(network.Folder, name)))!;
     }
 

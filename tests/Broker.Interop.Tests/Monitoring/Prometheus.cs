@@ -12,12 +12,14 @@ internal sealed class Prometheus : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("prometheus-");
+    private readonly DirectoryInfo _folder;
     private readonly HttpClient _api;
     private readonly Process _process;
 
     public Prometheus(IEnumerable<string> targets)
     {
+        Requires.Programs("prometheus");
+        _folder = Directory.CreateTempSubdirectory("prometheus-");
         Copy("alerts.yml", text => Regex.Replace(text, @"for: \w+", "for: 1s"));
         Copy("prometheus.yml", text => Regex.Replace(
             text.Replace("15s", "1s"), "targets: .*", $"targets: {JsonSerializer.Serialize(targets)}"));

@@ -14,6 +14,7 @@ internal sealed partial class KcatReader : Reader
 
     public KcatReader(string bootstrap, ReaderSettings settings)
     {
+        Requires.Programs("kcat");
         List<string> arguments =
         [
             "-b", bootstrap, "-G", settings.Group, "-u", "-f", "%p:%o\n",

@@ -18,6 +18,7 @@ public sealed class SecuredClientTests(SecuredCluster secured) : IClassFixture<S
     [Fact]
     public async Task Kcats_unsigned_token_is_rejected()
     {
+        Requires.Programs("kcat");
         Dictionary<string, string> config = secured.ConfigFor("PLAIN");
         config["sasl.mechanism"] = "OAUTHBEARER";
         config["enable.sasl.oauthbearer.unsecure.jwt"] = "true";

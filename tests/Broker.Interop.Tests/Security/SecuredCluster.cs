@@ -10,23 +10,35 @@ public sealed class SecuredCluster : IAsyncLifetime
 {
     private const string ClientSecret = "client-secret";
 
-    private Process _provider = null!;
+    private static readonly string Script = Path.Combine(Tree.Suite, "node", "oidc.mjs");
+
+    private Process? _provider;
+    private TestCluster? _cluster;
     private string _issuer = "";
 
-    public TestCluster Cluster { get; private set; } = null!;
+    public TestCluster Cluster
+    {
+        get
+        {
+            StockClients.RequireScript(Script);
+            return _cluster!;
+        }
+    }
 
     public async ValueTask InitializeAsync()
     {
-        string script = Path.Combine(Tree.Suite, "node", "oidc.mjs");
-        _provider = Process.Start(new ProcessStartInfo(StockClients.Node, [script, "service", ClientSecret])
+        if (!StockClients.HasNodePackages)
+            return;
+
+        _provider = Process.Start(new ProcessStartInfo(StockClients.Node, [Script, "service", ClientSecret])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         })!;
         while (!_issuer.StartsWith("http", StringComparison.Ordinal))
-            _issuer = await _provider.StandardOutput.ReadLineAsync() ?? throw new IOException($"{script} ended");
+            _issuer = await _provider.StandardOutput.ReadLineAsync() ?? throw new IOException($"{Script} ended");
 
-        Cluster = await TestCluster.StartSecureAsync(new TestClusterOptions
+        _cluster = await TestCluster.StartSecureAsync(new TestClusterOptions
         {
             Brokers = 1,
             Settings = new Dictionary<string, string>
@@ -44,9 +56,10 @@ public sealed class SecuredCluster : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        _provider.Kill();
-        _provider.Dispose();
-        await Cluster.DisposeAsync();
+        _provider?.Kill();
+        _provider?.Dispose();
+        if (_cluster is not null)
+            await _cluster.DisposeAsync();
     }
 
     /// <summary>librdkafka's settings for a SASL mechanism, or for a client certificate with "SSL".</summary>

@@ -13,6 +13,7 @@ public sealed class LibcTests
     [Fact]
     public void A_flush_that_succeeds_on_a_read_only_file_system_has_failed()
     {
+        Requires.Namespaces();
         using Process holder = Process.Start(
             new ProcessStartInfo("unshare", ["--mount", "--map-root-user", "sh", "-c", ReadOnlyFile])
             {

@@ -100,6 +100,7 @@ public sealed class CertificateFormTests : IDisposable
 
     private async Task<string> RunAsync(string command)
     {
+        Requires.Programs("sh", "openssl");
         using Process shell = Process.Start(
             new ProcessStartInfo("sh", ["-ec", "sed '1,/END/d' all >chain; " + command])
             {

@@ -11,10 +11,9 @@ public sealed class Minio : StoreServer
     private const string User = "dummy";
     private const string Region = "us-east-1";
 
-    protected override string Missing =>
-        "minio is not installed: put it on the PATH, or install micromamba and run scripts/test";
+    protected override string Missing => "minio on the PATH, or micromamba for scripts/test to install it";
 
-    private static string? Program => InRepository(".build/minio/bin/minio") ?? OnPath("minio");
+    private static string? Program => InRepository(".build/minio/bin/minio") ?? Requires.Find("minio");
 
     private string Endpoint => $"http://127.0.0.1:{Port}";
 

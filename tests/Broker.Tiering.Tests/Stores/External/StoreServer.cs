@@ -61,11 +61,7 @@ public abstract class StoreServer : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    protected void Require()
-    {
-        Assert.SkipWhen(_process is null && Environment.GetEnvironmentVariable("CI") is null, Missing);
-        Assert.True(_process is not null, Missing);
-    }
+    protected void Require() => Requires.That(_process is not null, Missing);
 
     protected abstract ProcessStartInfo? Command();
 
@@ -80,7 +76,4 @@ public abstract class StoreServer : IAsyncLifetime
             folder = folder.Parent;
         return folder is not null && Path.Combine(folder.FullName, path) is var file && File.Exists(file) ? file : null;
     }
-
-    protected static string? OnPath(string program) => $"{Environment.GetEnvironmentVariable("PATH")}"
-        .Split(Path.PathSeparator).Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
 }
