@@ -5,7 +5,13 @@ internal sealed class Signal(TimeProvider clock)
 {
     private TaskCompletionSource _set = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public void Set() => Volatile.Read(ref _set).TrySetResult();
+    public void Set()
+    {
+        // A signal that is set already is only read. Without the barrier, the loop could reset it and still miss what
+        // the caller wrote before.
+        Interlocked.MemoryBarrier();
+        Volatile.Read(ref _set).TrySetResult();
+    }
 
     /// <summary>Returns when the signal is set or the timeout passes. The caller then rereads its state.</summary>
     public async ValueTask WaitAsync(TimeSpan timeout, CancellationToken token)
