@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Broker.Cli.Commands.Chaos;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.SchemaRegistry;
 using Broker.Schemas;
@@ -28,6 +29,7 @@ internal static class Invocation
 
     public static async Task<int> RunAsync(RootCommand root, string[] args)
     {
+        using var console = new Utf8Console();
         ParseResult parsed = root.Parse(args);
         try
         {

@@ -13,6 +13,8 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     private const long MostKeptByFileSystem = 4096 * 4096;
 
+    private const int LongestPauseMs = 1024;
+
     // Disk loops and their bulk threads flush at the same time.
     private readonly FlushThreads[] _threads =
         [.. Enumerable.Range(0, Math.Max(2, Stripes.Count)).Select(_ => new FlushThreads(count: 3))];
@@ -119,7 +121,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     public IReadOnlyList<string> ListDirectories(string directory) => List(directory, Directory.GetDirectories);
 
-    public void Rename(string from, string to) => Try(() =>
+    public void Rename(string from, string to) => TryOnceClosed(() =>
     {
         if (Directory.Exists(from))
             Directory.Move(from, to);
@@ -127,9 +129,10 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
             File.Move(from, to, overwrite: true);
     }, "rename", from);
 
-    public void DeleteFile(string path) => Try(() => File.Delete(path), "delete", path);
+    public void DeleteFile(string path) => TryOnceClosed(() => File.Delete(path), "delete", path);
 
-    public void DeleteDirectory(string path) => Try(() => Directory.Delete(path, recursive: true), "delete", path);
+    public void DeleteDirectory(string path) =>
+        TryOnceClosed(() => Directory.Delete(path, recursive: true), "delete", path);
 
     public void FlushDirectory(string path)
     {
@@ -255,6 +258,25 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
             names[i] = Path.GetFileName(names[i]);
         Array.Sort(names, StringComparer.Ordinal);
         return names;
+    }
+
+    /// <summary>
+    /// Windows does not replace a file, or move or delete its directory, while a reader or a virus scanner has it open.
+    /// </summary>
+    private static void TryOnceClosed(Action action, string verb, string path)
+    {
+        for (int pauseMs = 1; ; pauseMs *= 2)
+        {
+            try
+            {
+                Try(action, verb, path);
+                return;
+            }
+            catch (StorageException error) when (pauseMs <= LongestPauseMs && PosixErrors.IsInUse(error.InnerException))
+            {
+                Thread.Sleep(pauseMs);
+            }
+        }
     }
 
     private static void Try(Action action, string verb, string path)

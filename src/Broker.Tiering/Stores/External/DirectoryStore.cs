@@ -141,7 +141,7 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
             return false;
 
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        File.Move(temporary, path, overwrite: true);
+        _files.Rename(temporary, path);
         return true;
     }
 
