@@ -7,8 +7,9 @@ namespace Broker.Storage.Tests.Files;
 public sealed class LibcTests
 {
     // In mount namespaces of another process, which needs no root; its files can be reached as long as it lives.
+    // Without the source, the remount would repeat the owner's id, which a user namespace does not map.
     private const string ReadOnlyFile =
-        "mount -t tmpfs small /mnt && echo x > /mnt/file && mount -o remount,ro /mnt && echo mounted && read end";
+        "mount -t tmpfs small /mnt && echo x >/mnt/file && mount -o remount,ro small /mnt && echo mounted && read end";
 
     [Fact]
     public void A_flush_that_succeeds_on_a_read_only_file_system_has_failed()
