@@ -39,7 +39,7 @@ public sealed class SettingsTests
 
     private static string Row(SettingDefinition setting) => setting.Default switch
     {
-        null => $"| `{setting.Key}` | has to be given | {setting.Allowed} | {setting.Meaning} |",
+        null => $"| `{setting.Key}` | required | {setting.Allowed} | {setting.Meaning} |",
         "" => $"| `{setting.Key}` | empty | {setting.Allowed} | {setting.Meaning} |",
         _ => $"| `{setting.Key}` | `{setting.Default}` | {setting.Allowed} | {setting.Meaning} |",
     };
