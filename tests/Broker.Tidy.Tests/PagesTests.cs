@@ -6,16 +6,28 @@ namespace Broker.Tidy.Tests;
 /// <summary>What is written down leads somewhere, and what can be run is written down.</summary>
 public sealed partial class PagesTests
 {
+    private const string Index = "docs/README.md";
+    private const string Decisions = "docs/decisions/README.md";
+
     [Fact]
     public void Links_between_pages_lead_to_files() => Report.None(
         from page in Pages()
-        from Match link in Link().Matches(Repository.Read(page))
-        let target = link.Groups["target"].Value
-        where !target.Contains("://", StringComparison.Ordinal) && !target.StartsWith('#')
-        let path = Path.Combine(Repository.Root, Path.GetDirectoryName(page)!, target.Split('#')[0])
+        from target in LinkedFrom(page)
+        let path = Path.Combine(Repository.Root, target)
         where !File.Exists(path) && !Directory.Exists(path)
         select $"{page} → {target}",
         "a link to nowhere");
+
+    [Fact]
+    public void Every_page_is_in_the_index() => Report.None(
+        from page in Repository.FilesBelow("docs", "*.md")
+        where page != Index
+        let index = page.StartsWith("docs/decisions/", StringComparison.Ordinal) && page != Decisions
+            ? Decisions
+            : Index
+        where !LinkedFrom(index).Contains(page)
+        select $"{page} is not linked from {index}",
+        "a page that readers cannot find");
 
     [Fact]
     public void Every_script_is_named_on_a_page()
@@ -38,7 +50,14 @@ public sealed partial class PagesTests
     private static IEnumerable<string> Pages() =>
         ((string[])["docs", "src", "jepsen-style-tests"])
             .SelectMany(folder => Repository.FilesBelow(folder, "*.md"))
-            .Append("README.md");
+            .Concat(Directory.EnumerateFiles(Repository.Root, "*.md").Select(Repository.Relative));
+
+    /// <summary>The files and folders that a page links to, as paths from the root.</summary>
+    private static IEnumerable<string> LinkedFrom(string page) =>
+        from Match link in Link().Matches(Repository.Read(page))
+        let target = link.Groups["target"].Value
+        where !target.Contains("://", StringComparison.Ordinal) && !target.StartsWith('#')
+        select Repository.Relative(Path.Combine(Repository.Root, Path.GetDirectoryName(page)!, target.Split('#')[0]));
 
     private static IEnumerable<string> Scripts() =>
         Repository.FilesBelow("scripts", "*").Where(path => path.Count(letter => letter == '/') == 1);
