@@ -1,6 +1,7 @@
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Records;
+using Broker.Server.Configuration;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 
@@ -59,7 +60,7 @@ internal static class ApiDocument
         document.Info = new OpenApiInfo
         {
             Title = "Broker HTTP API",
-            Version = "1",
+            Version = ProductVersion.Number,
             Description = $"Bodies are JSON, nested at most {JsonBody.MaxDepth} deep and at most "
                 + "http.api.max.request.bytes long (default: 8 MiB). Times are Unix milliseconds.",
         };

@@ -173,6 +173,7 @@ public sealed class BrokerNode
 
     private async Task OpenAndServeAsync(CancellationToken stop)
     {
+        NodeLog.Starting(_logger, _options.Id, ProductVersion.Build);
         if (_options.RemoteStorage.IsEnabled && _environment.TieringStarter() is null)
             throw new ConfigurationException(["remote.storage.url: call WithTiering() on the broker's environment."]);
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);

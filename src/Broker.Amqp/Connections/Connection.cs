@@ -240,7 +240,7 @@ internal sealed class Connection
             // The specification advises announcing half of the real timeout.
             IdleTimeOut = (uint)(Services.IdleTimeout.TotalMilliseconds / 2),
             OfferedCapabilities = new(["ANONYMOUS-RELAY", "DELAYED_DELIVERY", "SHARED-SUBS"]),
-            Properties = new() { { "product", "Broker" } },
+            Properties = new() { { "product", "Broker" }, { "version", ProductVersion.Number } },
         };
         if (isRefused)
             open.Properties.Add("amqp:connection-establishment-failed", true);

@@ -208,7 +208,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     private async Task NegotiateAsync(CancellationToken token)
     {
-        ApiVersionsRequest request = new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = "0.1.0" };
+        ApiVersionsRequest request =
+            new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = SdkVersion.Number };
         short version = ApiCatalogue.Of(ApiKey.ApiVersions).MaxVersion;
         ApiVersionsResponse response;
         do

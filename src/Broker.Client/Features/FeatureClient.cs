@@ -71,7 +71,8 @@ public sealed class FeatureClient : IFeatureClient
 
     private async Task<ApiVersionsResponse> AskAsync(HostAndPort address, CancellationToken token)
     {
-        ApiVersionsRequest request = new() { ClientSoftwareName = "broker-client", ClientSoftwareVersion = "1" };
+        ApiVersionsRequest request =
+            new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = SdkVersion.Number };
         BrokerConnection connection = await _pool.GetAsync(address, token).ConfigureAwait(false);
         ApiVersionsResponse response = await connection
             .SendAsync(request, _options.RequestTimeout, token)

@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.SchemaRegistry;
+using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Builder;
@@ -42,7 +43,7 @@ internal static class ClusterEndpoints
             call.OperationsOn(Resource.Cluster),
             authorizer.Allows(call.Context, AclOperation.Create, Resource.Cluster)
             || authorizer.AllowsAnyTopic(call.Context, AclOperation.Create),
-            RegistryService.Of(call.Node) is not null);
+            RegistryService.Of(call.Node) is not null, ProductVersion.Number);
     }
 
     internal static ClusterInfo DescribeCluster(ApiCall call)
@@ -77,7 +78,7 @@ internal static class ClusterEndpoints
 
 internal sealed record SessionInfo(
     string Principal, bool Authenticated, IReadOnlyList<string> Roles, int Broker, IReadOnlyList<string> Operations,
-    bool CanCreateTopics, bool SchemaRegistry);
+    bool CanCreateTopics, bool SchemaRegistry, string Version);
 
 internal sealed record ClusterInfo(string Id, int? Controller, IReadOnlyList<BrokerInfo> Brokers);
 

@@ -25,7 +25,8 @@ public static partial class OtlpExport
             return null;
 
         MeterProviderBuilder builder = Sdk.CreateMeterProviderBuilder().AddBrokerMeters(isOtlp: true).ConfigureResource(
-            resource => resource.AddService("broker", serviceInstanceId: $"{options.Id}")
+            resource => resource
+                .AddService("broker", serviceVersion: ProductVersion.Number, serviceInstanceId: $"{options.Id}")
                 .AddEnvironmentVariableDetector());
         if (!isConfigured)
             return builder.AddOtlpExporter().Build();

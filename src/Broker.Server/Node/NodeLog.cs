@@ -5,6 +5,9 @@ namespace Broker.Server.Node;
 
 internal static partial class NodeLog
 {
+    [LoggerMessage(2300, LogLevel.Information, "Broker {Broker} is starting version {Version}.")]
+    public static partial void Starting(ILogger logger, BrokerId broker, string version);
+
     [LoggerMessage(2301, LogLevel.Information, "Broker {Broker} is joining the metadata quorum.")]
     public static partial void JoiningMetadata(ILogger logger, BrokerId broker);
 

@@ -25,6 +25,9 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     public void ObserveNode(BrokerNode node)
     {
         NodeDisk.Observe(node.Disk, _meter);
+        _meter.Gauges(
+            "broker.build.info", null, "Always 1; the label is the broker's version.",
+            () => _meter.By("version", [(ProductVersion.Number, 1L)]));
         _meter.Gauge("broker.ready", null, "1 if the broker serves clients.", () => node.IsReady ? 1 : 0);
         _meter.Gauge("broker.caught.up", null, "1 if /health/ready passes.", () => node.IsCaughtUp ? 1 : 0);
         _meter.Gauge(

@@ -12,7 +12,7 @@ import { endSso, sso, startSso } from "./sso.js";
 
 /**
  * @typedef {{ principal: string, authenticated: boolean, broker: number, operations: string[],
- *     canCreateTopics: boolean, schemaRegistry: boolean }} Session
+ *     canCreateTopics: boolean, schemaRegistry: boolean, version: string }} Session
  */
 
 export const session = new Poll(new AbortController().signal, 3000, async signal => {

@@ -35,4 +35,5 @@ export const sidebar = () => h("aside.sidebar", {},
         button("Keyboard shortcuts", showShortcuts),
         hasCredentials() ? button("Sign out", signOut) : !session.data?.authenticated && button("Sign in", signIn),
         session.data && h("p", {}, session.data.principal, h("br"),
-            muted(session.error ? "Disconnected" : `Connected to broker ${session.data.broker}`))));
+            muted(session.error ? "Disconnected" : `Connected to broker ${session.data.broker}`), h("br"),
+            muted(`Version ${session.data.version}`))));
