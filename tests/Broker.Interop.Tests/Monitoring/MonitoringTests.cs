@@ -109,6 +109,8 @@ public sealed class MonitoringTests : IDisposable
 
         JsonNode[] lines = [.. cluster.Broker(1).Printed.Trim().Split('\n').Select(line => JsonNode.Parse(line)!)];
         Assert.Contains(lines, line => $"{line["State"]?["Partition"]}" == "orders-0");
+        string version = (await ChildProcess.RunAsync(Tree.Executable, ["--version"])).Trim();
+        Assert.Contains(lines, line => $"{line["State"]?["Version"]}" == version);
         Assert.DoesNotContain(
             lines, line => $"{line["LogLevel"]}" != "Information" && $"{line["Category"]}" != "Broker.Metrics");
     }
@@ -224,6 +226,20 @@ public sealed class MonitoringTests : IDisposable
             .Select(each => $"{each.Key.Replace("_total", "")} {each.Value![0]!["type"]} {each.Value[0]!["help"]}")];
         Assert.Empty(served.Except(documented));
         Assert.Empty(documented.Except(served));
+
+        // ContractTests pins the names and labels of the page.
+        string all = Uri.EscapeDataString("{__name__=~'broker_.+'}");
+        ILookup<string, string> labels = (
+            from series in (await prometheus.GetAsync($"series?match[]={all}")).AsArray()
+            from label in series!.AsObject()
+            where !Regex.IsMatch(label.Key, "^(__name__|job|instance|otel_.*)$")
+            select (Name: $"{series!["__name__"]}", Label: label.Key)).ToLookup(each => each.Name, each => each.Label);
+        Assert.All(Regex.Matches(page, @"(?m)^\| `(broker_\w+)` \| (\w+) \|(.*?)\|"), row =>
+        {
+            string name = $"{row.Groups[1]}{(row.Groups[2].Value == "histogram" ? "_count" : "")}";
+            IEnumerable<string> listed = Regex.Matches(row.Groups[3].Value, @"\w+").Select(label => label.Value);
+            Assert.Equal(listed.Append("broker").Order(), labels[name].Distinct().Order());
+        });
     }
 
     private static async Task CheckLogsAsync(ProcessCluster cluster)

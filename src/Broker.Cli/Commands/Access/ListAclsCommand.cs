@@ -22,18 +22,28 @@ internal sealed class ListAclsCommand : ClientCommand
 
     public static void Print(IEnumerable<AclBinding> acls, OutputFormat format)
     {
-        string[] columns = ["principal", "permission", "operation", "type", "pattern", "name", "host"];
-        IEnumerable<string[]> rows = acls.Select(acl => new[]
-        {
-            acl.Principal, $"{acl.Permission}", $"{acl.Operation}", $"{acl.ResourceType}", $"{acl.PatternType}",
-            acl.ResourceName, acl.Host,
-        });
         if (format == OutputFormat.Json)
-            Json.Print(rows.Select(row => new JsonObject(columns.Zip(row, Property))));
-        else
-            TextTable.Print([.. columns.Select(column => column.ToUpperInvariant())], rows);
+        {
+            Json.Print(acls.Select(acl => new JsonObject
+            {
+                ["principal"] = acl.Principal,
+                ["permission"] = $"{acl.Permission}",
+                ["operation"] = $"{acl.Operation}",
+                ["type"] = $"{acl.ResourceType}",
+                ["pattern"] = $"{acl.PatternType}",
+                ["name"] = acl.ResourceName,
+                ["host"] = acl.Host,
+            }));
+            return;
+        }
 
-        static KeyValuePair<string, JsonNode?> Property(string key, string value) => new(key, value);
+        TextTable.Print(
+            ["PRINCIPAL", "PERMISSION", "OPERATION", "TYPE", "PATTERN", "NAME", "HOST"],
+            acls.Select(acl => new[]
+            {
+                acl.Principal, $"{acl.Permission}", $"{acl.Operation}", $"{acl.ResourceType}", $"{acl.PatternType}",
+                acl.ResourceName, acl.Host,
+            }));
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)

@@ -1,0 +1,104 @@
+using System.CommandLine;
+using Broker.Cli.Commands.Access;
+using Broker.Cli.Commands.Backups;
+using Broker.Cli.Commands.Chaos;
+using Broker.Cli.Commands.Cluster;
+using Broker.Cli.Commands.Dev;
+using Broker.Cli.Commands.Groups;
+using Broker.Cli.Commands.Logs;
+using Broker.Cli.Commands.Perf;
+using Broker.Cli.Commands.Queues;
+using Broker.Cli.Commands.Records;
+using Broker.Cli.Commands.Serving;
+using Broker.Cli.Commands.Subjects;
+using Broker.Cli.Commands.Topics;
+
+namespace Broker.Cli;
+
+/// <summary>All commands of the executable.</summary>
+internal static class CommandTree
+{
+    public static RootCommand Create() => new(
+        "A distributed message broker that speaks the Kafka wire protocol, and its command-line tools.")
+    {
+        new ServeCommand(),
+        new DevCommand(),
+        new RecoverCommand(),
+        new RestoreCommand(),
+        new Command("backup", "List and verify the backup points in a bucket")
+        {
+            new ListBackupsCommand(),
+            new VerifyBackupCommand(),
+        },
+        new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
+        new Command("remote-storage", "Manage the ownership of the object store") { new ClaimRemoteStorageCommand() },
+        new Command("topic", "Create, list, describe, alter and delete topics, and delete their oldest records")
+        {
+            new CreateTopicCommand(),
+            new ListTopicsCommand(),
+            new DescribeTopicCommand(),
+            new AlterTopicCommand(),
+            new AddPartitionsCommand(),
+            new SetReplicationFactorCommand(),
+            new DeleteTopicCommand(),
+            new DeleteRecordsCommand(),
+            new AcceptStateLossCommand(),
+        },
+        new ProduceCommand(),
+        new ConsumeCommand(),
+        new Command("group", "List, describe and delete consumer groups, show their lag, and reset offsets")
+        {
+            new ListGroupsCommand(),
+            new DescribeGroupCommand(),
+            new DeleteGroupCommand(),
+            new ResetGroupCommand(),
+        },
+        new QueueCommand(),
+        SchemaCommand.Group(),
+        new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
+        {
+            new ClusterStatusCommand(),
+            new ClusterHealthCommand(),
+            new CanStopCommand(),
+            new RaftCommand(),
+            new ReassignCommand(),
+            new ReassignmentsCommand(),
+            new DecommissionCommand(),
+            new RebalanceCommand(),
+            new BalancerCommand(),
+            new MaintenanceCommand(),
+            new VotersCommand(),
+            new UnregisterCommand(),
+            new ConfigCommand(),
+            new LogLevelCommand(),
+            new FeaturesCommand(),
+            new FinalizeCommand(),
+        },
+        PerfCommand.Group(),
+        new ChaosCommand(),
+        new Command("tls", "Create certificates") { new CreateCertificatesCommand() },
+        new Command("user", "Manage users and their passwords")
+        {
+            new ListUsersCommand(),
+            new ChangeUserCommand(sets: true),
+            new ChangeUserCommand(sets: false),
+        },
+        new Command("acl", "Manage ACLs and role memberships")
+        {
+            new ListAclsCommand(),
+            new ChangeAclsCommand(adds: true),
+            new ChangeAclsCommand(adds: false),
+        },
+        new Command("quota", "Manage client quotas")
+        {
+            new ListQuotasCommand(),
+            new ChangeQuotasCommand(sets: true),
+            new ChangeQuotasCommand(sets: false),
+        },
+        new Command("log", "Inspect the data directories of stopped brokers")
+        {
+            new DumpLogCommand(),
+            new VerifyLogCommand(),
+        },
+    };
+}
