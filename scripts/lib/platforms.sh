@@ -2,7 +2,7 @@
 # The libraries are the same for every platform, so each build compiles only Broker.Cli again.
 
 # package_platform RID NAME OUTPUT [FILE]...: writes OUTPUT/NAME.zip for Windows, or else OUTPUT/NAME.tar.gz. The
-# archive holds the folder NAME with the executable, the .NET runtime and the FILEs.
+# archive holds the folder NAME with the executable, the .NET runtime, their licence notices and the FILEs.
 package_platform() {
     local rid=$1 name=$2 output
     output=$(cd "$3" && pwd)
@@ -14,12 +14,18 @@ package_platform() {
     mkdir -p "$staging"
     mv "$work/$rid" "$staging/$name"
     rm -f "$staging/$name"/*.xml
+    "$ROOT/scripts/lib/package/notices.sh" "$staging/$name/broker.deps.json" >"$staging/$name/THIRD-PARTY-NOTICES.txt"
     [ $# -eq 0 ] || install -m 644 "$@" "$staging/$name"
     case $rid in
         win-*) zip_folder "$staging" "$output/$name.zip" ;;
-        *) tar -czf "$output/$name.tar.gz" -C "$staging" --owner=0 --group=0 --mode=u=rwX,go=rX "$name" ;;
+        *) tar_folder "$staging" "$name" "$output" ;;
     esac
     rm -rf "$staging"
+}
+
+# tar_folder PARENT NAME OUTPUT: writes OUTPUT/NAME.tar.gz.
+tar_folder() {
+    tar -czf "$3/$2.tar.gz" -C "$1" --owner=0 --group=0 --mode=u=rwX,go=rX "$2"
 }
 
 # zip_folder FOLDER ARCHIVE: uses the SDK, because zip is often not installed.

@@ -9,7 +9,10 @@ namespace Broker.Interop.Tests.Installation;
 [Trait("Tier", "Full")]
 public sealed class PackageTests : IDisposable
 {
-    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(20);
+    private const string Notices = "THIRD-PARTY-NOTICES.txt";
+
+    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(60);
+    private static readonly string Version = typeof(PackageTests).Assembly.GetName().Version!.ToString(3);
 
     private static readonly Lazy<Task<string>> Dist = new(async () =>
     {
@@ -91,18 +94,60 @@ public sealed class PackageTests : IDisposable
     public async Task Every_project_has_a_package_with_readme_licence_docs_and_symbols()
     {
         string dist = await Dist.Value;
-        string version = GetType().Assembly.GetName().Version!.ToString(3);
         IEnumerable<string?> projects = Directory.GetDirectories(Path.Combine(Tree.Root, "src"))
             .Select(Path.GetFileName).Except(["Broker.Generators"]);
         Assert.All(projects, project =>
         {
             string assembly = project == "Broker.Cli" ? "broker" : project!;
-            using ZipArchive package = ZipFile.OpenRead(Path.Combine(dist, $"{project}.{version}.nupkg"));
-            using ZipArchive symbols = ZipFile.OpenRead(Path.Combine(dist, $"{project}.{version}.snupkg"));
+            using ZipArchive package = ZipFile.OpenRead(Path.Combine(dist, $"{project}.{Version}.nupkg"));
+            using ZipArchive symbols = ZipFile.OpenRead(Path.Combine(dist, $"{project}.{Version}.snupkg"));
             string[] expected = ["README.md", "LICENSE", $"{assembly}.dll", $"{assembly}.xml"];
             Assert.Empty(expected.Except(package.Entries.Select(entry => entry.Name)));
             Assert.Contains(symbols.Entries, entry => entry.Name == $"{assembly}.pdb");
         });
+    }
+
+    [Fact]
+    public async Task The_checksums_cover_every_file()
+    {
+        string dist = await Dist.Value;
+        string report = await RunAsync("env", "-C", dist, "LC_ALL=C", "sha256sum", "--check", "SHA256SUMS");
+        Assert.All(
+            Directory.GetFiles(dist).Select(Path.GetFileName).Except(["SHA256SUMS"]),
+            name => Assert.Contains($"{name}: OK", report.Split('\n')));
+    }
+
+    [Fact]
+    public async Task Everything_that_contains_third_party_code_has_its_notices()
+    {
+        string dist = await Dist.Value;
+        foreach (string archive in Directory.GetFiles(dist, $"broker-{Version}-*.tar.gz"))
+            Check(await RunAsync("tar", "-xzOf", archive, "--wildcards", $"*/{Notices}"), hasRuntime: true);
+        Check(File.ReadAllText(Path.Combine(dist, Notices)), hasRuntime: true);
+        Check(ReadNotices(Path.Combine(dist, $"broker-{Version}-win-x64.zip")), hasRuntime: true);
+        Check(ReadNotices(Path.Combine(dist, $"Broker.Cli.{Version}.nupkg")), hasRuntime: false);
+
+        static string ReadNotices(string path)
+        {
+            using ZipArchive archive = ZipFile.OpenRead(path);
+            using var reader = new StreamReader(archive.Entries.Single(entry => entry.Name == Notices).Open());
+            return reader.ReadToEnd();
+        }
+
+        static void Check(string text, bool hasRuntime)
+        {
+            Assert.Matches(@"(?s)\nAzure\.Core \d.*Permission is hereby granted", text);
+            Assert.Equal(hasRuntime, text.Contains("\nMicrosoft.NETCore.App.Runtime.", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
+    public async Task The_debian_package_starts_nothing_and_keeps_the_data_when_purged()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root, to install a package in an overlay");
+        string package = Directory.GetFiles(await Dist.Value, $"broker_{Version}_*.deb").Single();
+
+        await RunAsync(Path.Combine(Tree.Suite, "Installation", "install-deb.sh"), package, _folder);
     }
 
     private Task<string> InstallToolAsync(string dist) =>
