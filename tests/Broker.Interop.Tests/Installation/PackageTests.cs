@@ -144,7 +144,8 @@ public sealed class PackageTests : IDisposable
     [Fact]
     public async Task The_debian_package_starts_nothing_and_keeps_the_data_when_purged()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root, to install a package in an overlay");
+        Requires.That(Environment.IsPrivilegedProcess, "root, to install a package in an overlay file system");
+        Requires.Programs("dpkg", "unshare", "systemctl");
         string package = Directory.GetFiles(await Dist.Value, $"broker_{Version}_*.deb").Single();
 
         await RunAsync(Path.Combine(Tree.Suite, "Installation", "install-deb.sh"), package, _folder);
