@@ -1,3 +1,4 @@
+using System.Globalization;
 using Broker.Chaos.Clusters;
 
 namespace Broker.Chaos.Harness;
@@ -9,6 +10,12 @@ internal static class Tree
 
     public static string Broker { get; } = Environment.GetEnvironmentVariable("BROKER_EXECUTABLE")
         ?? Path.Combine(Root, "src", "Broker.Cli", "bin", "Release", "net10.0", "broker");
+
+    public static string NewReportFolder(string workload) => Path.Combine(
+        Root,
+        ".build",
+        "chaos",
+        string.Create(CultureInfo.InvariantCulture, $"{DateTime.Now:yyyyMMdd-HHmmss}-{workload}"));
 
     private static string FindRoot()
     {

@@ -48,7 +48,7 @@ internal sealed class AmqpLibrary(IClientLibrary sdk, IReadOnlyList<HostAndPort>
 
     public ITransactor CreateTransactor(string id) => sdk.CreateTransactor(id);
 
-    private SingleLink NewLink() => new(brokers[Interlocked.Increment(ref _connections) % brokers.Count]);
+    private SingleLink NewLink() => new(brokers[Interlocked.Increment(ref _connections) % brokers.Count], Connection);
 
     private sealed class Writer(SingleLink connection) : IRecordWriter
     {

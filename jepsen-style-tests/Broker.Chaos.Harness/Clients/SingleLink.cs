@@ -1,13 +1,20 @@
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Histories;
+using Broker.Client;
 using Broker.Model;
 using Microsoft.Azure.Amqp;
+using Microsoft.Azure.Amqp.Sasl;
+using Microsoft.Azure.Amqp.Transport;
 
 namespace Broker.Chaos.Harness.Clients;
 
 /// <summary>An AMQP connection with one link.</summary>
-internal sealed class SingleLink(HostAndPort broker)
+/// <param name="client">With credentials, the connection uses them over TLS.</param>
+internal sealed class SingleLink(HostAndPort broker, ClientOptions client)
 {
     private volatile AmqpConnection? _connection;
 
@@ -19,7 +26,8 @@ internal sealed class SingleLink(HostAndPort broker)
             return await call();
         }
         catch (Exception e) when (e is AmqpException or SocketException or IOException or TimeoutException
-            or OperationCanceledException or InvalidOperationException)
+            or OperationCanceledException or InvalidOperationException or AuthenticationException
+            or UnauthorizedAccessException)
         {
             throw new InDoubtException(e.Message, e);
         }
@@ -29,8 +37,7 @@ internal sealed class SingleLink(HostAndPort broker)
         where T : AmqpLink
     {
         TimeSpan timeout = Jobs.RequestTimeout;
-        _connection = await new AmqpConnectionFactory().OpenConnectionAsync($"amqp://{broker}", timeout);
-        AmqpSession session = _connection.CreateSession(new AmqpSessionSettings());
+        AmqpSession session = (await ConnectAsync(timeout)).CreateSession(new AmqpSessionSettings());
         await session.OpenAsync(timeout);
         (settings.LinkName, settings.InitialDeliveryCount) = ("chaos", settings.Role == true ? null : 0);
         T link = create(session, settings);
@@ -40,4 +47,43 @@ internal sealed class SingleLink(HostAndPort broker)
 
     /// <summary>Drops the connection, as a crash does.</summary>
     public void Abort() => _connection?.Abort();
+
+    private static bool IsIssuedBy(string authorityFile, X509Certificate? certificate, SslPolicyErrors errors)
+    {
+        using X509Certificate2 authority = X509CertificateLoader.LoadCertificateFromFile(authorityFile);
+        using X509Chain chain = new();
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        chain.ChainPolicy.CustomTrustStore.Add(authority);
+        return (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None
+            && certificate is X509Certificate2 presented && chain.Build(presented);
+    }
+
+    // The library's connection factory trusts only the system's CAs.
+    private async Task<AmqpConnection> ConnectAsync(TimeSpan timeout)
+    {
+        AmqpSettings settings = new();
+        TransportSettings socket = new TcpTransportSettings { Host = broker.Host, Port = broker.Port };
+        if (client is { Tls.CaFile: { } authority, Sasl: { Username: { } user, Password: { } password } })
+        {
+            socket = new TlsTransportSettings(socket)
+            {
+                TargetHost = broker.Host,
+                CertificateValidationCallback = (_, presented, _, errors) => IsIssuedBy(authority, presented, errors),
+            };
+            SaslTransportProvider sasl = new() { Versions = { new AmqpVersion(1, 0, 0) } };
+            sasl.AddHandler(new SaslPlainHandler { AuthenticationIdentity = user, Password = password });
+            settings.TransportProviders.Add(sasl);
+        }
+
+        settings.TransportProviders.Add(new AmqpTransportProvider { Versions = { new AmqpVersion(1, 0, 0) } });
+        TransportBase transport = await new AmqpTransportInitiator(settings, socket).ConnectTaskAsync(timeout);
+        AmqpConnection connection =
+            new(transport, settings, new() { ContainerId = $"{Guid.NewGuid()}", HostName = broker.Host });
+
+        // From here on, Abort closes the socket.
+        _connection = connection;
+        await connection.OpenAsync(timeout);
+        return connection;
+    }
 }

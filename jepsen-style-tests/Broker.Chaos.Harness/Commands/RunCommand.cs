@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
@@ -46,6 +45,7 @@ internal sealed class RunCommand : RootCommand
         Options.Add(_client);
         Options.Add(_broker);
         Subcommands.Add(new FailoverCommand());
+        Subcommands.Add(new SoakCommand());
         Subcommands.Add(new CheckCommand());
         SetAction(RunAsync);
     }
@@ -57,12 +57,12 @@ internal sealed class RunCommand : RootCommand
         {
             Client = parsed.GetRequiredValue(_client),
             Broker = [parsed.GetRequiredValue(_broker)],
-            Report = options.Report ?? NewFolder(options.Workload),
+            Report = options.Report ?? Tree.NewReportFolder(options.Workload),
             Command = _flags.Load.CommandLine(parsed, "scripts/chaos", options.Seed),
         };
         bool usesAmqp = options.Client == "amqp";
-        if (usesAmqp && (options.Workload != "share" || options.IsSecure))
-            throw new ClusterException("--client amqp runs only the workload 'share', without --secure");
+        if (usesAmqp && options.Workload != "share")
+            throw new ClusterException("--client amqp runs only the workload 'share'");
         await Requirements.CheckAsync(options.AllFaults, options.Network);
         Progress progress = new(Console.Out, !Console.IsOutputRedirected);
         Run run = new(options, connection => CreateLibrary(options, connection), progress)
@@ -82,10 +82,4 @@ internal sealed class RunCommand : RootCommand
             new SdkLibrary(connection, options.DeliveryTimeout) { Protocol = RebalanceProtocol.Classic },
         _ => new SdkLibrary(connection, options.DeliveryTimeout),
     };
-
-    private static string NewFolder(string workload) => Path.Combine(
-        Tree.Root,
-        ".build",
-        "chaos",
-        string.Create(CultureInfo.InvariantCulture, $"{DateTime.Now:yyyyMMdd-HHmmss}-{workload}"));
 }

@@ -17,6 +17,14 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
 
     private readonly string _password = RandomNumberGenerator.GetHexString(32);
 
+    /// <summary>AMQP cannot re-authenticate, and the checkers do not expect locks to end with a session.</summary>
+    public KeyValuePair<string, string>[] AmqpSettings { get; } =
+    [
+        new("amqp.security.protocol", "SASL_SSL"),
+        new("listener.name.amqp.sasl.enabled.mechanisms", "PLAIN"),
+        new("listener.name.amqp.connections.max.reauth.ms", "0"),
+    ];
+
     /// <summary>Secures and starts the brokers, then creates the clients' user and ACLs.</summary>
     public async Task StartAsync(CancellationToken token)
     {

@@ -46,7 +46,13 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
     private IEnumerable<string> Preloading =>
         _libraries.Count == 0 ? [] : ["env", $"LD_PRELOAD={string.Join(':', _libraries)}"];
 
+    /// <summary>The command that runs <c>broker</c> at the next start.</summary>
+    public IReadOnlyList<string> Executable { get; set; } = executable;
+
     public bool IsRunning => _process is { IsRunning: true };
+
+    /// <summary>Null while the broker is down.</summary>
+    public int? ProcessId => _process is { IsRunning: true } running ? running.Id : null;
 
     /// <summary>The exit code of a broker that ended without being told to; null where none did.</summary>
     public int? EndedByItself => _process is { IsRunning: false } ended && !_isEndedByUs ? ended.Exited.Result : null;
@@ -65,7 +71,7 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
         if (!IsRunning)
         {
             _process = new LaunchedProcess(
-                [.. network.Enter(id), .. _wrapping, .. Preloading, .. executable, .. Arguments],
+                [.. network.Enter(id), .. _wrapping, .. Preloading, .. Executable, .. Arguments],
                 LogFile,
                 BrokerSettings.RemovedVariables());
             network.OnStarted(id, _process.Id);

@@ -62,7 +62,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     public IReadOnlyList<HostAndPort> EnableAmqp()
     {
         foreach (Node node in Nodes)
-            node.AddSettings([new("amqp.bind", $"{node.Addresses.Amqp}")]);
+            node.AddSettings([new("amqp.bind", $"{node.Addresses.Amqp}"), .. _access?.AmqpSettings ?? []]);
         return [.. Nodes.Select(node => node.Addresses.Amqp)];
     }
 

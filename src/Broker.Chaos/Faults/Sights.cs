@@ -12,8 +12,20 @@ internal sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isP
     private static readonly string[] Coordinating = ["__consumer_offsets", "__transaction_state"];
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    public async Task<Victims> FindAsync(Strike strike, Random dice) =>
-        strike.Broker is { } id ? new Victims([cluster[id]], "by id") : await FindAsync(strike.Aim, dice);
+    /// <summary>The broker that a fault must not hit, if any.</summary>
+    public Func<Fault, Node?> Spared { get; init; } = _ => null;
+
+    public async Task<Victims> FindAsync(Strike strike, Random dice)
+    {
+        Victims victims =
+            strike.Broker is { } id ? new Victims([cluster[id]], "by id") : await FindAsync(strike.Aim, dice);
+        if (Spared(strike.Fault) is not { } spared || !victims.Nodes.Contains(spared))
+            return victims;
+        Node[] others = [.. cluster.Nodes.Except([spared])];
+        return victims.Nodes.Count == 1
+            ? new Victims([others[dice.Next(others.Length)]], $"instead of broker {spared.Id}")
+            : new Victims([.. victims.Nodes.Except([spared])], $"{victims.Why}, except broker {spared.Id}");
+    }
 
     public async Task<Victims> FindAsync(Aim aim, Random dice)
     {

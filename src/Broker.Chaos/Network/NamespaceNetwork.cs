@@ -19,6 +19,7 @@ internal sealed class NamespaceNetwork : INetwork
     private const int PeerPort = 9192;
     private const int HttpPort = 8080;
     private const int AmqpPort = 5672;
+    private const int SchemaRegistryPort = 8081;
     private const StringSplitOptions Tidy = StringSplitOptions.RemoveEmptyEntries;
 
     private static readonly TimeSpan ResetTime = TimeSpan.FromMilliseconds(300);
@@ -83,8 +84,9 @@ internal sealed class NamespaceNetwork : INetwork
     {
         HostAndPort client = new(Address(node), ClientPort);
         HostAndPort peer = new(Address(node), PeerPort);
-        return new NodeAddresses(
-            client, client, peer, peer, client with { Port = HttpPort }, client with { Port = AmqpPort });
+        return new NodeAddresses(client, client, peer, peer, At(HttpPort), At(AmqpPort), At(SchemaRegistryPort));
+
+        HostAndPort At(int port) => client with { Port = port };
     }
 
     public IReadOnlyList<string> Enter(int node) => ["nsenter", $"--net=/run/netns/{Name(node)}"];

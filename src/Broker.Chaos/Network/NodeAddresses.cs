@@ -9,4 +9,5 @@ internal sealed record NodeAddresses(
     HostAndPort PeerBind,
     HostAndPort PeerAdvertised,
     HostAndPort Http,
-    HostAndPort Amqp);
+    HostAndPort Amqp,
+    HostAndPort SchemaRegistry);

@@ -39,6 +39,7 @@ internal sealed class ProxyNetwork : INetwork
                peer,
                Listen(new Route(node, peer.Port, IsPeer: true)),
                Local(_ports.Next()),
+               Local(_ports.Next()),
                Local(_ports.Next())),
     ];
 

@@ -16,14 +16,7 @@ internal static class ProgramEnvironment
         ProgramOptions options, ClientOptions connection, string profile)
     {
         string bootstrap = Bootstrap(connection);
-        File.WriteAllText(profile, $"bootstrap.servers={bootstrap}\n" + (connection.Sasl is not { } sasl ? "" : $"""
-            security.protocol=SASL_SSL
-            ssl.ca.location={connection.Tls?.CaFile}
-            sasl.mechanism=SCRAM-SHA-256
-            sasl.username={sasl.Username}
-            sasl.password={sasl.Password}
-
-            """));
+        File.WriteAllText(profile, Profile(connection));
         return new()
         {
             ["BROKER_BOOTSTRAP"] = bootstrap,
@@ -33,6 +26,17 @@ internal static class ProgramEnvironment
             ["CHAOS_OUTPUT_TOPIC"] = options.Pipeline?.Output,
         };
     }
+
+    /// <summary>The text of a client properties file.</summary>
+    public static string Profile(ClientOptions connection) =>
+        $"bootstrap.servers={Bootstrap(connection)}\n" + (connection.Sasl is not { } sasl ? "" : $"""
+            security.protocol=SASL_SSL
+            ssl.ca.location={connection.Tls?.CaFile}
+            sasl.mechanism=SCRAM-SHA-256
+            sasl.username={sasl.Username}
+            sasl.password={sasl.Password}
+
+            """);
 
     private static string Bootstrap(ClientOptions connection) => string.Join(',', connection.BootstrapServers);
 }

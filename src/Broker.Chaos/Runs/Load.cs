@@ -9,22 +9,31 @@ internal static class Load
     /// <summary>Clients outlast the last fault by this long, so that its write pause is measured in full.</summary>
     private static readonly TimeSpan Tail = TimeSpan.FromSeconds(2);
 
-    /// <summary>Runs the clients until <paramref name="direct"/> returns, a task fails, or the token fires.</summary>
-    /// <param name="direct">Injects the faults, and has healed them when it returns.</param>
-    /// <param name="others">More clients.</param>
-    public static async Task RunAsync(
+    /// <summary>Runs one workload's clients, and <paramref name="others"/> beside them.</summary>
+    public static Task RunAsync(
         IWorkload workload,
         Stage stage,
         int clients,
         Func<CancellationToken, Task> direct,
         Func<CancellationToken, Task>? others,
+        CancellationToken token) =>
+        RunAsync([.. ClientsOf(workload, stage, clients), others ?? (_ => Task.CompletedTask)], direct, token);
+
+    public static IEnumerable<Func<CancellationToken, Task>> ClientsOf(IWorkload workload, Stage stage, int count) =>
+        Enumerable.Range(0, count)
+            .Select<int, Func<CancellationToken, Task>>(each => until => workload.PlayAsync(stage, each, until));
+
+    /// <summary>Runs the clients until <paramref name="direct"/> returns, a task fails, or the token fires.</summary>
+    /// <param name="direct">Injects the faults, and has healed them when it returns.</param>
+    public static async Task RunAsync(
+        IEnumerable<Func<CancellationToken, Task>> clients,
+        Func<CancellationToken, Task> direct,
         CancellationToken token)
     {
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(token);
         await Task.WhenAll(
         [
-            .. Enumerable.Range(0, clients).Select(each => GuardAsync(until => workload.PlayAsync(stage, each, until))),
-            GuardAsync(others ?? (_ => Task.CompletedTask)),
+            .. clients.Select(GuardAsync),
             GuardAsync(async until =>
             {
                 await direct(until);

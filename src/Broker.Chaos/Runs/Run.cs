@@ -91,12 +91,20 @@ internal sealed class Run(
         await workload.PrepareAsync(stage, token);
         Probes? probes = options.Objectives.MaxRecovery is null ? null : new(stage, options.Nodes);
         await (probes?.PrepareAsync(token) ?? Task.CompletedTask);
+        FinalChecks final = new(cluster, _monitor, progress);
         await _monitor.WatchAsync(new Observer(cluster.Connection, cluster, stage.Keys, _monitor), async () =>
         {
             await InjectAsync(rig, workload, stage, probes, folder, token);
-            await ReadBackAsync(cluster, workload, stage, token);
+            await final.ReadBackAsync(
+                async () =>
+                {
+                    await (program?.FinishAsync(token) ?? Task.CompletedTask);
+                    progress.Say("running the final reads");
+                    await workload.ReadBackAsync(stage, token);
+                },
+                token);
         });
-        await CompareAsync(cluster);
+        await final.CompareReplicasAsync();
         await rig.Disks.ReleaseAsync();
         if (store is not null)
         {
@@ -130,38 +138,5 @@ internal sealed class Run(
         _monitor.ReportUnfired(names.Concat(options.Throughout).Except(nemesis.Fired).Except(commands.Attempted));
         if (options.Scenario is { HasCommands: true })
             _checks.Add(commands.Check);
-    }
-
-    private async Task ReadBackAsync(NodeCluster cluster, IWorkload workload, Stage stage, CancellationToken token)
-    {
-        progress.Say("all faults healed; waiting until all replicas are in sync");
-        bool isHealed = await WaitUntilHealedAsync(cluster, token);
-        await (program?.FinishAsync(token) ?? Task.CompletedTask);
-        progress.Say("running the final reads");
-        await workload.ReadBackAsync(stage, token);
-
-        // The final reads may have uncovered corruption.
-        if (isHealed)
-            await WaitUntilHealedAsync(cluster, token);
-    }
-
-    private async Task<bool> WaitUntilHealedAsync(NodeCluster cluster, CancellationToken token)
-    {
-        string? missing = await cluster.FindMissingAsync(token);
-        if (missing is not null)
-            _monitor.ReportUnhealed(missing);
-        return missing is null;
-    }
-
-    private async Task CompareAsync(NodeCluster cluster)
-    {
-        progress.Say("comparing the replicas");
-        await cluster.StopAsync();
-        (int code, string output) = await Tool.TryAsync(
-            options.Broker[0],
-            [.. options.Broker.Skip(1), "log", "verify", .. cluster.Nodes.Select(node => node.Data)]);
-        string last = output.Trim().Split('\n')[^1];
-        _monitor.Record(
-            Operation.Nemesis, OperationType.Info, Functions.Verify, new Told(last), code == 0 ? null : output.Trim());
     }
 }

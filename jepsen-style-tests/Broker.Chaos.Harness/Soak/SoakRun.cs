@@ -1,0 +1,167 @@
+using Broker.Chaos.Clients;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Faults;
+using Broker.Chaos.Harness.Soak.Resources;
+using Broker.Chaos.Network;
+using Broker.Chaos.Reports;
+using Broker.Chaos.Runs;
+using Broker.Client;
+
+namespace Broker.Chaos.Harness.Soak;
+
+/// <summary>
+/// A run with all features and several workloads at once. The workloads that release 82d827a3 supports start first.
+/// After the upgrade, if there is one, the other features and workloads follow, and then the faults.
+/// </summary>
+/// <param name="release">The executable to start on; null for no upgrade.</param>
+internal sealed class SoakRun(RunOptions options, string? release, string folder, Progress progress)
+{
+    private static readonly TimeSpan LongestFault = TimeSpan.FromSeconds(8);
+
+    private readonly RunMonitor _monitor = new(progress);
+    private readonly string _brokers = Path.Combine(folder, ReportFolder.Brokers);
+
+    /// <exception cref="ClusterException">The run could not be completed.</exception>
+    public async Task<Report> PlayAsync(CancellationToken token)
+    {
+        RunFacts facts = options.ToFacts(DateTimeOffset.Now);
+        using IDisposable claim = BrokerFolder.Claim(_brokers);
+        ReportFolder.Prepare(folder, options.Workload);
+        SoakReport results;
+        await using (INetwork network = await Choices.NetworkAsync(options.Network, options.Nodes, false))
+        {
+            await using NodeCluster cluster =
+                new(_brokers, options.Nodes, network, options.Broker, settings: SoakCluster.Settings, isSecure: true);
+            SoakWorkloads workloads = new(cluster, _monitor, options);
+            Rig rig = new(cluster, network, workloads.Killable) { Store = new(_brokers) };
+            try
+            {
+                results = await RunClusterAsync(rig, workloads, token);
+            }
+            catch (Exception e) when (e is RequestException or UnreachableException or HttpRequestException)
+            {
+                throw new ClusterException($"cannot set up the run: {e.Message}; see the logs in {_brokers}", e);
+            }
+        }
+
+        progress.Say("checking the histories");
+        Report report = results.Write(folder, facts, _monitor.ToHistory());
+        if (report.Verdict.IsValid)
+            BrokerFolder.KeepLogs(_brokers);
+        return report;
+    }
+
+    private async Task<SoakReport> RunClusterAsync(Rig rig, SoakWorkloads workloads, CancellationToken token)
+    {
+        NodeCluster cluster = rig.Cluster;
+        await StartAsync(rig, token);
+        await workloads.PrepareAsync(areNew: false, token);
+
+        SoakFeatures features = new(cluster, workloads);
+        Drains drains = new(cluster, progress);
+        BrokerCounters counters = new(cluster);
+        Evidence evidence = new(cluster, workloads, features.Guards, drains, counters);
+        ResourceSampler sampler = new(cluster);
+        FinalChecks final = new(cluster, _monitor, progress);
+        TaskCompletionSource enabled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        (TimeSpan From, TimeSpan To) steady = default;
+
+        _monitor.Status = () => "history entries: "
+            + string.Join(", ", workloads.All.Select(each => $"{each.Name} {Text.Of(each.Recorder.Count)}"));
+        using CancellationTokenSource over = new();
+        Task sampling = sampler.RunAsync(over.Token);
+        try
+        {
+            await _monitor.WatchAsync(new Observer(cluster.Connection, cluster, workloads.Keys, workloads), async () =>
+            {
+                await Load.RunAsync(Clients(), DirectAsync, token);
+                token.ThrowIfCancellationRequested();
+                if (!await drains.FinishAsync(token))
+                    _monitor.ReportUnhealed("the end of the balancer's moves");
+                await final.ReadBackAsync(ReadBackAsync, token);
+            });
+        }
+        finally
+        {
+            await over.CancelAsync();
+            await sampling;
+        }
+
+        await final.CompareReplicasAsync();
+        ResourceUse resources = new(sampler.Samples, steady, SoakCluster.MemoryLimit);
+        return new SoakReport(workloads, features.Guards, evidence.Counts(), resources);
+
+        IEnumerable<Func<CancellationToken, Task>> Clients()
+        {
+            ProcessNumbers numbers = new();
+            return
+            [
+                .. from each in workloads.All
+                   from client in Load.ClientsOf(each.Workload, each.Stage, each.Clients)
+                   select each.IsNew ? OnceEnabled(client) : client,
+                .. features.Guards.Select(guard => OnceEnabled(until => guard.RunAsync(new(_monitor, numbers), until))),
+                OnceEnabled(drains.RunAsync),
+                OnceEnabled(counters.RunAsync),
+            ];
+        }
+
+        Func<CancellationToken, Task> OnceEnabled(Func<CancellationToken, Task> run) => async until =>
+        {
+            await enabled.Task.WaitAsync(until);
+            await run(until);
+        };
+
+        async Task DirectAsync(CancellationToken until)
+        {
+            if (release is not null)
+                await new RollingUpgrade(cluster, workloads, _brokers).RunAsync(until);
+            await features.EnableAsync(until);
+            enabled.SetResult();
+            steady.From = sampler.Now;
+            await InjectAsync(rig, workloads, until);
+            steady.To = sampler.Now;
+            await evidence.CollectAsync(until);
+        }
+
+        Task ReadBackAsync()
+        {
+            progress.Say("running the final reads");
+            return Task.WhenAll(workloads.All.Select(each => each.Workload.ReadBackAsync(each.Stage, token)));
+        }
+    }
+
+    private async Task StartAsync(Rig rig, CancellationToken token)
+    {
+        progress.Say($"starting {options.Nodes} brokers of {release ?? options.Broker[0]}; seed {options.Seed}");
+        foreach (Node node in rig.Cluster.Nodes)
+        {
+            SoakCluster.LimitMemory(node);
+            node.Executable = release is null ? options.Broker : [release];
+        }
+
+        if (release is null)
+            SoakCluster.AddNewSettings(rig.Cluster, rig.Store!);
+        await rig.Cluster.BootstrapAsync(token);
+        if (release is not null)
+            SoakCluster.AddNewSettings(rig.Cluster, rig.Store!);
+    }
+
+    private async Task InjectAsync(Rig rig, SoakWorkloads workloads, CancellationToken token)
+    {
+        progress.Say($"all features are on; faults: {string.Join(", ", options.Faults.DefaultIfEmpty("none"))}");
+        Sights sights = new(rig.Cluster, workloads.Keys.Contains)
+        {
+            Spared = fault => SoakCluster.EndsProcess(fault) ? rig.Cluster[SoakCluster.LongLived] : null,
+        };
+        Nemesis nemesis = new(rig, sights, workloads);
+        Schedule schedule = new(options.Seed, [.. options.Faults.Select(FaultCatalogue.Make)], [])
+        {
+            LongestFault = LongestFault,
+        };
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(token);
+        end.CancelAfter(options.Time!.Value);
+        await nemesis.PlayAsync(schedule.Rounds(), end.Token);
+        await Deadline.SleepAsync(Timeout.InfiniteTimeSpan, end.Token);
+        _monitor.ReportUnfired(options.Faults.Except(nemesis.Fired));
+    }
+}
