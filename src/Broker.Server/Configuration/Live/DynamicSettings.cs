@@ -97,7 +97,11 @@ public static class DynamicSettings
                 errors.Add($"{key}: found '{value}'; allowed: {setting.Definition.Allowed}.");
         }
 
-        BrokerOptionsRules.Check(changed, errors);
+        // Only what the change breaks counts: defaults derived from a small heap need not meet the rules for files.
+        List<string> before = [], after = [];
+        BrokerOptionsRules.Check(own, before);
+        BrokerOptionsRules.Check(changed, after);
+        errors.AddRange(after.Except(before));
         return errors.Count == 0 ? null : string.Join(' ', errors);
     }
 

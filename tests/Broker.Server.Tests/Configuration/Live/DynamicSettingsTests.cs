@@ -19,6 +19,21 @@ public sealed class DynamicSettingsTests
                 .Order(StringComparer.Ordinal));
     }
 
+    [Theory]
+    [InlineData(96)]
+    [InlineData(384)]
+    [InlineData(1024)]
+    public void A_broker_with_a_small_heap_refuses_only_what_the_change_breaks(long heapMiB)
+    {
+        BrokerOptions own = DerivedDefaults.Apply(TestOptions.With(), new ResourceLimits(heapMiB << 20, 4096));
+
+        Assert.Null(DynamicSettings.CheckValues(own, [new("balancer.enable", "true")]));
+        Assert.Equal(
+            "message.max.bytes: found 200000000; must be at most socket.request.max.bytes, "
+                + $"which is {own.Requests.MaxRequestBytes}.",
+            DynamicSettings.CheckValues(own, [new("message.max.bytes", "200000000")]));
+    }
+
     [Fact]
     public void Each_changes_what_a_broker_goes_by_as_if_it_had_been_started_so()
     {
