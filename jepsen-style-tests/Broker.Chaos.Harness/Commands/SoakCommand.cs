@@ -39,7 +39,8 @@ internal sealed class SoakCommand : Command
     public SoakCommand()
         : base("soak", "Run all features at once under mixed faults, and check that resource use stays flat")
     {
-        Array.ForEach<Option>([_time, _faults, _release, _rate, _seed, _report], Options.Add);
+        foreach (Option option in new Option[] { _time, _faults, _release, _rate, _seed, _report })
+            Options.Add(option);
         SetAction(RunAsync);
     }
 

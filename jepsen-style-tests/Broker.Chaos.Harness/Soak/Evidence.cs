@@ -18,7 +18,7 @@ internal sealed class Evidence(
         .. guards.Select(guard => (guard.Meaning, (long)guard.Refused)),
         ("offsets evicted on the leaders", _evicted),
         .. BrokerCounters.Meanings.Select(metric => (metric.Value, counters[metric.Key])),
-        ("replica moves completed", drains.Moves),
+        ("replica moves observed", drains.Moves),
     ];
 
     /// <summary>Waits a while for the missing features, because the faults can take up most of a short run.</summary>

@@ -45,7 +45,7 @@ internal sealed class SoakReport(
         Report report = Report.Of(facts with { Keys = workloads.Keys.Names, Checks = Checks(anomalies) }, cluster);
         ReportFolder.Write(folder, report);
         summary.WriteLine("\n== the whole run");
-        Summary.Write(summary, report);
+        Summary.Write(summary, report, withFailovers: false);
         File.WriteAllText(Path.Combine(folder, SummaryName), summary.ToString());
         return report;
     }

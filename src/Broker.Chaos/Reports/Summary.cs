@@ -9,7 +9,7 @@ internal static class Summary
     private const int Examples = 3;
     private const string Title = "write pause";
 
-    public static void Write(TextWriter to, Report report)
+    public static void Write(TextWriter to, Report report, bool withFailovers = true)
     {
         foreach (Finding finding in report.Verdict.Findings)
         {
@@ -23,7 +23,7 @@ internal static class Summary
             }
         }
 
-        WriteFailovers(to, report.Failovers);
+        WriteFailovers(to, withFailovers ? report.Failovers : []);
         if (report.Facts.Fed is { } fed)
         {
             to.WriteLine($"records fed to the program: {Text.Of(fed)}");
