@@ -1,6 +1,7 @@
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Records;
+using Broker.HttpApi.Subjects;
 using Broker.Server.Configuration;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
@@ -66,6 +67,14 @@ internal static class ApiDocument
         };
         document.Servers = [new OpenApiServer { Url = "/" }];
         document.AddComponent(nameof(Problem), await context.GetOrCreateSchemaAsync(typeof(Problem), null, token));
+
+        // The generator cannot infer the type of a property that has its own converter.
+        if (document.Components?.Schemas?.TryGetValue(nameof(SchemaText), out IOpenApiSchema? text) == true
+            && text.Properties is { } properties)
+        {
+            properties["schema"] = new OpenApiSchema { Type = JsonSchemaType.String };
+        }
+
         document.Security = [[]];
         foreach (string scheme in (string[])["basic", "bearer"])
         {

@@ -131,6 +131,19 @@ public sealed class SchemaTests(ApiCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task A_long_schema_is_one_string_as_the_API_document_says()
+    {
+        string text = $$"""{"description":"{{new string('é', 20_000)}}"}""";
+        int id = await RegisterAsync("long-text", text, SchemaType.Json);
+
+        JsonNode found = await Api.OkAsync($"GET schemas/{id}");
+        JsonNode described = (await Api.OkAsync("GET openapi.json"))["components"]!["schemas"]!["SchemaText"]!;
+
+        Assert.Equal(text, $"{found["schema"]!["schema"]}");
+        Assert.Equal("string", $"{described["properties"]!["schema"]!["type"]}");
+    }
+
+    [Fact]
     public async Task Subjects_and_versions_are_described()
     {
         await _registry.SetCompatibilityAsync("view/a", CompatibilityLevel.None, Token);

@@ -1,8 +1,11 @@
 using System.ComponentModel;
 using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
 using Broker.SchemaRegistry;
+using Broker.SchemaRegistry.Rest;
 using Broker.Schemas;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Builder;
@@ -133,11 +136,22 @@ internal sealed record VersionDetail(
     bool Deleted,
     SchemaText Schema);
 
-internal sealed record SchemaText(int Id, string Type, string Schema, IReadOnlyList<SchemaLink> References)
+internal sealed record SchemaText(
+    int Id, string Type, [property: JsonConverter(typeof(SchemaText.Converter))] string Schema,
+    IReadOnlyList<SchemaLink> References)
 {
     public static SchemaText Of(SchemaInfo schema) => new(
         schema.Id, schema.Format.Name(), schema.Text,
         [.. schema.References.Select(each => new SchemaLink(each.Name, each.Subject, each.Version))]);
+
+    internal sealed class Converter : JsonConverter<string>
+    {
+        public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.GetString();
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            ResponseJson.WriteLongText(writer, value);
+    }
 }
 
 internal sealed record SchemaLink(string Name, string Subject, int Version);

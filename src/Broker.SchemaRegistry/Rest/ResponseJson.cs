@@ -6,6 +6,16 @@ namespace Broker.SchemaRegistry.Rest;
 /// <summary>Writes response bodies.</summary>
 internal static class ResponseJson
 {
+    private const int SegmentLength = 4 << 10;
+
+    /// <summary>In segments: escaping rents 12 bytes for each character, and each thread keeps such a buffer.</summary>
+    public static void WriteLongText(Utf8JsonWriter json, ReadOnlySpan<char> text)
+    {
+        for (; text.Length > SegmentLength; text = text[SegmentLength..])
+            json.WriteStringValueSegment(text[..SegmentLength], isFinalSegment: false);
+        json.WriteStringValueSegment(text, isFinalSegment: true);
+    }
+
     public static void WriteSchema(Utf8JsonWriter json, SchemaInfo schema)
     {
         json.WriteStartObject();
@@ -119,6 +129,7 @@ internal static class ResponseJson
             json.WriteRawValue(metadata);
         }
 
-        json.WriteString("schema", schema.Text);
+        json.WritePropertyName("schema");
+        WriteLongText(json, schema.Text);
     }
 }

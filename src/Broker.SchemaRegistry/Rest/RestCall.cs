@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Broker.Storage;
@@ -77,8 +78,9 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
 
         try
         {
-            body.Position = 0;
-            using JsonDocument document = JsonDocument.Parse(body);
+            ReadOnlyMemory<byte> json = body.GetBuffer().AsMemory(0, (int)body.Length);
+            ReadOnlySpan<byte> bom = Encoding.UTF8.Preamble;
+            using JsonDocument document = JsonDocument.Parse(json.Span.StartsWith(bom) ? json[bom.Length..] : json);
             return document.RootElement.ValueKind == JsonValueKind.Object
                 ? read(document.RootElement)
                 : throw new RegistryException(BadRequest, "The body must be a JSON object.");

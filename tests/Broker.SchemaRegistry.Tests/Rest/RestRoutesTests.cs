@@ -132,6 +132,11 @@ public sealed class RestRoutesTests(OneBroker broker) : IClassFixture<OneBroker>
         Assert.Contains("not supported", $"{(await Rest.RefusedAsync(code, line))["message"]}");
 
     [Fact]
+    public async Task A_body_may_start_with_a_byte_order_mark() => Assert.Equal(
+        """{"compatibility":"NONE"}""",
+        await Rest.TextAsync("PUT /config/bom", '\uFEFF' + """{"compatibility":"NONE"}"""));
+
+    [Fact]
     public async Task An_oversized_body_is_refused() =>
         await Rest.RefusedAsync(413, "POST /subjects/big/versions", new string(' ', RestCall.MaxBodyBytes + 1));
 
