@@ -36,7 +36,9 @@ public sealed class RestoreTests : IDisposable
 
             DateTimeOffset written = DateTimeOffset.UtcNow;
             await Deadline.UntilAsync("a backup point", Limit, async () =>
-                (DateTimeOffset)(await BrokerAsync(lost, 1, "backup", "list"))["point"]!["time"]! > written);
+                (await BrokerAsync(lost, 1, "backup", "list"))["point"] is { } point
+                && (DateTimeOffset)point["time"]! > written
+                && point["carriedPartitions"] is not JsonArray { Count: > 0 });
 
             // The disks exist only as long as their processes.
             foreach (BrokerProcess broker in lost.Brokers)

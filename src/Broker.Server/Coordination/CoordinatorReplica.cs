@@ -1,5 +1,6 @@
 using System.Buffers;
 using Broker.Model;
+using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Partitions;
 using Broker.Storage;
@@ -40,6 +41,8 @@ internal sealed class CoordinatorReplica<TRecord>(Partition partition, ICoordina
     {
         while (_uncommitted.TryTake(commit, out IReadOnlyList<byte[]> batch))
         {
+            RecordBatchHeader header = RecordBatchHeader.Read(batch[0]);
+            coordinator.Advance(header.BaseOffset, header.NextOffset);
             coordinator.Apply(coordinator.Read(batch[0]));
             _sinceCheckpoint += batch[0].Length;
         }

@@ -26,6 +26,11 @@ internal interface ICoordinator<TRecord>
     /// <summary>What an entry says, once it is committed. The bytes are only good during the call.</summary>
     IReadOnlyList<TRecord> Read(ReadOnlyMemory<byte> batch);
 
+    /// <summary>The offsets of the entry that is applied next.</summary>
+    void Advance(Offset first, Offset next)
+    {
+    }
+
     /// <summary>Records of an entry that is committed.</summary>
     void Apply(IReadOnlyList<TRecord> records);
 

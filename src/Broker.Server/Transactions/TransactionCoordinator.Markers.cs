@@ -15,7 +15,8 @@ internal sealed partial class TransactionCoordinator
     private readonly HashSet<string> _writingDeferred = new(StringComparer.Ordinal);
 
     // The transaction whose markers this coordinator is writing or has written.
-    private readonly Dictionary<string, (long Number, bool IsDone)> _markers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Number, bool IsCommit, bool IsDone)> _markers =
+        new(StringComparer.Ordinal);
 
     /// <summary>The state that decisions start from.</summary>
     private TransactionState? Current(string id) => _deferred.GetValueOrDefault(id)?.State ?? _table.Find(id);
@@ -72,7 +73,7 @@ internal sealed partial class TransactionCoordinator
         }
         else if (isFree)
         {
-            _markers[id] = (ending.Number, false);
+            _markers[id] = (ending.Number, ending.IsCommit, false);
             _ = WriteMarkersAsync(ending, _term, _led.Token);
         }
 
@@ -101,7 +102,7 @@ internal sealed partial class TransactionCoordinator
         {
             if (_term != term)
                 return;
-            _markers[ending.Id] = (ending.Number, true);
+            _markers[ending.Id] = (ending.Number, ending.IsCommit, true);
             Follow(ending.Id);
         }
     }

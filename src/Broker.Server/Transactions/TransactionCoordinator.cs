@@ -35,6 +35,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     private readonly HashSet<string> _underway = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, OpenTransaction> _open = new(StringComparer.Ordinal);
     private readonly HashSet<string> _committing = new(StringComparer.Ordinal);
+    private readonly CommitHistory _history = new();
     private readonly TransactionBudget _budget;
     private long _commits;
     private CancellationTokenSource _led = new();
@@ -108,10 +109,19 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     {
         lock (_gate)
         {
+            // A restore aborts what is open, so a backup need not wait for the markers of an abort.
+            bool isDrained = _committing.Count == 0 && _markers.Values.All(each => each.IsDone || !each.IsCommit);
             return Check() != ErrorCode.None
                 ? null
-                : new CommitCount(_term, _commits, _committing.Count == 0 && _markers.Values.All(each => each.IsDone));
+                : new CommitCount(_term, _commits, isDrained, _partition.HighWatermark);
         }
+    }
+
+    /// <summary>The partitions of the commits from an offset of this log on; null if they are not known.</summary>
+    public TopicPartition[]? CommittedSince(Offset offset)
+    {
+        lock (_gate)
+            return _history.Since(offset, _partition.HighWatermark);
     }
 
     /// <summary>Lets ids go that were not used since a time; nothing where this replica does not coordinate.</summary>
@@ -160,6 +170,12 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     public IReadOnlyList<TransactionRecord> Read(ReadOnlyMemory<byte> batch) => CoordinatorBatch.Read(
         batch, TransactionRecordCodec.Decode, why => CoordinationLog.Unreadable(_resources.Logger, Id, why));
 
+    public void Advance(Offset first, Offset next)
+    {
+        lock (_gate)
+            _history.Advance(first, next);
+    }
+
     public void Apply(IReadOnlyList<TransactionRecord> records)
     {
         lock (_gate)
@@ -167,6 +183,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             foreach (TransactionRecord record in records)
             {
                 _table.Apply(record);
+                if (record.State is { Status: TransactionStatus.PrepareCommit } committing)
+                    _history.Committed(committing.Partitions);
                 DropDeferred(record.Id);
                 if (_term != NoTerm)
                     Follow(record.Id);

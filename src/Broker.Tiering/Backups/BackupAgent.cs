@@ -90,9 +90,19 @@ internal sealed class BackupAgent(
             _uploader = new PointUploader(resources, request.Number, previous);
         }
 
-        _round = new Round(request.Round, _uploader, CancellationTokenSource.CreateLinkedTokenSource(stopping));
-        return Report(replicas.Host.Replicas.Where(replica => replica.Status.IsLeaderReady).Select(TermOf));
+        var round = _round = new Round(
+            request.Round, request.MayCarry, _uploader, CancellationTokenSource.CreateLinkedTokenSource(stopping));
+        var coordinators = replicas.Transactions.All().ToDictionary(each => each.Id);
+        return Report(replicas.Host.Replicas.Where(replica => replica.Status.IsLeaderReady).Select(TermOf).Select(
+            report => report is not null && coordinators.TryGetValue(report.Id, out var coordinator)
+                ? report with { Committed = CommittedBy(coordinator, round) }
+                : report));
     }
+
+    private static TopicPartition[]? CommittedBy(TransactionCoordinator coordinator, Round round) =>
+        round is { MayCarry: true, Uploader.Previous: { } previous }
+            ? coordinator.CommittedSince(previous.Coordinators.GetValueOrDefault(coordinator.Id))
+            : null;
 
     private async Task<BackupResponse> PauseAsync(Round round)
     {
@@ -100,7 +110,7 @@ internal sealed class BackupAgent(
         replicas.Transactions.Pause.Until(pause);
         while (true)
         {
-            List<(ReplicaReport Report, bool IsDrained)> coordinators = Coordinators();
+            List<(ReplicaReport Report, bool IsDrained)> coordinators = Coordinators(round);
             if (coordinators.TrueForAll(each => each.IsDrained))
                 return Report(coordinators.Select(each => each.Report));
             if (pause.IsCompleted)
@@ -116,18 +126,22 @@ internal sealed class BackupAgent(
 
     private BackupResponse Resume(Round round)
     {
-        BackupResponse response = Report(Coordinators().Select(each => each.Report));
+        BackupResponse response = Report(Coordinators(round).Select(each => each.Report));
         round.Resumed.TrySetResult();
         return response;
     }
 
-    private List<(ReplicaReport Report, bool IsDrained)> Coordinators()
+    private List<(ReplicaReport Report, bool IsDrained)> Coordinators(Round round)
     {
         List<(ReplicaReport, bool)> led = [];
         foreach (TransactionCoordinator each in replicas.Transactions.All())
         {
             if (each.CountCommits() is { } count && replicas.Host.Find(each.Id)?.Status.Configuration is { } members)
-                led.Add((new(cluster.Self, each.Id, count.Term, members, count.Commits), count.IsDrained));
+            {
+                var report = new ReplicaReport(
+                    cluster.Self, each.Id, count.Term, members, count.Commits, count.End, CommittedBy(each, round));
+                led.Add((report, count.IsDrained));
+            }
         }
 
         return led;
@@ -220,7 +234,7 @@ internal sealed class BackupAgent(
         return new BackupResponse();
     }
 
-    private sealed record Round(Guid Id, PointUploader Uploader, CancellationTokenSource Ending)
+    private sealed record Round(Guid Id, bool MayCarry, PointUploader Uploader, CancellationTokenSource Ending)
     {
         public TaskCompletionSource Resumed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

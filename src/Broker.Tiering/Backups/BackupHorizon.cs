@@ -2,6 +2,7 @@ namespace Broker.Tiering.Backups;
 
 // A round takes the number after the latest point before it cuts. So if a listing ends with point N, every point from
 // N + 2 on is cut after that listing began, on whichever broker, and cannot refer to what was garbage by then.
+// A later point that carries an older cut keeps a point from before that cut in the store.
 
 /// <summary>
 /// Determines when no backup point, retained or in flight, can need a tiered object. It compares the numbers of the

@@ -12,25 +12,26 @@ internal sealed partial class BackupMonitor(
     /// <summary>Covers a start or a failover.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
-    private readonly DateTimeOffset _started = time.GetUtcNow();
-    private long _latest;
+    private volatile Sighting _latest = new(DateTimeOffset.UnixEpoch, time.GetTimestamp(), TimeSpan.Zero);
     private long _points;
     private long _failures;
     private long _uploaded;
     private volatile string? _failure;
     private volatile string? _sweepFailure;
+    private volatile string? _carried;
     private bool _hasWarned;
 
     /// <summary>The time of this cluster's latest point; the Unix epoch if none is known.</summary>
-    public DateTimeOffset Latest => DateTimeOffset.FromUnixTimeMilliseconds(Volatile.Read(ref _latest));
+    public DateTimeOffset Latest => _latest.Time;
 
-    private TimeSpan Age => time.GetUtcNow() - (Latest > DateTimeOffset.UnixEpoch ? Latest : _started);
+    // By the monotonic clock: after a clock is set back, the latest point can be dated in the future.
+    private TimeSpan Age => _latest.AgeAt(time);
 
     private bool IsOverdue => isLeader() && Age > options.Interval + Grace;
 
     public void Register(HealthConditions health, BrokerMeter meter)
     {
-        health.Add("backup_overdue", Severity.Warning, () => !IsOverdue ? null
+        health.Add("backup_overdue", Severity.Warning, () => !IsOverdue ? (isLeader() ? _carried : null)
             : $"No backup point for {(long)Age.TotalSeconds} s. "
                 + (_failure ?? "The upload is slow. Check the store, or raise backup.interval.ms."));
         health.Add("backup_cleanup_failing", Severity.Warning, () => isLeader() && _sweepFailure is { } failure
@@ -48,15 +49,29 @@ internal sealed partial class BackupMonitor(
 
     public void Learn(DateTimeOffset latest)
     {
-        if (latest > Latest)
-            Volatile.Write(ref _latest, latest.ToUnixTimeMilliseconds());
+        // Peers and the store have the time in milliseconds.
+        latest = DateTimeOffset.FromUnixTimeMilliseconds(latest.ToUnixTimeMilliseconds());
+        if (latest == Latest || latest == DateTimeOffset.UnixEpoch)
+            return;
+
+        TimeSpan age = time.GetUtcNow() - latest;
+        _latest = new Sighting(latest, time.GetTimestamp(), age > TimeSpan.Zero ? age : TimeSpan.Zero);
     }
 
     public void Uploaded(long bytes) => Interlocked.Add(ref _uploaded, bytes);
 
-    public void Succeeded(BackupPoint point)
+    /// <param name="absence">Why a broker took no part, if that is known.</param>
+    public void Succeeded(BackupPoint point, string? absence)
     {
         Learn(point.Time);
+        string? carried = point.Carried.IsEmpty
+            ? null
+            : $"No backup of {CarriedCuts.Describe(point.DecodeImage(), point.Carried.Keys)} since "
+                + $"{point.Carried.Values.Min():u}, for lack of a leader. All other partitions are backed up. "
+                + (absence ?? "Restore the brokers, or delete the topics.");
+        if (carried is not null && _carried is null)
+            LogCarried(logger, carried);
+        _carried = carried;
         bool isFirst = Interlocked.Increment(ref _points) == 1;
         LogWritten(logger, isFirst || _hasWarned ? LogLevel.Information : LogLevel.Debug, point.Number);
         (_failure, _hasWarned) = (null, false);
@@ -72,6 +87,9 @@ internal sealed partial class BackupMonitor(
         LogFailed(logger, warns ? LogLevel.Warning : LogLevel.Debug, reason);
     }
 
+    /// <summary>Another broker leads, and reports its own points.</summary>
+    public void Follow() => _carried = null;
+
     public void Swept(string? failure) => _sweepFailure = failure;
 
     public void LogMissing(string name) => LogMissing(logger, name);
@@ -85,4 +103,13 @@ internal sealed partial class BackupMonitor(
     [LoggerMessage(4602, LogLevel.Error,
         "Backup object {Name} is missing or truncated. The next backup point uploads everything again")]
     private static partial void LogMissing(ILogger log, string name);
+
+    [LoggerMessage(4603, LogLevel.Warning, "The backup point is partial. {Reason}")]
+    private static partial void LogCarried(ILogger log, string reason);
+
+    /// <summary>A point's time, and its age at the timestamp when this broker learned of it.</summary>
+    private sealed record Sighting(DateTimeOffset Time, long Timestamp, TimeSpan Age)
+    {
+        public TimeSpan AgeAt(TimeProvider clock) => Age + clock.GetElapsedTime(Timestamp);
+    }
 }

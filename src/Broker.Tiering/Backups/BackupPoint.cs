@@ -9,7 +9,8 @@ namespace Broker.Tiering.Backups;
 
 /// <summary>A consistent state of the whole cluster.</summary>
 /// <param name="Number">Counts from 1 in a prefix, across restores.</param>
-/// <param name="Time">The point holds everything that was acknowledged before this cluster time.</param>
+/// <param name="Time">The point holds everything that was acknowledged before this cluster time, except in
+/// <see cref="Carried"/>.</param>
 /// <param name="Metadata">The metadata image, as <see cref="ImageCodec"/> encodes it.</param>
 /// <param name="Partitions">All partitions of the image, except those of the transaction coordinators.</param>
 internal sealed record BackupPoint(
@@ -19,6 +20,20 @@ internal sealed record BackupPoint(
     byte[] Metadata,
     ImmutableSortedDictionary<PartitionId, PartitionBackup> Partitions)
 {
+    /// <summary>For each transaction coordinator, an offset of its log. The point holds all commits below it.</summary>
+    public ImmutableSortedDictionary<PartitionId, Offset> Coordinators { get; init; } =
+        ImmutableSortedDictionary<PartitionId, Offset>.Empty;
+
+    /// <summary>
+    /// The partitions that had no leader and are as in the previous point, each with the time of its cut. One that has
+    /// never been cut is not in <see cref="Partitions"/>, and is restored empty.
+    /// </summary>
+    public ImmutableSortedDictionary<PartitionId, DateTimeOffset> Carried { get; init; } =
+        ImmutableSortedDictionary<PartitionId, DateTimeOffset>.Empty;
+
+    /// <summary>The latest point without <see cref="Carried"/> partitions; null if that is this one.</summary>
+    public long? LastComplete { get; init; }
+
     public IEnumerable<BackupObject> Objects => Partitions.Values.SelectMany(partition => partition.Objects);
 
     public ClusterImage DecodeImage()
@@ -74,7 +89,9 @@ internal sealed record PartitionBackup
 }
 
 /// <summary>Consecutive entry frames, exactly as they were replicated.</summary>
-internal sealed record LogChunk(LogIndex First, LogIndex Last, Term LastTerm, BackupObject Object);
+/// <param name="HasPlaceholders">They are from tiered objects, so no-ops replace all but the data entries.</param>
+internal sealed record LogChunk(
+    LogIndex First, LogIndex Last, Term LastTerm, BackupObject Object, bool HasPlaceholders = false);
 
 /// <summary>A segment file, split at frame boundaries.</summary>
 internal sealed record SegmentCopy(BaseSegment Segment, ImmutableArray<BackupObject> Objects);

@@ -39,6 +39,9 @@ internal sealed record BackupRequest(Guid Round, long Number, long Previous, Dat
 
     public CutStage Stage { get; init; }
 
+    /// <summary>Partitions without a leader may keep their previous cut; see <see cref="CarriedCuts"/>.</summary>
+    public bool MayCarry { get; init; }
+
     public static BackupRequest Decode(ReadOnlyMemory<byte> bytes)
     {
         using BinaryReader reader = BinaryFields.Reader(bytes);
@@ -46,6 +49,7 @@ internal sealed record BackupRequest(Guid Round, long Number, long Previous, Dat
         {
             Step = (BackupStep)reader.ReadByte(),
             Stage = (CutStage)reader.ReadByte(),
+            MayCarry = reader.ReadBoolean(),
         };
     }
 
@@ -57,6 +61,7 @@ internal sealed record BackupRequest(Guid Round, long Number, long Previous, Dat
         writer.WriteTime(Latest);
         writer.Write((byte)Step);
         writer.Write((byte)Stage);
+        writer.Write(MayCarry);
     });
 }
 
@@ -87,7 +92,11 @@ internal sealed record BackupResponse
                 new Term(reader.ReadInt32()),
                 reader.ReadBlob() is { Length: > 0 } encoded
                     && ConfigurationCodec.TryDecode(encoded, out Configuration? members) ? members : null,
-                reader.Read7BitEncodedInt64())),
+                reader.Read7BitEncodedInt64(),
+                new Offset(reader.Read7BitEncodedInt64()),
+                reader.ReadBoolean()
+                    ? [.. reader.ReadList(() => new TopicPartition(reader.ReadString(), reader.ReadInt32()))]
+                    : null)),
             Uploaded = reader.ReadList(() => PointCodec.ReadPartition(reader)),
             Unchanged = reader.ReadList(() => reader.ReadPartitionId()),
         };
@@ -106,6 +115,16 @@ internal sealed record BackupResponse
             writer.Write(report.Term.Value);
             writer.WriteBlob(members);
             writer.Write7BitEncodedInt64(report.Commits);
+            writer.Write7BitEncodedInt64(report.End.Value);
+            writer.Write(report.Committed is not null);
+            if (report.Committed is not null)
+            {
+                writer.WriteList(report.Committed, partition =>
+                {
+                    writer.Write(partition.Topic);
+                    writer.Write(partition.Partition);
+                });
+            }
         });
         writer.WriteList(Uploaded, partition => PointCodec.Write(writer, partition));
         writer.WriteList(Unchanged, id => writer.WritePartitionId(id));

@@ -30,6 +30,9 @@ internal sealed class BackupRound(
     private BrokerId[] _brokers = [];
     private string? _firstError;
 
+    /// <summary>Why a broker took no part in the cut, if one was called and failed.</summary>
+    public string? Absence { get; private set; }
+
     /// <summary>Returns a point whose objects are all uploaded.</summary>
     /// <exception cref="BackupException">The attempt failed.</exception>
     public async Task<BackupPoint> RunAsync(CancellationToken cancellation)
@@ -42,7 +45,17 @@ internal sealed class BackupRound(
             DateTimeOffset cutAt = time.GetUtcNow();
             ConsistentCut cut = await CutAsync(image, cancellation);
             image = await cluster.ReadImageAsync(cancellation);
-            return await UploadAsync(image, cut.Validate(image), cutAt, cancellation);
+            ImmutableSortedDictionary<PartitionId, BrokerId> sources = cut.Validate(image, request.MayCarry);
+            PartitionId[] carried = [.. ConsistentCut.PartitionsOf(image)
+                .Where(each => each.Topic.Name != InternalTopics.TransactionState && !sources.ContainsKey(each.Id))
+                .Select(each => each.Id)];
+            CarriedCuts.Validate(image, carried, cut.Paused, previous);
+            Absence = _firstError;
+            return await UploadAsync(image, sources, carried, cutAt, cancellation) with
+            {
+                Coordinators = cut.Paused.GroupBy(each => each.Id)
+                    .ToImmutableSortedDictionary(each => each.Key, each => each.Min(report => report.End)),
+            };
         }
         catch (BackupException failure) when (_firstError is not null)
         {
@@ -58,9 +71,12 @@ internal sealed class BackupRound(
     // An attempt that cannot succeed must not pause transactions.
     private async Task BeginAsync(ClusterImage image, CancellationToken cancellation)
     {
-        var led = (await ReportsAsync(BackupStep.Begin, cancellation)).Select(report => report.Id).ToHashSet();
-        if (ConsistentCut.PartitionsOf(image).Count(each => !led.Contains(each.Id)) is > 0 and int leaderless)
-            throw ConsistentCut.NoLeader(leaderless);
+        List<ReplicaReport> leaders = await ReportsAsync(BackupStep.Begin, cancellation);
+        PartitionId[] leaderless =
+            [.. ConsistentCut.PartitionsOf(image).Select(each => each.Id).Except(leaders.Select(each => each.Id))];
+        if (leaderless.Length > 0 && !request.MayCarry)
+            throw ConsistentCut.NoLeader(leaderless.Length);
+        CarriedCuts.Validate(image, leaderless, leaders, previous);
     }
 
     private async Task<ConsistentCut> CutAsync(ClusterImage image, CancellationToken cancellation)
@@ -81,10 +97,12 @@ internal sealed class BackupRound(
     private async Task<BackupPoint> UploadAsync(
         ClusterImage image,
         ImmutableSortedDictionary<PartitionId, BrokerId> sources,
+        PartitionId[] carried,
         DateTimeOffset cutAt,
         CancellationToken cancellation)
     {
         var partitions = ImmutableSortedDictionary.CreateBuilder<PartitionId, PartitionBackup>();
+        partitions.AddRange(previous?.Partitions.IntersectBy(carried, each => each.Key) ?? []);
         long begun = time.GetTimestamp();
         (_brokers, _firstError) = ([.. sources.Values.Distinct().Order()], null);
         while (_brokers.Length > 0)
@@ -121,8 +139,13 @@ internal sealed class BackupRound(
                 throw new BackupException($"Tiered storage was turned off for '{untiered.Name}' during the cut.");
         }
 
-        return new BackupPoint(
-            request.Number, cutAt, image.ClusterId, ImageCodec.Encode(image), partitions.ToImmutable());
+        var times = carried.Where(id => image.FindTopic(id.Topic) is not null)
+            .ToImmutableSortedDictionary(id => id, id => previous!.Carried.GetValueOrDefault(id, previous.Time));
+        return new(request.Number, cutAt, image.ClusterId, ImageCodec.Encode(image), partitions.ToImmutable())
+        {
+            Carried = times,
+            LastComplete = times.IsEmpty ? null : previous!.LastComplete ?? previous.Number,
+        };
     }
 
     private PartitionBackup Unchanged(PartitionId id) => previous?.Partitions.GetValueOrDefault(id)

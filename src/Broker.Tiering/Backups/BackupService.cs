@@ -17,6 +17,9 @@ internal sealed class BackupService : IBackupCluster
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How long attempts fail before a point does without some leaders. Outlasts an election.</summary>
+    private static readonly TimeSpan CarryDelay = TimeSpan.FromSeconds(5);
+
     private readonly TieringHost _host;
     private readonly BackupOptions _options;
     private readonly TimeProvider _time;
@@ -27,6 +30,7 @@ internal sealed class BackupService : IBackupCluster
     private BackupAgent _agent = null!;
     private CancellationToken _stopping;
     private BackupPoint? _latest;
+    private long? _failingSince;
 
     // Points up to this one refer to an object that the store has lost, so the next one reuses nothing.
     private long _incompleteUpTo;
@@ -140,7 +144,8 @@ internal sealed class BackupService : IBackupCluster
                 long begun = _time.GetTimestamp();
                 if (!IsLeader)
                 {
-                    (wait, retry, _latest) = (Min(period, Poll), FirstRetry, null);
+                    (wait, retry, _latest, _failingSince) = (Min(period, Poll), FirstRetry, null, null);
+                    _monitor.Follow();
                 }
                 else if (await TryWritePointAsync(stopping) is { } point)
                 {
@@ -181,8 +186,13 @@ internal sealed class BackupService : IBackupCluster
                 await RequireSuccessorAsync(_latest, stopping);
 
             BackupPoint? previous = Volatile.Read(ref _incompleteUpTo) > _rewrittenAt ? null : _latest;
-            var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest);
-            BackupPoint point = await new BackupRound(this, request, previous, _time).RunAsync(stopping);
+            var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest)
+            {
+                MayCarry = previous?.LastComplete is not null
+                    || (_failingSince is { } since && _time.GetElapsedTime(since) >= CarryDelay),
+            };
+            var round = new BackupRound(this, request, previous, _time);
+            BackupPoint point = await round.RunAsync(stopping);
 
             // The conditional write alone would let a stalled former leader reuse the number of a deleted point.
             if (await _archive.LatestNumberAsync(stopping) != latest)
@@ -190,12 +200,14 @@ internal sealed class BackupService : IBackupCluster
             await _archive.WritePointAsync(point, stopping);
             if (previous is null)
                 _rewrittenAt = latest;
-            _monitor.Succeeded(point);
+            _monitor.Succeeded(point, round.Absence);
+            _failingSince = null;
             return _latest = point;
         }
         catch (IOException failure)
         {
             _monitor.Failed(failure.Message);
+            _failingSince ??= _time.GetTimestamp();
             return null;
         }
     }

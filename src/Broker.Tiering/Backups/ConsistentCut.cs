@@ -23,8 +23,16 @@ internal enum CutStage : byte
 /// <summary>What a broker reports about one of its replicas.</summary>
 /// <param name="Members">The group's configuration; only in a leader's report.</param>
 /// <param name="Commits">The transaction commits that a coordinator has begun.</param>
+/// <param name="End">The high watermark of a coordinator's log.</param>
+/// <param name="Committed">The partitions of a coordinator's commits since the previous point; null if unknown.</param>
 internal sealed record ReplicaReport(
-    BrokerId Broker, PartitionId Id, Term Term, Configuration? Members = null, long Commits = 0);
+    BrokerId Broker,
+    PartitionId Id,
+    Term Term,
+    Configuration? Members = null,
+    long Commits = 0,
+    Offset End = default,
+    TopicPartition[]? Committed = null);
 
 /// <summary>Decides whether the reports of one round describe a consistent state. Pure.</summary>
 /// <param name="Paused">The transaction coordinators before the first cut, with no commit in flight.</param>
@@ -47,8 +55,9 @@ internal sealed record ConsistentCut(
 
     /// <summary>Returns the broker whose cut counts, for each partition that a point stores.</summary>
     /// <param name="image">Read after the last cut.</param>
+    /// <param name="mayCarry">Leaves out the partitions without a leader, except for coordinators.</param>
     /// <exception cref="BackupException">The cut is not provably consistent.</exception>
-    public ImmutableSortedDictionary<PartitionId, BrokerId> Validate(ClusterImage image)
+    public ImmutableSortedDictionary<PartitionId, BrokerId> Validate(ClusterImage image, bool mayCarry = false)
     {
         ILookup<PartitionId, ReplicaReport> leaders = Paused.Concat(Cuts).ToLookup(report => report.Id);
         var voters = Terms.Select(report => (report.Id, report.Broker, report.Term)).ToHashSet();
@@ -63,7 +72,7 @@ internal sealed record ConsistentCut(
             ReplicaReport? leader = leaders[id].FirstOrDefault(
                 report => report.Members?.IsAgreed(voter => voters.Contains((id, voter, report.Term))) == true);
             if (leader is null)
-                unconfirmed++;
+                unconfirmed += mayCarry && topic.Name != InternalTopics.TransactionState ? 0 : 1;
             else if (topic.Name != InternalTopics.TransactionState)
                 sources.Add(id, leader.Broker);
             else

@@ -14,6 +14,9 @@ internal static class PointCodec
         writer.WriteGuid(point.Cluster.Value);
         writer.WriteBlob(point.Metadata);
         writer.WriteList(point.Partitions.Values, partition => Write(writer, partition));
+        WriteMap(writer, point.Coordinators, offset => writer.Write7BitEncodedInt64(offset.Value));
+        WriteMap(writer, point.Carried, writer.WriteTime);
+        writer.Write7BitEncodedInt64(point.LastComplete ?? 0);
     });
 
     /// <summary>Null if the bytes are corrupt.</summary>
@@ -25,7 +28,12 @@ internal static class PointCodec
             reader.ReadTime(),
             new ClusterId(reader.ReadGuid()),
             reader.ReadBlob(),
-            reader.ReadList(() => ReadPartition(reader)).ToImmutableSortedDictionary(each => each.Id, each => each));
+            reader.ReadList(() => ReadPartition(reader)).ToImmutableSortedDictionary(each => each.Id, each => each))
+        {
+            Coordinators = ReadMap(reader, () => new Offset(reader.Read7BitEncodedInt64())),
+            Carried = ReadMap(reader, reader.ReadTime),
+            LastComplete = reader.Read7BitEncodedInt64() is > 0 and long number ? number : null,
+        };
     }
 
     public static void Write(BinaryWriter writer, PartitionBackup partition)
@@ -55,6 +63,7 @@ internal static class PointCodec
             writer.WriteIndex(chunk.Last);
             writer.Write(chunk.LastTerm.Value);
             Write(writer, chunk.Object);
+            writer.Write(chunk.HasPlaceholders);
         });
     }
 
@@ -73,8 +82,20 @@ internal static class PointCodec
             new BaseSegment(reader.ReadIndex(), reader.ReadInt32(), reader.ReadInt64(), reader.ReadUInt32()),
             reader.ReadList(() => ReadObject(reader)))),
         Chunks = reader.ReadList(() => new LogChunk(
-            reader.ReadIndex(), reader.ReadIndex(), new Term(reader.ReadInt32()), ReadObject(reader))),
+            reader.ReadIndex(), reader.ReadIndex(), new Term(reader.ReadInt32()), ReadObject(reader),
+            reader.ReadBoolean())),
     };
+
+    private static void WriteMap<T>(
+        BinaryWriter writer, ImmutableSortedDictionary<PartitionId, T> map, Action<T> write) =>
+        writer.WriteList(map, each =>
+        {
+            writer.WritePartitionId(each.Key);
+            write(each.Value);
+        });
+
+    private static ImmutableSortedDictionary<PartitionId, T> ReadMap<T>(BinaryReader reader, Func<T> read) =>
+        reader.ReadList(() => KeyValuePair.Create(reader.ReadPartitionId(), read())).ToImmutableSortedDictionary();
 
     private static void Write(BinaryWriter writer, BackupObject stored)
     {

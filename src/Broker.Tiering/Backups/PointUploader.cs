@@ -127,22 +127,22 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         async Task<(ReadOnlyMemory<byte>, Action<BackupObject>)> ReadNextAsync()
         {
             LogIndex first = next;
-            (byte[] frames, LogIndex end, Term term) = await ReadEitherTierAsync(first);
+            ((byte[] frames, LogIndex end, Term term), bool wasEvicted) = await ReadEitherTierAsync(first);
             next = end + 1;
             cut.Pin.KeepFrom(next);
-            return (frames, stored => known.Chunks.Add(new LogChunk(first, end, term, stored)));
+            return (frames, stored => known.Chunks.Add(new LogChunk(first, end, term, stored, wasEvicted)));
         }
 
-        async Task<(byte[], LogIndex, Term)> ReadEitherTierAsync(LogIndex first)
+        async Task<((byte[], LogIndex, Term), bool)> ReadEitherTierAsync(LogIndex first)
         {
             try
             {
-                return await resources.Disk.RunAsync(() => ReadFrames(cut, first, last));
+                return (await resources.Disk.RunAsync(() => ReadFrames(cut, first, last)), false);
             }
             catch (StorageException) when (evicted is not null && first < cut.Replica.Log.SendableIndex)
             {
                 // Under disk pressure, eviction ignores the pin.
-                return await evicted.ReadAsync(first, last, cancellation);
+                return (await evicted.ReadAsync(first, last, cancellation), true);
             }
         }
     }

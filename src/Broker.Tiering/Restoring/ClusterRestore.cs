@@ -19,16 +19,16 @@ internal sealed record RestoreRequest
     /// <summary>The brokers that get replicas, besides the metadata voters.</summary>
     public IReadOnlyList<BrokerId> Brokers { get; init; } = [];
 
-    /// <summary>Overrides <see cref="ClusterRestore.Objection"/>.</summary>
+    /// <summary>Overrides <see cref="ClusterRestore.Objection"/>, and does not wait for the old cluster.</summary>
     public bool Force { get; init; }
 }
 
 internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas, long Bytes, long TotalBytes);
 
 // The steps, each durable before the next. A repeated command continues from the marker.
-//   1. create or join the record in the bucket
+//   1. wait until the old cluster is silent, and create or join the record in the bucket
 //   2. store the record as a marker in the data directory, which keeps the broker from starting
-//   3. transfer the prefix to the new cluster, which fences the old one, and mark that in the bucket
+//   3. transfer the prefix to the new cluster, which fences the old one, and fix the point in the bucket
 //   4. write the replicas, then the metadata log and the cluster id
 //   5. mark this broker as finished in the bucket, and delete the marker
 
@@ -36,9 +36,6 @@ internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas,
 internal sealed class ClusterRestore
 {
     private const int Width = 4;
-
-    /// <summary>A running cluster renews its claim every minute.</summary>
-    private static readonly TimeSpan SilenceOfLostCluster = TimeSpan.FromMinutes(3);
 
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
@@ -48,6 +45,9 @@ internal sealed class ClusterRestore
     private readonly RestoreRequest _request;
     private readonly RecoveryFiles _files;
     private readonly string _root;
+
+    // The owner is a restored cluster that started without this broker.
+    private bool _isLate;
 
     private ClusterRestore(
         BrokerOptions options,
@@ -73,6 +73,9 @@ internal sealed class ClusterRestore
     /// <summary>Why the restore needs <see cref="RestoreRequest.Force"/>; null if it does not.</summary>
     public string? Objection { get; private set; }
 
+    /// <summary>The claim of the cluster that the restore takes the prefix from; null if there is none.</summary>
+    public StoreClaim? Owner { get; private set; }
+
     /// <summary>What this broker downloads.</summary>
     public long Bytes => Plan.ReplicasOn(_options.Id).Sum(each => Plan.BytesOf(each.Id));
 
@@ -96,14 +99,17 @@ internal sealed class ClusterRestore
     }
 
     /// <param name="report">Called often, one call at a time, on any thread.</param>
-    public async Task RunAsync(Action<RestoreProgress> report, CancellationToken cancellation)
+    /// <param name="waiting">Gets the time that is left until the <see cref="Owner"/> counts as lost.</param>
+    public async Task RunAsync(
+        Action<RestoreProgress> report, Action<TimeSpan>? waiting, CancellationToken cancellation)
     {
         while (!IsComplete)
         {
             if (Objection is not null && !_request.Force)
                 throw new BackupException(Objection);
             CheckSpace();
-            if (!IsNew || await _restores.TryCreateAsync(Plan.Record, cancellation))
+            if (await MayTakeOverAsync(waiting, cancellation)
+                && (!IsNew || await _restores.TryCreateAsync(Plan.Record, cancellation)))
             {
                 await RestoreDirectoryAsync(report, cancellation);
                 (IsNew, IsComplete) = (false, true);
@@ -134,9 +140,10 @@ internal sealed class ClusterRestore
             throw Abandoned();
 
         RestoreRecord? open = begun ?? (last is not null && await IsOpenAsync(last, cancellation) ? last : null);
-        bool matches = open is not null && open.Source == Source && (_request.Point ?? open.Point) == open.Point
+        bool matches = open is not null && open.Source == Source
+            && (_request.Point == open.Point || (_request.Point is null && open.IsTransferred))
             && open.Brokers.SequenceEqual(brokers) && open.Voters.SequenceEqual(voters);
-        if (IsComplete && (!matches || await _source.FindPointAsync(open!.Point, cancellation) is null))
+        if (IsComplete && (!matches || await _source.FindPointAsync(open!.Point!.Value, cancellation) is null))
         {
             throw new BackupException(
                 $"{_root} belongs to the restored cluster {begun!.Cluster}. Start the broker, or change data.dir for "
@@ -147,12 +154,11 @@ internal sealed class ClusterRestore
             throw new BackupException($"{Describe(begun)} To start over, empty {_root} and add --force.");
 
         BackupPoint point = await _source.ReadPointAsync(matches ? open!.Point : _request.Point, cancellation);
-        (IsNew, Objection) = (!matches, null);
+        (IsNew, Objection, _isLate) = (!matches, null, false);
+        Owner = IsComplete || (matches && claim?.Cluster == open!.Cluster) ? null : claim;
         if (matches)
         {
             Plan = new RestorePlan(open!, point);
-            if (!IsComplete && claim is not null && claim.Cluster != Plan.Record.Cluster && MayBeRunning(claim))
-                Objection = DescribeRunning(claim);
             return;
         }
 
@@ -162,32 +168,32 @@ internal sealed class ClusterRestore
         DateTimeOffset now = _environment.Time.GetUtcNow();
         int generation = 1 + Math.Max(last?.Generation ?? 0, origin?.Generation ?? 0);
         var cluster = ClusterId.New(_environment.Random);
-        Plan = new RestorePlan(new(generation, cluster, now, Source, point.Number, brokers, voters), point);
+        var record = new RestoreRecord(generation, cluster, now, Source, _request.Point, brokers, voters);
+        Plan = new RestorePlan(record with { FormerClaim = claim?.Generation ?? 0 }, point);
         if (open is not null)
-        {
             Objection = $"{Describe(open)} To abandon it, add --force.";
-        }
-        else if (claim is { } owner && MayBeRunning(owner))
-        {
-            // The --force that a late broker shares with the others must not replace the cluster that they run.
-            if (owner.Cluster == last?.Cluster && last.Brokers.Contains(_options.Id)
-                && !await _restores.HasFinishedAsync(last, _options.Id, cancellation))
-            {
-                throw new BackupException(
-                    $"The restored cluster {owner.Cluster} already runs without broker {_options.Id}. Start this "
-                    + "broker with an empty data directory.");
-            }
-
-            Objection = DescribeRunning(owner);
-        }
+        else if (last is not null && claim?.Cluster == last.Cluster && last.Brokers.Contains(_options.Id))
+            _isLate = !await _restores.HasFinishedAsync(last, _options.Id, cancellation);
     }
 
-    private bool MayBeRunning(StoreClaim owner) => _environment.Time.GetUtcNow() - owner.Renewed < SilenceOfLostCluster;
+    /// <summary>False if the plan is outdated.</summary>
+    private async Task<bool> MayTakeOverAsync(Action<TimeSpan>? waiting, CancellationToken cancellation)
+    {
+        // The --force that a late broker shares with the others must not replace the cluster that they run.
+        if (Owner is not { } owner || (_request.Force && !_isLate))
+            return true;
 
-    private string DescribeRunning(StoreClaim owner) =>
-        $"Cluster {owner.Cluster} used {_store.Url} in the last 3 minutes and may still be running. To replace one of "
-        + "its brokers, start that with an empty data directory. For a drill, use --from with another "
-        + "remote.storage.url. If the cluster is lost, add --force.";
+        OwnerState state = await OwnerWatch.WatchAsync(
+            _store, owner, _environment.Time, _environment.Random, waiting, cancellation);
+        return state == OwnerState.Running ? throw Running(owner) : state == OwnerState.Lost;
+    }
+
+    private BackupException Running(StoreClaim owner) => new(_isLate
+        ? $"The restored cluster {owner.Cluster} already runs without broker {_options.Id}. Start this broker with an "
+            + "empty data directory."
+        : $"Cluster {owner.Cluster} is still running and writes to {_store.Url}. To replace one of its brokers, start "
+            + "that with an empty data directory. For a drill, use --from with another remote.storage.url. To take "
+            + "the prefix from it anyway, add --force.");
 
     private BackupException Abandoned() => new(
         $"This restore was abandoned: another cluster or restore has used {_store.Url} since it began. To start over, "
@@ -205,7 +211,7 @@ internal sealed class ClusterRestore
         if (_files.TryRead(RecoveryFiles.Restoring) is { } marker)
         {
             var begun = RestoreRecord.Decode(marker, _files.PathOf(RecoveryFiles.Restoring));
-            return begun.Cluster == last?.Cluster ? begun : throw new BackupException(
+            return begun.Cluster == last?.Cluster ? last : throw new BackupException(
                 $"{_root} holds a part of a restore that was abandoned, or is in another store. Empty the directory.");
         }
 
@@ -279,15 +285,22 @@ internal sealed class ClusterRestore
             throw Abandoned();
         }
 
-        if (claim is not null && claim.Cluster != record.Cluster && MayBeRunning(claim) && !_request.Force)
-            throw new BackupException(DescribeRunning(claim));
+        if (claim is not null && claim.Cluster != record.Cluster && claim.Generation != Owner?.Generation
+            && !_request.Force)
+        {
+            throw Running(claim);
+        }
 
         _files.Write(RecoveryFiles.Restoring, record.Encode());
         if (record.Source.Length > 0)
             (await StoreOwnership.SetOriginAsync(_store, record.Source, cancellation)).ThrowIfFailed();
         if (claim?.Cluster != record.Cluster)
             (await StoreOwnership.TransferAsync(_store, record.Cluster, cancellation)).ThrowIfFailed();
-        await _restores.MarkTransferredAsync(record, cancellation);
+        long number = record.Point ?? (await _source.ReadPointAsync(null, cancellation)).Number;
+        record = await _restores.MarkTransferredAsync(record with { Point = number }, cancellation);
+        Plan = new RestorePlan(
+            record,
+            record.Point == Plan.Point.Number ? Plan.Point : await _source.ReadPointAsync(record.Point, cancellation));
 
         await RestoreReplicasAsync(directory, report, cancellation);
         IMetadataStore metadata = _environment.RequireMetadataStore();
@@ -325,7 +338,8 @@ internal sealed class ClusterRestore
     }
 
     private static string Describe(RestoreRecord record) =>
-        $"A restore of point {record.Point}{(record.Source.Length > 0 ? " from " + record.Source : "")} to the brokers "
+        $"A restore of {(record.Point is { } point ? $"point {point}" : "the latest point")}"
+        + $"{(record.Source.Length > 0 ? " from " + record.Source : "")} to the brokers "
         + $"{string.Join(',', record.Brokers)} with the metadata voters {string.Join(',', record.Voters)} has begun. "
         + "Use the same on every broker.";
 

@@ -13,7 +13,8 @@ namespace Broker.Tiering.Restoring;
 
 /// <summary>
 /// Writes the replicas of a stopped broker from a backup point. All replicas of a partition get identical entries: the
-/// backup's, then the new members in a new term, then an abort marker for each open transaction.
+/// backup's, then the new members in a new term, then an abort marker for each open transaction, then any lowered group
+/// offsets.
 /// </summary>
 /// <param name="downloaded">Counts bytes.</param>
 internal sealed class ReplicaRestore(
@@ -35,11 +36,15 @@ internal sealed class ReplicaRestore(
             Open(topic, id).Delete();
 
         PartitionBackup? backup = plan.Point.Partitions.GetValueOrDefault(id);
-        using (PartitionLog log = backup is null ? Open(topic, id) : await DownloadAsync(topic, backup, cancellation))
+        LogBase? snapshot = backup is null ? null : (await archive.ReadSnapshotAsync(backup, cancellation)).Base;
+        using (PartitionLog log =
+            snapshot is null ? Open(topic, id) : await DownloadAsync(topic, backup!, snapshot, cancellation))
         {
             AppendMembers(log, placed);
             foreach (ProducerId producer in backup?.OpenProducers ?? [])
-                AppendAbort(log, placed.Term, producer);
+                AppendBatch(log, placed.Term, AbortOf(producer, placed.Term));
+            foreach (byte[] batch in snapshot is null ? [] : OffsetLimits.BatchesFor(plan, topic, snapshot.Checkpoint))
+                AppendBatch(log, placed.Term, batch);
             Write(log);
             log.Close();
         }
@@ -55,9 +60,13 @@ internal sealed class ReplicaRestore(
     }
 
     private async Task<PartitionLog> DownloadAsync(
-        TopicImage topic, PartitionBackup backup, CancellationToken cancellation)
+        TopicImage topic, PartitionBackup backup, LogBase snapshot, CancellationToken cancellation)
     {
-        LogBase snapshot = (await archive.ReadSnapshotAsync(backup, cancellation)).Base;
+        // A replica without a checkpoint replays a log that starts at entry 1, and placeholders would give it a wrong
+        // state. Entry 1 is never a record, so the log starts after it, and such a replica needs a snapshot.
+        bool skipsFirst = snapshot.Index == LogIndex.Zero && backup.Last > backup.First
+            && backup.Chunks.Any(chunk => chunk.HasPlaceholders);
+        LogIndex first = skipsFirst ? backup.First + 1 : backup.First;
         downloaded(backup.SnapshotObject?.Length ?? 0);
         PartitionLog log = Open(topic, backup.Id);
         try
@@ -103,9 +112,11 @@ internal sealed class ReplicaRestore(
                 if (EntryFrame.TryRead(buffer, at, frames.Length - at, out LogEntry entry) != FrameStatus.Ok)
                     throw new BackupException($"The backup of {topic.Name} has an unsupported entry: upgrade.");
                 at += entry.Length;
-                if (entry.Index == backup.First)
+                if (skipsFirst && entry.Index == backup.First)
+                    snapshot = snapshot with { Index = entry.Index, Term = entry.Term, LogStartIndex = first };
+                if (entry.Index == first)
                     BeginAt(entry.Offset);
-                if (entry.Index >= backup.First)
+                if (entry.Index >= first)
                     log.Append(entry);
             }
 
@@ -151,10 +162,12 @@ internal sealed class ReplicaRestore(
     }
 
     // The highest epoch fences the producer for good.
-    private void AppendAbort(PartitionLog log, Term term, ProducerId producer)
-    {
-        byte[] batch = new TransactionMarker(IsCommit: false, CoordinatorEpoch: term.Value)
+    private byte[] AbortOf(ProducerId producer, Term term) =>
+        new TransactionMarker(IsCommit: false, CoordinatorEpoch: term.Value)
             .ToBatch(producer, short.MaxValue, plan.Record.Time.ToUnixTimeMilliseconds());
+
+    private static void AppendBatch(PartitionLog log, Term term, byte[] batch)
+    {
         SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + batch.Length);
         batch.CopyTo(buffer.Span[EntryFrame.HeaderSize..]);
         var point = new AppendPoint(log.LastIndex + 1, term, log.NextOffset, default, InSyncReplicas: 0);

@@ -6,7 +6,8 @@ namespace Broker.Tiering.Restoring;
 
 /// <summary>
 /// The restores into a prefix, under <c>backup/restores/</c>. The first broker creates a record, the others join it,
-/// and each adds a mark when it has finished. Another mark follows the transfer of the prefix.
+/// and each adds a mark when it has finished. Another mark follows the transfer of the prefix, and fixes the
+/// point: until then, the old cluster may write newer ones.
 /// </summary>
 internal sealed class RestoreLog(IObjectStore store)
 {
@@ -16,11 +17,10 @@ internal sealed class RestoreLog(IObjectStore store)
 
     public async Task<RestoreRecord?> LatestAsync(CancellationToken cancellation)
     {
+        // The mark sorts after the record of its generation.
         string? key = (await store.ListAllAsync(Prefix, cancellation)).OrThrow().Select(each => each.Key)
-            .LastOrDefault(each => each.EndsWith(RecordName, StringComparison.Ordinal));
-        return key is null
-            ? null
-            : RestoreRecord.Decode((await store.GetAsync(key, cancellation)).OrThrow(), $"{store.Url}/{key}");
+            .LastOrDefault(each => each.EndsWith(RecordName, StringComparison.Ordinal) || IsTransferMark(each));
+        return key is null ? null : await ReadAsync(key, cancellation);
     }
 
     /// <summary>False if another broker has created a record of this generation first.</summary>
@@ -42,14 +42,23 @@ internal sealed class RestoreLog(IObjectStore store)
             return false;
         if (wasTransferred)
             return true;
+        if (claim.Generation <= record.FormerClaim)
+            return false;
 
         // The transfer follows the record at once, unless the command was interrupted. Both times are the store's.
         ObjectInfo created = (await store.HeadAsync(FolderOf(record) + RecordName, cancellation)).OrThrow();
         return claim.Renewed - created.Modified > StoreOwnership.RenewInterval;
     }
 
-    public async Task MarkTransferredAsync(RestoreRecord record, CancellationToken cancellation) =>
-        (await store.PutAsync(FolderOf(record) + TransferredName, record.Encode(), cancellation)).ThrowIfFailed();
+    /// <summary>Returns the record of the first broker that called this.</summary>
+    public async Task<RestoreRecord> MarkTransferredAsync(RestoreRecord record, CancellationToken cancellation)
+    {
+        string key = FolderOf(record) + TransferredName;
+        StoreResult result = await store.CreateAsync(key, record.Encode(), cancellation);
+        if (result.Status != StoreStatus.AlreadyExists)
+            result.ThrowIfFailed();
+        return await ReadAsync(key, cancellation);
+    }
 
     public Task<bool> HasFinishedAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
         ExistsAsync(MarkOf(record, broker), cancellation);
@@ -61,6 +70,14 @@ internal sealed class RestoreLog(IObjectStore store)
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}{record.Generation:D6}");
 
     private static string MarkOf(RestoreRecord record, BrokerId broker) => $"{FolderOf(record)}/broker-{broker}";
+
+    private static bool IsTransferMark(string key) => key.EndsWith(TransferredName, StringComparison.Ordinal);
+
+    private async Task<RestoreRecord> ReadAsync(string key, CancellationToken cancellation)
+    {
+        var record = RestoreRecord.Decode((await store.GetAsync(key, cancellation)).OrThrow(), $"{store.Url}/{key}");
+        return record with { IsTransferred = IsTransferMark(key) };
+    }
 
     private async Task<bool> ExistsAsync(string key, CancellationToken cancellation)
     {

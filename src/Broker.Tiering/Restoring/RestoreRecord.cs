@@ -8,16 +8,23 @@ namespace Broker.Tiering.Restoring;
 /// <param name="Generation">Greater than that of every earlier restore of this data.</param>
 /// <param name="Cluster">The new cluster's id.</param>
 /// <param name="Source">The URL of the backup; empty if it is the new cluster's own.</param>
+/// <param name="Point">Null for the latest, until the prefix is transferred.</param>
 /// <param name="Brokers">Ascending, like <paramref name="Voters"/>.</param>
 internal sealed record RestoreRecord(
     int Generation,
     ClusterId Cluster,
     DateTimeOffset Time,
     string Source,
-    long Point,
+    long? Point,
     ImmutableArray<BrokerId> Brokers,
     ImmutableArray<BrokerId> Voters)
 {
+    /// <summary>The generation of the old cluster's claim when the restore was planned.</summary>
+    public long FormerClaim { get; init; }
+
+    /// <summary>The restore has taken the prefix, and its point is final. Not stored.</summary>
+    public bool IsTransferred { get; init; }
+
     public static RestoreRecord Decode(byte[] bytes, string name)
     {
         using BinaryReader reader = BinaryFields.Unseal(bytes, name)
@@ -27,9 +34,12 @@ internal sealed record RestoreRecord(
             new ClusterId(reader.ReadGuid()),
             reader.ReadTime(),
             reader.ReadString(),
-            reader.ReadInt64(),
+            reader.ReadInt64() is > 0 and long point ? point : null,
             reader.ReadList(() => new BrokerId(reader.ReadInt32())),
-            reader.ReadList(() => new BrokerId(reader.ReadInt32())));
+            reader.ReadList(() => new BrokerId(reader.ReadInt32())))
+        {
+            FormerClaim = reader.ReadInt64(),
+        };
     }
 
     public byte[] Encode() => BinaryFields.Seal(writer =>
@@ -38,8 +48,9 @@ internal sealed record RestoreRecord(
         writer.WriteGuid(Cluster.Value);
         writer.WriteTime(Time);
         writer.Write(Source);
-        writer.Write(Point);
+        writer.Write(Point ?? 0);
         writer.WriteList(Brokers, broker => writer.Write(broker.Value));
         writer.WriteList(Voters, broker => writer.Write(broker.Value));
+        writer.Write(FormerClaim);
     });
 }

@@ -55,6 +55,28 @@ public sealed class BackupRoundTests : IBackupCluster
         Assert.Equal(["Begin", "End"], _calls.Select(call => call.Step).Distinct());
     }
 
+    [Theory]
+    [InlineData("Cut")]
+    [InlineData("Terms")]
+    public async Task A_partition_without_a_confirmed_leader_keeps_its_previous_cut(string silent)
+    {
+        BackupPoint complete = await RunAsync() with { Number = 7, Time = DateTimeOffset.UnixEpoch.AddDays(1) };
+        _override = (_, request) => $"{request.Step}" == silent ? new() : null;
+        await Assert.ThrowsAsync<BackupException>(() => RunAfterAsync(complete));
+
+        BackupPoint first = await RunAfterAsync(complete, mayCarry: true);
+        BackupPoint second = await RunAfterAsync(PointCodec.Decode(PointCodec.Encode(first), ""), mayCarry: true);
+
+        Assert.Same(complete.Partitions[Orders], first.Partitions[Orders]);
+        Assert.Equal([KeyValuePair.Create(Orders, complete.Time)], second.Carried);
+        Assert.Equal(7, second.LastComplete);
+
+        _override = (_, _) => null;
+        BackupPoint recovered = await RunAfterAsync(second, mayCarry: true);
+        Assert.Empty(recovered.Carried);
+        Assert.Null(recovered.LastComplete);
+    }
+
     [Fact]
     public async Task A_failed_upload_fails_the_round_with_the_brokers_reason()
     {
@@ -135,7 +157,7 @@ public sealed class BackupRoundTests : IBackupCluster
 
     private Task<BackupPoint> RunAsync() => RunAfterAsync(null);
 
-    private Task<BackupPoint> RunAfterAsync(BackupPoint? previous) =>
-        new BackupRound(this, new BackupRequest(Guid.Empty, 1, 0, default), previous, TimeProvider.System)
+    private Task<BackupPoint> RunAfterAsync(BackupPoint? previous, bool mayCarry = false) =>
+        new BackupRound(this, new(Guid.Empty, 1, 0, default) { MayCarry = mayCarry }, previous, TimeProvider.System)
             .RunAsync(TestContext.Current.CancellationToken);
 }

@@ -22,6 +22,9 @@ internal sealed class BackupSite : IDisposable
 
     public BackupArchive Archive { get; }
 
+    /// <summary>The clock of the hosts that restore.</summary>
+    public TimeProvider RestoreTime { get; set; } = TimeProvider.System;
+
     public Dictionary<string, string> Settings { get; } = new()
     {
         ["backup.interval.ms"] = "400",
@@ -89,18 +92,18 @@ internal sealed class BackupSite : IDisposable
         List<ClusterRestore> restores = [];
         for (int id = 1; id <= brokers; id++)
             restores.Add(await PlanAsync(name, id, brokers, new() { Point = point, Force = bucket == Bucket }, bucket));
-        await Task.WhenAll(restores.Select(restore => restore.RunAsync(_ => { }, Token)));
+        await Task.WhenAll(restores.Select(restore => restore.RunAsync(_ => { }, null, Token)));
         return await StartAsync(name, brokers, bucket);
     }
 
     /// <summary>Waits for a point that was cut after the call.</summary>
-    public async Task<BackupPoint> NextPointAsync()
+    public async Task<BackupPoint> NextPointAsync(int carried = 0)
     {
         long wanted = await Archive.LatestNumberAsync(Token) + 2;
         BackupPoint? point = null;
         await UntilAsync($"backup point {wanted}", async () =>
             await Archive.LatestNumberAsync(Token) is var latest && latest >= wanted
-            && (point = await Archive.FindPointAsync(latest, Token)) is not null);
+            && (point = await Archive.FindPointAsync(latest, Token))?.Carried.Count == carried);
         return point!;
     }
 
@@ -110,8 +113,8 @@ internal sealed class BackupSite : IDisposable
         Directory.Delete(_root, recursive: true);
     }
 
-    private static BrokerEnvironment NewEnvironment() =>
-        BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
+    private BrokerEnvironment NewEnvironment() =>
+        BrokerEnvironment.Real(RestoreTime, new Random(), NullLoggerFactory.Instance);
 
     private string UrlOf(string bucket) => new Uri(Directory.CreateDirectory(PathOf(bucket)).FullName).AbsoluteUri;
 

@@ -93,6 +93,36 @@ public sealed class ConsistentCutTests
     }
 
     [Fact]
+    public void A_cut_that_may_carry_partitions_still_needs_every_coordinator()
+    {
+        Assert.Empty((Sound with { Cuts = [] }).Validate(Image, mayCarry: true));
+        Assert.Throws<BackupException>(() => (Sound with { Paused = [] }).Validate(Image, mayCarry: true));
+    }
+
+    [Fact]
+    public void A_partition_is_carried_only_if_no_commit_since_its_cut_can_include_it()
+    {
+        var previous = new BackupPoint(
+            1, default, Image.ClusterId, [], ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty);
+
+        Carry(Orders, [new("orders", 1), new("other", 0)], previous);
+        AssertNotCarried("a committed transaction", () => Carry(Orders, [new("orders", 0)], previous));
+        AssertNotCarried("a committed transaction", () => Carry(Orders, null, previous));
+        AssertNotCarried("no earlier backup", () => Carry(Orders, [], null));
+        AssertNotCarried("no earlier backup", () => Carry(Orders, [], previous with { Cluster = default }));
+        AssertNotCarried("other topics depend", () => Carry(Coordinator, [], previous));
+
+        static void Carry(PartitionId id, TopicPartition[]? committed, BackupPoint? previous)
+        {
+            var sent = new BackupResponse { Reports = [Sound.Paused[0] with { Committed = committed }] };
+            CarriedCuts.Validate(Image, [id], BackupResponse.Decode(sent.Encode(), Brokers[0]).Reports, previous);
+        }
+
+        static void AssertNotCarried(string reason, Action carry) =>
+            Assert.Contains(reason, Assert.Throws<BackupException>(carry).Message);
+    }
+
+    [Fact]
     public void A_topic_that_was_deleted_during_the_cut_is_left_out() =>
         Assert.Empty(Sound.Validate(Image.Apply([new TopicDeleted(Orders.Topic)], 2)));
 

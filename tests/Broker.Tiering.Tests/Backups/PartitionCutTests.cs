@@ -195,6 +195,7 @@ public sealed class PartitionCutTests
             using var disk = new DiskReads(new ThreadScheduler(), 1);
             var uploader = new PointUploader(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 1, null);
             PartitionBackup backup = await uploader.UploadAsync(cut, cut.Snapshot, Token);
+            Assert.True(backup.Chunks[0].HasPlaceholders);
             var image = cluster[1].Node.Cluster!.Image;
             var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty.Add(id, backup);
             await site.Archive.WritePointAsync(
@@ -214,6 +215,40 @@ public sealed class PartitionCutTests
         await using TestCluster restored = await site.RestoreAsync("new", 1);
         await using BrokerClient reader = await restored.ConnectAsync(Token);
         Assert.Equal(expected, await BackupSite.ReadAsync(reader, "orders"));
+    }
+
+    [Fact]
+    public async Task A_restored_log_with_placeholders_is_never_replayed_in_place_of_its_checkpoint()
+    {
+        using var site = new BackupSite();
+        PartitionId id;
+        await using (TestCluster cluster = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await cluster.ConnectAsync(Token))
+        {
+            await cluster.CreateTopicAsync("orders", 1, Token);
+            await using var producer = client.CreateProducer<string, string>();
+            await producer.SendAsync("orders", "k", "v", Token);
+            id = Assert.Single((await site.NextPointAsync()).Partitions.Keys);
+        }
+
+        BackupPoint point = await site.Archive.ReadPointAsync(null, Token);
+        PartitionBackup whole = point.Partitions[id];
+        Assert.Equal(new LogIndex(1), whole.First);
+        PartitionBackup evicted =
+            whole with { Chunks = [.. whole.Chunks.Select(chunk => chunk with { HasPlaceholders = true })] };
+        await site.Archive.WritePointAsync(
+            point with { Number = point.Number + 1, Partitions = point.Partitions.SetItem(id, evicted) }, Token);
+
+        await using TestCluster restored = await site.RestoreAsync("new", 1);
+        await using (BrokerClient reader = await restored.ConnectAsync(Token))
+            Assert.Equal([new BackupSite.Stored(0, 0, "k", "v")], await BackupSite.ReadAsync(reader, "orders"));
+
+        await restored[1].StopAsync();
+        File.Delete(Assert.Single(Directory.GetFiles(
+            site.PathOf("new", "broker-1", "topics"), "checkpoint", SearchOption.AllDirectories)));
+        restored[1].Start();
+        await BackupSite.UntilAsync("the lost state to be noticed", () => Task.FromResult(
+            restored[1].Node.Access?.Services.Health.Current().Any(each => each.Kind == "state_lost") == true));
     }
 
     private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)

@@ -140,7 +140,8 @@ public sealed class ClusterRestoreTests
         var forced = new RestoreRequest { Force = true };
         await AssertRefusedAsync("would destroy", () => site.PlanAsync("old", 1, 1, forced));
         await AssertRefusedAsync("missing or corrupt", () => site.PlanAsync("new", 1, 1, new() { Point = 99_999 }));
-        await AssertRefusedAsync("may still be running", () => RunAsync(1, 1, new()));
+        (await StoreOwnership.TransferAsync(site.Archive.Store, ClusterId.New(new Random()), Token)).ThrowIfFailed();
+        await AssertWaitsAsync(await site.PlanAsync("new", 1, 1, new()));
         Assert.False(Directory.Exists(site.PathOf("new")));
 
         // A corrupt object interrupts the restore, and verify names it too.
@@ -177,7 +178,7 @@ public sealed class ClusterRestoreTests
         await AssertRefusedAsync("would mix", () => site.PlanAsync("copy", 1, 1, forced, "used"));
 
         async Task RunAsync(int broker, int brokers, RestoreRequest request) =>
-            await (await site.PlanAsync("new", broker, brokers, request)).RunAsync(_ => { }, Token);
+            await (await site.PlanAsync("new", broker, brokers, request)).RunAsync(_ => { }, null, Token);
     }
 
     [Fact]
@@ -200,7 +201,7 @@ public sealed class ClusterRestoreTests
         Assert.True(await new RestoreLog(store).TryCreateAsync((await PlanAsync(1, forced)).Plan.Record, Token));
         await ClaimAsync();
         Assert.NotNull((await PlanAsync(2, new())).Objection);
-        await AssertRefusedAsync("may still be running", () => RunAsync(2, new()));
+        await AssertRefusedAsync("has begun", () => RunAsync(2, new()));
         File.SetLastWriteTimeUtc(
             site.PathOf(Bucket, "backup", "restores", "000001", "record"), latest.Time.UtcDateTime.AddHours(-1));
         await AssertStartsOverAsync();
@@ -209,15 +210,15 @@ public sealed class ClusterRestoreTests
         await RunAsync(1, forced);
         ClusterRestore interrupted = await PlanAsync(2, new()), planned = await PlanAsync(3, new());
         await Assert.ThrowsAsync<TimeoutException>(
-            () => interrupted.RunAsync(_ => throw new TimeoutException(), Token));
+            () => interrupted.RunAsync(_ => throw new TimeoutException(), null, Token));
         await ClaimAsync();
         await AssertRefusedAsync("was abandoned", () => RunAsync(2, new()));
-        await AssertRefusedAsync("was abandoned", () => planned.RunAsync(_ => { }, Token));
+        await AssertRefusedAsync("was abandoned", () => planned.RunAsync(_ => { }, null, Token));
         await AssertStartsOverAsync();
 
         async Task AssertStartsOverAsync()
         {
-            await AssertRefusedAsync("may still be running", () => RunAsync(3, new()));
+            await AssertWaitsAsync(await PlanAsync(3, new()));
             Assert.Equal(latest.Cluster, (await StoreOwnership.ReadAsync(store, Token)).OrThrow()?.Cluster);
             Assert.Equal(latest.Number, (await PlanAsync(3, new() { Force = true })).Plan.Point.Number);
         }
@@ -227,7 +228,7 @@ public sealed class ClusterRestoreTests
         Task<ClusterRestore> PlanAsync(int broker, RestoreRequest request) => site.PlanAsync("new", broker, 3, request);
 
         async Task RunAsync(int broker, RestoreRequest request) =>
-            await (await PlanAsync(broker, request)).RunAsync(_ => { }, Token);
+            await (await PlanAsync(broker, request)).RunAsync(_ => { }, null, Token);
     }
 
     [Fact]
@@ -256,6 +257,10 @@ public sealed class ClusterRestoreTests
 
     private static async Task AssertRefusedAsync(string reason, Func<Task> attempt) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<BackupException>(attempt)).Message);
+
+    private static Task<TimeoutException> AssertWaitsAsync(ClusterRestore restore) =>
+        Assert.ThrowsAsync<TimeoutException>(
+            () => restore.RunAsync(_ => { }, _ => throw new TimeoutException(), Token));
 
     private static Task CreateAsync(TestCluster cluster, string topic, params (string Key, string? Value)[] configs) =>
         cluster.CreateTopicAsync(

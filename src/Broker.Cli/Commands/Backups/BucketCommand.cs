@@ -68,6 +68,13 @@ internal abstract class BucketCommand : Command
         ["quotas"] = image.Access.Quotas.Count,
         ["openTransactions"] = OpenTransactionsOf(point),
         ["untieredBytes"] = point.Partitions.Values.Sum(partition => partition.Bytes),
+        ["lastCompletePoint"] = point.LastComplete ?? point.Number,
+        ["carriedPartitions"] = point.Carried.Select(each => new JsonObject
+        {
+            ["topic"] = CarriedCuts.NameOf(image, each.Key).Topic,
+            ["partition"] = each.Key.Index,
+            ["time"] = each.Value,
+        }).ToJson(),
     };
 
     protected static void Print(BackupPoint point, ClusterImage image)
@@ -83,6 +90,14 @@ internal abstract class BucketCommand : Command
             + $"{image.Access.Quotas.Count} quotas");
         Console.WriteLine($"  open transactions: {OpenTransactionsOf(point)}, which a restore aborts");
         Console.WriteLine($"  untiered data:     {ByteText.Of(point.Partitions.Values.Sum(each => each.Bytes))}");
+        foreach (var carried in point.Carried.GroupBy(each => each.Value, each => each.Key).OrderBy(each => each.Key))
+        {
+            Console.WriteLine(
+                $"  without a leader:  {CarriedCuts.Describe(image, carried)}, as of {Text(carried.Key)}");
+        }
+
+        if (point.LastComplete is { } complete)
+            Console.WriteLine($"  complete point:    {complete} is the latest with all partitions from one moment");
     }
 
     protected static string Text(DateTimeOffset time) =>

@@ -14,6 +14,7 @@ namespace Broker.Cli.Commands.Backups;
 internal sealed class RestoreCommand : BucketCommand
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WaitInterval = TimeSpan.FromSeconds(15);
 
     private readonly Option<string> _brokers = new("--brokers")
     {
@@ -27,7 +28,7 @@ internal sealed class RestoreCommand : BucketCommand
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Take the prefix from a cluster that may still run, or abandon another unfinished restore",
+        Description = "Take the prefix at once, even from a running cluster, or abandon another unfinished restore",
     };
 
     public RestoreCommand()
@@ -53,7 +54,7 @@ internal sealed class RestoreCommand : BucketCommand
         if (!bucket.IsJson)
             PrintPlan(restore, self, store.Url);
         if (parsed.GetValue(_yes))
-            await restore.RunAsync(ProgressPrinter(), token);
+            await restore.RunAsync(ProgressPrinter(), WaitPrinter(), token);
 
         if (bucket.IsJson)
         {
@@ -62,8 +63,8 @@ internal sealed class RestoreCommand : BucketCommand
         else if (restore.IsComplete)
         {
             Console.WriteLine(
-                $"Broker {self} is restored as a part of cluster {restore.Plan.Record.Cluster}. Start the brokers once "
-                + "all of them are restored.");
+                $"Broker {self} is restored from point {restore.Plan.Point.Number} as a part of cluster "
+                + $"{restore.Plan.Record.Cluster}. Start the brokers once all of them are restored.");
         }
         else
         {
@@ -89,6 +90,19 @@ internal sealed class RestoreCommand : BucketCommand
         };
     }
 
+    private static Action<TimeSpan> WaitPrinter()
+    {
+        TimeSpan printed = TimeSpan.MaxValue;
+        return left =>
+        {
+            if (left + WaitInterval > printed)
+                return;
+            printed = left;
+            Console.Error.WriteLine(
+                $"waiting {Math.Ceiling(left.TotalSeconds)} s to be sure that the old cluster is lost");
+        };
+    }
+
     private static void PrintPlan(ClusterRestore restore, BrokerId self, string url)
     {
         RestorePlan plan = restore.Plan;
@@ -97,10 +111,20 @@ internal sealed class RestoreCommand : BucketCommand
         Console.WriteLine($"Restore plan of broker {self}");
         Console.WriteLine($"  brokers:           {string.Join(',', plan.Record.Brokers)}");
         Console.WriteLine($"  metadata voters:   {string.Join(',', plan.Record.Voters)}");
-        Console.WriteLine($"  download:          {ByteText.Of(restore.Bytes)}");
+        long untiered = UntieredBytes(plan, self);
+        Console.WriteLine($"  download:          {ByteText.Of(restore.Bytes)} before the broker can start");
+        Console.WriteLine($"    untiered topics: {ByteText.Of(untiered)}, their whole history");
+        Console.WriteLine($"    tiered topics:   {ByteText.Of(restore.Bytes - untiered)}, only what is not tiered yet");
         Console.WriteLine(plan.Record.Source.Length == 0
             ? $"  store:             takes over {url}; the old cluster can no longer write there"
             : $"  store:             writes to {url}; reads tiered history from {plan.Record.Source}");
+        if (restore.Owner is { } owner)
+        {
+            Console.WriteLine(
+                $"  old cluster:       last claimed the store at {Text(owner.Renewed)}; unless forced, the restore "
+                + $"needs {OwnerWatch.Silence.TotalMinutes} minutes of silence after that");
+        }
+
         Console.WriteLine();
         TextTable.Print(
             ["TOPIC", "PARTITIONS", "REPLICAS", "MIN.INSYNC", "HISTORY", "DOWNLOAD"],
@@ -110,11 +134,17 @@ internal sealed class RestoreCommand : BucketCommand
                 $"{each.New.Partitions.Count}",
                 Change($"{FactorOf(each.Old)}", $"{FactorOf(each.New)}"),
                 Change(MinInSyncOf(each.Old) ?? "default", MinInSyncOf(each.New) ?? "default"),
-                each.New.Settings.IsTiered ? "read from the bucket" : "downloaded",
+                each.New.Settings.IsTiered ? "read from the bucket" : "downloaded first",
                 ByteText.Of(each.Bytes),
             ]));
         Console.WriteLine();
         Console.WriteLine($"What was written after {Text(plan.Point.Time)} may be missing.");
+        if (plan.Point.LastComplete is { } complete)
+        {
+            Console.WriteLine(
+                "The partitions without a leader are older, and group offsets beyond their ends are lowered. To "
+                + $"restore all topics to one earlier moment instead, add --point {complete}.");
+        }
 
         static string Change(string before, string after) => before == after ? after : $"{after} (was {before})";
     }
@@ -128,6 +158,8 @@ internal sealed class RestoreCommand : BucketCommand
         ["brokers"] = restore.Plan.Record.Brokers.Select(id => id.Value).ToJson(),
         ["voters"] = restore.Plan.Record.Voters.Select(id => id.Value).ToJson(),
         ["downloadBytes"] = restore.Bytes,
+        ["untieredDownloadBytes"] = UntieredBytes(restore.Plan, self),
+        ["ownerLastSeen"] = restore.Owner?.Renewed,
         ["needsForce"] = restore.IsComplete ? null : restore.Objection,
         ["topics"] = TopicsOf(restore.Plan, self).Select(each => new JsonObject
         {
@@ -147,6 +179,9 @@ internal sealed class RestoreCommand : BucketCommand
         return plan.Image.Topics.Values.Select(
             topic => (plan.Original.Topics[topic.Name], topic, bytes[topic.Name].Sum()));
     }
+
+    private static long UntieredBytes(RestorePlan plan, BrokerId self) =>
+        TopicsOf(plan, self).Where(each => !each.New.Settings.IsTiered).Sum(each => each.Bytes);
 
     private static int FactorOf(TopicImage topic) => topic.Partitions.Min(partition => partition.Target.Length);
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Broker.Cli.Input;
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Tiering.Restoring;
 using Broker.Tiering.Stores;
 
 namespace Broker.Cli.Commands.Serving;
@@ -45,7 +46,8 @@ internal sealed class ClaimRemoteStorageCommand : Command
         BrokerOptions options = _config.Load(parsed, out _);
         using IObjectStore store = ObjectStores.Open(options, TimeProvider.System, new Random());
         if (!parsed.GetValue(_force) && (await StoreOwnership.ReadAsync(store, stop)).OrThrow() is { } owner
-            && !owner.IsTransfer && DateTimeOffset.UtcNow - owner.Renewed < 3 * StoreOwnership.RenewInterval)
+            && !owner.IsTransfer
+            && await StoreClock.NowAsync(store, new Random(), stop) - owner.Renewed < OwnerWatch.Silence)
         {
             throw new IOException($"Cluster {owner.Cluster} renewed its claim to {store.Url} at {owner.Renewed:u}, so "
                 + "it may be running. Stop it and wait three minutes, or pass --force.");

@@ -1,0 +1,54 @@
+using Broker.Tiering.Backups;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Restoring;
+
+internal enum OwnerState
+{
+    Lost,
+    Running,
+
+    /// <summary>The prefix has another owner by now.</summary>
+    Replaced,
+}
+
+/// <summary>Finds out whether the owner of a prefix still runs. Does not use this host's time of day.</summary>
+internal static class OwnerWatch
+{
+    /// <summary>A running cluster renews its claim at least twice in this time.</summary>
+    public static readonly TimeSpan Silence = 3 * StoreOwnership.RenewInterval;
+
+    private static readonly TimeSpan Poll = TimeSpan.FromSeconds(2);
+
+    /// <summary>Waits until the owner writes a claim or a point, or its claim is <see cref="Silence"/> old.</summary>
+    /// <param name="waiting">Gets the time that is left, before each pause.</param>
+    public static async Task<OwnerState> WatchAsync(
+        IObjectStore store,
+        StoreClaim owner,
+        TimeProvider time,
+        Random random,
+        Action<TimeSpan>? waiting,
+        CancellationToken cancellation)
+    {
+        var archive = new BackupArchive(store);
+        long point = await archive.LatestNumberAsync(cancellation);
+        TimeSpan age = await StoreClock.NowAsync(store, random, cancellation) - owner.Renewed;
+        TimeSpan wait = age > TimeSpan.Zero ? Silence - age : Silence;
+        long begun = time.GetTimestamp();
+        while (true)
+        {
+            TimeSpan left = wait - time.GetElapsedTime(begun);
+            bool hasWritten = await archive.LatestNumberAsync(cancellation) > point;
+            StoreClaim? claim = (await StoreOwnership.ReadAsync(store, cancellation)).OrThrow();
+            if (claim is null || claim.Cluster != owner.Cluster)
+                return OwnerState.Replaced;
+            if (hasWritten || claim.Generation != owner.Generation)
+                return OwnerState.Running;
+            if (left <= TimeSpan.Zero)
+                return OwnerState.Lost;
+
+            waiting?.Invoke(left);
+            await Task.Delay(Poll, time, cancellation);
+        }
+    }
+}
