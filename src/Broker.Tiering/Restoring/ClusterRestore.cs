@@ -35,7 +35,10 @@ internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas,
 /// <summary>Plans and runs the restore of one stopped broker. Not thread-safe.</summary>
 internal sealed class ClusterRestore
 {
-    private const int Width = 4;
+    private const int MaxWidth = 4;
+
+    /// <summary>The heap for each replica that is restored at a time, with room for the garbage collector.</summary>
+    private const long HeapPerReplica = 128 << 20;
 
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
@@ -265,8 +268,8 @@ internal sealed class ClusterRestore
         if (!_files.Exists(RecoveryFiles.Restoring) && Bytes + _options.DiskReserveBytes > free)
         {
             throw new BackupException(
-                $"Broker {_options.Id} needs {ByteText.Of(Bytes + _options.DiskReserveBytes)} in {_root}, but only "
-                + $"{ByteText.Of(free)} is free. Use a larger disk, or more --brokers.");
+                $"Broker {_options.Id} needs {ByteText.Of(Bytes + _options.DiskReserveBytes)} in {_root}, with "
+                + $"disk.reserve.bytes, but only {ByteText.Of(free)} is free. Use a larger disk, or more --brokers.");
         }
     }
 
@@ -319,7 +322,8 @@ internal sealed class ClusterRestore
         BrokerOptions options = DerivedDefaults.Apply(_options, _environment.Limits);
         using var storage = new NodeStorage(directory, _environment, options);
         var restore = new ReplicaRestore(Plan, _source, directory, storage.Resources, bytes => Advance(0, bytes));
-        await Concurrently.ForEachAsync(replicas, Width, async replica =>
+        int width = (int)Math.Clamp(options.Resources.HeapBytes / HeapPerReplica, 1, MaxWidth);
+        await Concurrently.ForEachAsync(replicas, width, async replica =>
         {
             cancellation.ThrowIfCancellationRequested();
             await restore.RestoreAsync(replica.Topic, replica.Id, cancellation);

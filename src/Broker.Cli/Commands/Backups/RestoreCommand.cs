@@ -54,7 +54,17 @@ internal sealed class RestoreCommand : BucketCommand
         if (!bucket.IsJson)
             PrintPlan(restore, self, store.Url);
         if (parsed.GetValue(_yes))
-            await restore.RunAsync(ProgressPrinter(), WaitPrinter(), token);
+        {
+            try
+            {
+                await restore.RunAsync(ProgressPrinter(), WaitPrinter(), token);
+            }
+            catch (OperationCanceledException) when (token.IsCancellationRequested)
+            {
+                Console.Error.WriteLine("The restore was interrupted. Repeat the command to continue it.");
+                throw;
+            }
+        }
 
         if (bucket.IsJson)
         {
