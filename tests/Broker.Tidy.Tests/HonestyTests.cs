@@ -29,7 +29,7 @@ public sealed class HonestyTests
 
     [Fact]
     public void Warnings_are_obeyed_not_switched_off() => Report.None(
-        from file in Repository.Sources
+        from file in Repository.Sources.Where(file => file.Unit.ContainsDirectives)
         from trivia in file.Unit.DescendantTrivia(descendIntoTrivia: true)
         where trivia.IsKind(SyntaxKind.PragmaWarningDirectiveTrivia)
         select $"{file.Path}:{file.Tree.GetLineSpan(trivia.Span).StartLinePosition.Line + 1}",
@@ -37,7 +37,7 @@ public sealed class HonestyTests
 
     [Fact]
     public void There_are_no_regions() => Report.None(
-        from file in Repository.Sources
+        from file in Repository.Sources.Where(file => file.Unit.ContainsDirectives)
         from trivia in file.Unit.DescendantTrivia(descendIntoTrivia: true)
         where trivia.IsKind(SyntaxKind.RegionDirectiveTrivia)
         select file.Path,

@@ -23,9 +23,8 @@ internal static class Repository
             return [];
         }
 
-        return Directory.EnumerateFiles(start, pattern, SearchOption.AllDirectories)
+        return FoldersFrom(start).SelectMany(each => Directory.EnumerateFiles(each, pattern))
             .Select(Relative)
-            .Where(path => !IsBuiltOrFetched(path))
             .Order(StringComparer.Ordinal);
     }
 
@@ -40,8 +39,10 @@ internal static class Repository
 
     public static string Read(string path) => File.ReadAllText(Path.Combine(Root, path));
 
-    private static bool IsBuiltOrFetched(string path) =>
-        path.Split('/').Any(part => part is "bin" or "obj" or "node_modules" or "TestResults" or ".build");
+    private static IEnumerable<string> FoldersFrom(string start) => Directory.EnumerateDirectories(start)
+        .Where(each => Path.GetFileName(each) is not ("bin" or "obj" or "node_modules" or "TestResults" or ".build"))
+        .SelectMany(FoldersFrom)
+        .Prepend(start);
 
     private static IReadOnlyList<ProjectFile> LoadProjects() =>
         [.. Folders.SelectMany(folder => FilesBelow(folder, "*.csproj")).Select(ProjectFile.Load)];
