@@ -14,6 +14,11 @@ begin_jobs() {
     trap 'exit 143' TERM HUP
 }
 
+# limit_jobs CONCURRENCY: applies to the jobs that start from now on.
+limit_jobs() {
+    max_jobs=$1
+}
+
 # start_job NAME COMMAND...: blocks while the maximum number of jobs is running.
 start_job() {
     local name=$1

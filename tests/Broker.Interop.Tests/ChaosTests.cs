@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Broker.Interop.Tests;
 
-/// <summary>Short forms of the chaos scripts, run with every change; docs/testing.md says more.</summary>
+/// <summary>Short forms of the durability scripts in docs/testing.md.</summary>
 public sealed class ChaosTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
@@ -16,6 +16,7 @@ public sealed class ChaosTests
         StringComparison.Ordinal);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task All_brokers_killed_at_once_lose_nothing_that_was_acknowledged() => Assert.Contains(
         "PASSED",
         await RunAsync("kill-all", "--rounds", "2", "--records", "100000"),

@@ -24,6 +24,7 @@ public sealed class HealingTests
         LoseAsync(FillAndWipeAsync, LoseVotesAsync, KillAllAsync);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public Task Flipped_bits_are_made_up_for() => LoseAsync(FlipBitsAsync);
 
     [Fact]

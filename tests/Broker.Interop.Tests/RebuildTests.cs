@@ -13,6 +13,7 @@ public sealed class RebuildTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_broker_that_is_killed_for_good_under_load_is_done_without()
     {
         await using LoadedCluster load = await LoadedCluster.StartAsync(

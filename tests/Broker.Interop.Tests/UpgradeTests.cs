@@ -22,10 +22,14 @@ public sealed class UpgradeTests
     private static readonly string[] QueueReader = ["queue", "consume", Jobs, "-g", "workers", "--from", "earliest"];
 
     [Theory]
-    [InlineData("d5cf74f")]
     [InlineData("82d827a3")]
     public Task A_release_and_this_version_are_one_cluster_until_the_level_is_raised(string release) =>
         UpgradeAsync(release, configure: null);
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task The_oldest_release_and_this_version_are_one_cluster_until_the_level_is_raised() =>
+        UpgradeAsync("d5cf74f", configure: null);
 
     [Fact]
     [Trait("Tier", "Full")]

@@ -7,6 +7,7 @@ namespace Broker.Interop.Tests.Coordinated;
 public sealed class DemoTests
 {
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Every_order_is_paid_once_though_a_payment_instance_is_killed()
     {
         string printed = await ChildProcess.RunAsync(

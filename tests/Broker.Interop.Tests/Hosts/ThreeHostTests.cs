@@ -14,6 +14,7 @@ public sealed class ThreeHostTests
         File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Broker.Server.dll"));
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task A_file_survives_a_leader_kill_a_disk_replacement_and_an_address_change()
     {
         using HostNetwork network = await HostNetwork.CreateAsync();
