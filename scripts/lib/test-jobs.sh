@@ -1,6 +1,8 @@
 # Sourced by scripts/test: runs xunit executables side by side and adds up their results.
 # A job is named SUITE, or SUITE-N for one shard of a suite. Each runs in its own session.
 
+. "$ROOT/scripts/lib/test-skips.sh"
+
 LOGS="$STATE/tests"
 declare -A job_names=() job_starts=()
 passed=0 failed=0 skipped=0 problems=() finished=()
@@ -138,6 +140,8 @@ finish_jobs() {
         echo "no test's name contains: $job_filter (tests of the full tier need --full)"
         failed=1
     fi
+    local results=("${finished[@]/#/$LOGS/}")
+    report_skips "${results[@]/%/.xml}"
     [ ${#problems[@]} -eq 0 ] || printf 'failed: %s\n' "${problems[@]}"
     echo "== finished in $SECONDS s"
     echo "$passed passed, $failed failed, $skipped skipped"
