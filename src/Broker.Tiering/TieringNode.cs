@@ -31,7 +31,10 @@ internal sealed class TieringNode : ITiering
         host.Work.Add(RunStoreAsync);
         Backups = new BackupService(host, Store);
 
-        Uploads = new UploadService(host, Store) { BackupHorizon = Backups.Horizon };
+        Uploads = new UploadService(host, Store, new OwnedStore(own, Ownership), Ownership)
+        {
+            BackupHorizon = Backups.Horizon,
+        };
         host.Work.Add(Uploads.RunAsync);
 
         RemoteReads.Start(host, Store);

@@ -44,7 +44,7 @@ internal sealed class PartitionLoggers(ILoggerFactory inner, PartitionNames name
                 return;
             }
 
-            if (bursts?.Absorbs(inner, eventId) == true)
+            if (bursts?.Absorbs(inner, eventId, logLevel) == true)
                 logLevel = LogLevel.Debug;
             if (!inner.IsEnabled(logLevel))
                 return;

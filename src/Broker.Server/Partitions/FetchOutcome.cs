@@ -24,4 +24,7 @@ public readonly record struct FetchOutcome(
 
     /// <summary>Names the object behind a remote fault.</summary>
     internal string? Message { get; init; }
+
+    /// <summary>After a remote fault or a download: the first offset that it does not affect.</summary>
+    internal Offset UnreadableEnd { get; init; }
 }

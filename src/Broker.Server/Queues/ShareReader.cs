@@ -31,9 +31,13 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     /// <summary>After waiting so long for older records in remote storage, fetches take local ones.</summary>
     private const int MaxDownloadMs = 2_000;
 
+    /// <summary>After so many corrupt or missing objects, a fetch continues with the local records.</summary>
+    private const int MaxLostObjects = 16;
+
     private static readonly Term AnyEpoch = new(-1);
     private static readonly TimeSpan ConfigTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DownloadTimeout = TimeSpan.FromMilliseconds(MaxDownloadMs);
     private static readonly TimeSpan OldestTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Turns _turns = new(1);
@@ -58,12 +62,16 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             atLeastOne: true,
             into);
 
-    /// <summary>For background work, which can wait for remote storage.</summary>
+    /// <summary>For background work. Returns a download only if it is slow.</summary>
     public async ValueTask<FetchOutcome> ReadOrDownloadAsync(long offset, long maxBytes, LogSlices into)
     {
         FetchOutcome outcome;
         while ((outcome = await ReadAsync(offset, maxBytes, into)).Download is { } download && !share.IsClosed)
-            await download;
+        {
+            if (!await download.WithinAsync(DownloadTimeout, resources.Deadlines.Time, CancellationToken.None))
+                break;
+        }
+
         return outcome;
     }
 
@@ -227,7 +235,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private async Task DownloadOldestAsync(long start)
     {
         using var read = new LogSlices();
-        await ReadOrDownloadAsync(start, 1, read);
+        while ((await ReadAsync(start, 1, read)).Download is { } download && !share.IsClosed)
+            await download;
         if (read.Bytes > 0)
             _oldest = Oldest.Of(start, read);
     }
@@ -255,7 +264,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         (Acquisition acquisition, long total) = (turn.Delivery.Acquisition, 0);
         (turn.Delivery.Download, turn.Delivery.RemoteError) = (null, null);
         PartitionFault remoteFault = PartitionFault.None;
-        for (int reads = 0; TryFindReady(turn, share.Limit, out OffsetRun<bool> ready); reads++)
+        for (int reads = 0, lost = 0; TryFindReady(turn, share.Limit, out OffsetRun<bool> ready); reads++)
         {
             if (reads == MaxReadsPerTurn || total >= MaxBytesPerTurn)
                 return PartitionFault.Busy;
@@ -276,8 +285,10 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                     if (acquisition.Expires || (outcome.Download is not null && !IsOverdue(ready.First)))
                         break;
 
-                    // The remote records stay ready, and do not block the local ones.
-                    turn.Position = Math.Max(ready.First + 1, share.Partition.Replica.LocalStart.Value);
+                    // The unread records stay ready, and do not block the later ones.
+                    turn.Position = ++lost < MaxLostObjects
+                        ? outcome.UnreadableEnd.Value
+                        : Math.Max(outcome.UnreadableEnd.Value, share.Partition.Replica.LocalStart.Value);
                     continue;
                 }
 

@@ -70,27 +70,45 @@ internal sealed class ManifestDraft
         ],
     };
 
+    /// <param name="entries">They hold the same records as the present ones.</param>
+    public void ReplaceAll(ImmutableArray<RemoteEntry> entries) => Manifest = Manifest with { Entries = entries };
+
+    /// <summary>Extends a manifest that was rebuilt without its oldest records.</summary>
+    public void Prepend(RemoteEntry page, IEnumerable<RemoteEpoch> epochs) => Manifest = Manifest with
+    {
+        Start = page.First,
+        Floor = page.First,
+        Entries = Manifest.Entries.Insert(0, page),
+        Epochs = [.. epochs.Concat(Manifest.Epochs).DistinctBy(epoch => epoch.Term).TakeLast(MaxEpochs)],
+    };
+
     /// <summary>Moves the oldest entries of each full level into a page.</summary>
     public async Task SpillAsync(Func<RemoteEntry, ReadOnlyMemory<byte>, Task> upload)
     {
         while (Manifest.Entries.GroupBy(entry => entry.Level)
             .FirstOrDefault(level => level.Count() >= (level.Key == 0 ? MaxObjects : PageEntries)) is { } full)
         {
-            ImmutableArray<RemoteEntry> entries = [.. full.Take(PageEntries)];
-            byte[] bytes = ObjectTrailer.Seal(into => RemoteEntry.WriteAll(into, entries), out uint checksum);
-            RemoteEntry page = Name(new RemoteEntry
-            {
-                First = entries[0].First,
-                Next = entries[^1].Next,
-                MaxTimestamp = entries.Max(entry => entry.MaxTimestamp),
-                RetainedSince = entries.Max(entry => entry.RetainedSince),
-                Bytes = entries.Sum(entry => entry.Bytes),
-                Length = bytes.Length,
-                Checksum = checksum,
-                Level = (byte)(full.Key + 1),
-            });
-            await upload(page, bytes);
-            Replace(page);
+            Replace(await PageAsync([.. full.Take(PageEntries)], full.Key + 1, upload));
         }
+    }
+
+    /// <summary>Uploads a page of consecutive entries. The manifest does not list it yet.</summary>
+    public async Task<RemoteEntry> PageAsync(
+        ImmutableArray<RemoteEntry> entries, int level, Func<RemoteEntry, ReadOnlyMemory<byte>, Task> upload)
+    {
+        byte[] bytes = ObjectTrailer.Seal(into => RemoteEntry.WriteAll(into, entries), out uint checksum);
+        RemoteEntry page = Name(new RemoteEntry
+        {
+            First = entries[0].First,
+            Next = entries[^1].Next,
+            MaxTimestamp = entries.Max(entry => entry.MaxTimestamp),
+            RetainedSince = entries.Max(entry => entry.RetainedSince),
+            Bytes = entries.Sum(entry => entry.Bytes),
+            Length = bytes.Length,
+            Checksum = checksum,
+            Level = (byte)level,
+        });
+        await upload(page, bytes);
+        return page;
     }
 }

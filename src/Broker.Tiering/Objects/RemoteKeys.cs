@@ -13,6 +13,15 @@ internal static class RemoteKeys
     /// <summary>Holds a marker for each topic that has uploaded, so that cleanup need not list all objects.</summary>
     public const string Markers = "tiered/";
 
+    /// <summary>The deleted topics whose objects are waiting for their grace period.</summary>
+    public const string TopicCleanup = "cleanup/deleted-topics";
+
+    public static string CleanupPrefixOf(TopicId topic) => $"cleanup/{topic.Value:N}/";
+
+    /// <summary>The garbage of a partition that is waiting for its grace period. This key is overwritten.</summary>
+    public static string CleanupOf(PartitionId id) =>
+        string.Create(CultureInfo.InvariantCulture, $"{CleanupPrefixOf(id.Topic)}{id.Index}");
+
     public static string MarkerOf(TopicId topic) => $"{Markers}{topic.Value:N}";
 
     public static TopicId? ParseMarker(string key) =>

@@ -265,7 +265,8 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
         if (!ReferenceEquals(manifest, download.Key.Log.Manifest))
             return new Downloaded(null, RemoteOutcome.Unavailable(message));
         _corrupt.Report(download.Key, message);
-        return result;
+        Offset end = download.Blocks.IsEmpty ? download.Key.Entry.Next : download.Blocks.Span[^1].Next;
+        return result with { Outcome = result.Outcome with { Next = end } };
     }
 
     /// <summary>Starts the downloads from an offset on, within the reader's window and share of the cache.</summary>

@@ -16,9 +16,7 @@ internal sealed class OwnedStore(IObjectStore inner, StoreOwnership ownership) :
 
     public async Task<StoreResult> DeleteAsync(string key, CancellationToken cancellation)
     {
-        StoreResult allowed = await ownership.AdmitAsync(cancellation);
-        if (allowed.IsOk)
-            allowed = await ownership.VerifyAsync(cancellation);
+        StoreResult allowed = await ownership.RequireAsync(cancellation);
         return allowed.IsOk ? await inner.DeleteAsync(key, cancellation) : allowed;
     }
 

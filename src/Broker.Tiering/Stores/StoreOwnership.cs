@@ -36,6 +36,7 @@ internal sealed partial class StoreOwnership(
     private readonly Pulse _changed = new();
     private volatile State _state = new(0, time.GetTimestamp(), null);
     private long? _renewedAt;
+    private bool _isFailing;
 
     public bool IsOwner => _state.Generation > 0;
 
@@ -95,16 +96,25 @@ internal sealed partial class StoreOwnership(
         return IsOwner ? StoreResult.Ok : NotOwner();
     }
 
+    /// <summary>Succeeds if this broker may delete data now, in the store or in reliance on it.</summary>
+    public async Task<StoreResult> RequireAsync(CancellationToken cancellation) =>
+        await AdmitAsync(cancellation) is { IsOk: false } refused ? refused : await VerifyAsync(cancellation);
+
     /// <summary>Asks the store, and succeeds if no other cluster had taken the prefix when this was called.</summary>
     public async Task<StoreResult> VerifyAsync(CancellationToken cancellation)
     {
         for (int left = 4; left > 0 && _state is { Generation: > 0 } state; left--)
         {
+            // Without the claim itself, this is another prefix, such as the mount point of a lost directory.
+            Task<StoreResult<ObjectInfo>> lookup = store.HeadAsync(OwnerObjects.KeyOf(state.Generation), cancellation);
             StoreResult<ObjectInfo> next =
                 await store.HeadAsync(OwnerObjects.KeyOf(state.Generation + 1), cancellation);
+            StoreResult<ObjectInfo> own = await lookup;
             if (next.Status is not (StoreStatus.Ok or StoreStatus.NotFound))
                 return next.Outcome;
-            if (!next.IsOk && time.GetElapsedTime(state.Since) < ConfirmationLifetime)
+            if (own.Status is not (StoreStatus.Ok or StoreStatus.NotFound))
+                return own.Outcome;
+            if (own.IsOk && !next.IsOk && time.GetElapsedTime(state.Since) < ConfirmationLifetime)
                 return StoreResult.Ok;
 
             await _refreshing.EnterAsync(cancellation);
@@ -166,6 +176,11 @@ internal sealed partial class StoreOwnership(
             _refreshing.Leave();
         }
 
+        // A store that fails from the start may get no other request, and would be missing from the log.
+        bool wasFailing = _isFailing;
+        _isFailing = refreshed.Status is StoreStatus.Unavailable or StoreStatus.TimedOut or StoreStatus.Denied;
+        if (_isFailing && !wasFailing)
+            LogFailing(logger, refreshed.Error);
         if (!refreshed.IsOk || !Leads)
             return refreshed.IsOk && IsOwner;
 
@@ -280,6 +295,10 @@ internal sealed partial class StoreOwnership(
 
     [LoggerMessage(LogLevel.Warning, "Nothing is uploaded or backed up: {Reason}.")]
     private static partial void LogRefused(ILogger logger, string reason);
+
+    [LoggerMessage(LogLevel.Warning,
+        "Remote storage is failing: {Error}. Test access with `broker config check --remote-storage`.")]
+    private static partial void LogFailing(ILogger logger, string? error);
 
     /// <param name="Generation">Of the latest claim, if it lets this process write; otherwise zero.</param>
     /// <param name="Since">The timestamp of the confirmation, or of the start of the wait for one.</param>

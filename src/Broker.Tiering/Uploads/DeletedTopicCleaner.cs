@@ -20,8 +20,8 @@ internal sealed class DeletedTopicCleaner(UploadResources shared)
             UploadLog.TopicCleanupFailed(shared.Logger, failure.Message);
     });
 
+    private readonly Cleanup _cleanup = new(shared.OwnStore, RemoteKeys.TopicCleanup, shared.Grace);
     private ImmutableDictionary<TopicId, long>? _seen;
-    private Func<bool>? _isDue;
     private bool _hasLoggedForgotten;
 
     public Task Running => _task.Running;
@@ -32,9 +32,10 @@ internal sealed class DeletedTopicCleaner(UploadResources shared)
             return;
 
         ImmutableDictionary<TopicId, long> deleted = shared.Cluster.Image.DeletedTopics;
-        if (_isDue is null && !deleted.IsEmpty && deleted != _seen)
-            (_seen, _isDue) = (deleted, shared.Grace.Begin());
-        if (_isDue?.Invoke() == true)
+        if (!deleted.IsEmpty && deleted != _seen)
+            _cleanup.Request();
+        _seen = deleted;
+        if (_cleanup.IsDue)
             _task.Start(CleanAsync, cancellation);
         else if (!_hasLoggedForgotten && RecoveryPlan.RecoveriesOf(shared.Cluster.Image) > 0)
             _task.Start(LogForgottenAsync, cancellation);
@@ -61,9 +62,8 @@ internal sealed class DeletedTopicCleaner(UploadResources shared)
         _hasLoggedForgotten = true;
     }
 
-    private async Task CleanAsync(CancellationToken cancellation)
-    {
-        await shared.Collector.DeleteTopicsAsync(_seen!.ContainsKey, cancellation);
-        _isDue = null;
-    }
+    private Task CleanAsync(CancellationToken cancellation) => _cleanup.RunAsync(
+        shared.Cluster.Image.ClusterId,
+        due => shared.Collector.SweepTopicsAsync(_seen!.ContainsKey, due, cancellation),
+        cancellation);
 }

@@ -1,7 +1,4 @@
 using Broker.Metadata;
-using Broker.Model;
-using Broker.Replication;
-using Broker.Server.Partitions;
 
 namespace Broker.Tiering.Uploads;
 
@@ -40,20 +37,5 @@ internal static class Eviction
         if (pressure != DiskPressure.None)
             bytes = Math.Min(bytes < 0 ? long.MaxValue : bytes, pressure == DiskPressure.Full ? 0 : size / 2);
         return (ms < 0 ? -1 : now - ms, Math.Max(bytes, -1));
-    }
-
-    /// <summary>Does not block.</summary>
-    public static void Apply(Replica replica, Partition partition, ClusterId cluster, DiskPressure pressure, long now)
-    {
-        // The manifest of a lost cluster may list deleted objects, until a leader has repaired it.
-        if (partition.Settings is not { IsTiered: true } settings
-            || partition.Remote.Manifest is not { IsRetired: false, Entries.IsEmpty: false } manifest
-            || manifest.Cluster != cluster)
-        {
-            return;
-        }
-
-        (long olderThan, long maxBytes) = LimitsOf(settings, pressure, replica.Log.SizeInBytes, now);
-        replica.Evict(olderThan, maxBytes, manifest.End, partition.Evict);
     }
 }

@@ -17,12 +17,16 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
     public long Deleted => Volatile.Read(ref _deleted);
 
     /// <summary>
-    /// Deletes what a committed manifest proves to be garbage, however old that manifest is. Memory does not grow with
+    /// Finds what a committed manifest proves to be garbage, however old that manifest is. Memory does not grow with
     /// the partition, since the listing and the manifest are both in offset order.
     /// </summary>
-    /// <returns>How many objects were listed.</returns>
-    public async Task<long> SweepAsync(PartitionId id, RemoteManifest manifest, CancellationToken cancellation)
+    /// <param name="due">Earlier findings whose grace period is over. Only these are deleted.</param>
+    /// <returns>How many objects were listed, and the garbage that remains, if any.</returns>
+    public async Task<(long Listed, Garbage? Found)> SweepAsync(
+        PartitionId id, RemoteManifest manifest, Garbage? due, CancellationToken cancellation)
     {
+        due = due?.Precedes(manifest) == true ? due : null;
+        List<long>? remaining = null;
         await using IAsyncEnumerator<RemoteEntry> live = pages
             .WalkAsync(id, manifest.Entries, entry => entry.Next > manifest.Start, cancellation)
             .GetAsyncEnumerator(cancellation);
@@ -47,30 +51,54 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
                     referenced.Add(live.Current);
                 }
 
-                if (IsCollectable(found, manifest) && !referenced.Exists(entry => RemoteKeys.Of(id, entry) == info.Key))
+                if (!IsCollectable(found, manifest) || referenced.Exists(entry => RemoteKeys.Of(id, entry) == info.Key))
+                    continue;
+
+                if (due?.Contains(found) == true)
                     garbage.Add(info.Key);
+                else if ((remaining ??= []).Count < Garbage.MaxIds && found.Next > manifest.Start)
+                    remaining.Add(Garbage.IdOf(found));
             }
 
             count += listed.Count;
             await DeleteAsync(garbage, cancellation);
         }
 
-        return count;
+        return (count, remaining is null ? null : new Garbage([.. remaining.Order()])
+        {
+            Lineage = manifest.Lineage,
+            Version = manifest.Version,
+            Start = manifest.Start,
+        });
     }
 
-    /// <summary>Deletes the objects of those topics that have uploaded and are now deleted.</summary>
-    public async Task DeleteTopicsAsync(Func<TopicId, bool> isDeleted, CancellationToken cancellation)
+    /// <summary>Finds the topics that have uploaded and are now deleted, and returns those that remain.</summary>
+    /// <param name="due">Earlier findings whose grace period is over. Only their objects are deleted.</param>
+    public async Task<Garbage?> SweepTopicsAsync(
+        Func<TopicId, bool> isDeleted, Garbage? due, CancellationToken cancellation)
     {
+        List<long> remaining = [];
         foreach (ObjectInfo marker in (await store.ListAllAsync(RemoteKeys.Markers, cancellation)).OrThrow())
         {
             if (RemoteKeys.ParseMarker(marker.Key) is not { } topic || !isDeleted(topic))
                 continue;
 
-            string prefix = RemoteKeys.PrefixOf(topic);
-            await foreach (IReadOnlyList<ObjectInfo> listed in store.ListPagesAsync(prefix, cancellation))
-                await DeleteAsync(listed.Select(info => info.Key), cancellation);
+            if (due?.Contains(topic) != true)
+            {
+                remaining.Add(Garbage.IdOf(topic));
+                continue;
+            }
+
+            foreach (string prefix in (string[])[RemoteKeys.PrefixOf(topic), RemoteKeys.CleanupPrefixOf(topic)])
+            {
+                await foreach (IReadOnlyList<ObjectInfo> listed in store.ListPagesAsync(prefix, cancellation))
+                    await DeleteAsync(listed.Select(info => info.Key), cancellation);
+            }
+
             await DeleteAsync([marker.Key], cancellation);
         }
+
+        return remaining.Count > 0 ? new Garbage([.. remaining.Order()]) : null;
     }
 
     // A later version may list an object that was uploaded for it. An object of another lineage may hold records that

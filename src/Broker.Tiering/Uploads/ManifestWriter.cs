@@ -85,11 +85,28 @@ internal sealed class ManifestWriter(
                 throw new IOException($"The records from offset {draft.Manifest.End} on could not be read.");
         }
 
-        Task<SealedObject?> BuildAsync()
-        {
-            (Offset from, long now) = (draft.Manifest.End, shared.Time.GetUtcNow().ToUnixTimeMilliseconds());
-            return shared.Disk.RunAsync(() => _objects.Build(from, limit, now)).OrCancelledAsync(cancellation);
-        }
+        Task<SealedObject?> BuildAsync() => BuildFromLogAsync(draft.Manifest.End, limit, cancellation);
+    }
+
+    /// <summary>Uploads records that the store has lost, and that this replica still has.</summary>
+    public async Task ReuploadAsync(MissingRange missing, CancellationToken cancellation)
+    {
+        RemoteManifest basis = Committed!;
+        ManifestDraft draft = Draft(basis);
+        Offset deleted = replica.Log.DeletedBelow;
+
+        // The topic's marker may be lost too.
+        shared.Uploader.ForgetMark(Id.Topic);
+        await MarkAsync(cancellation);
+        _mayHaveOrphans = true;
+        var reupload = new Reupload(
+            Id, draft, shared.Uploader, shared.Pages, (from, limit) => BuildFromLogAsync(from, limit, cancellation));
+        if (!await reupload.RunAsync(missing, deleted, cancellation))
+            return;
+
+        await SpillAsync(draft, cancellation);
+        await CommitAsync(basis, draft, cancellation);
+        UploadLog.Reuploaded(shared.Logger, Id, Offset.Max(missing.First, deleted), missing.Next - 1);
     }
 
     /// <summary>Merges one run of small objects, if there is one.</summary>
@@ -220,6 +237,12 @@ internal sealed class ManifestWriter(
 
     private ManifestDraft Draft(RemoteManifest basis) =>
         new(basis, shared.Cluster.Image.ClusterId, replica.Log.DeletedBelow, random);
+
+    private Task<SealedObject?> BuildFromLogAsync(Offset from, Offset limit, CancellationToken cancellation)
+    {
+        long now = shared.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return shared.Disk.RunAsync(() => _objects.Build(from, limit, now)).OrCancelledAsync(cancellation);
+    }
 
     private Task MarkAsync(CancellationToken cancellation) =>
         shared.Cluster.Image.FindTopic(Id.Topic) is TopicImage topic

@@ -45,6 +45,12 @@ internal sealed class ObjectUploader(IObjectStore store, int concurrency, Func<l
         }
     }
 
+    public void ForgetMark(TopicId topic)
+    {
+        lock (_gate)
+            _marked.Remove(topic);
+    }
+
     /// <summary>Waits for memory, builds an object for a draft and begins its upload. Null if none was built.</summary>
     public async Task<(RemoteEntry Entry, ObjectIndex Index, Task Upload)?> StartAsync(
         ManifestDraft draft, Func<Task<SealedObject?>> build, CancellationToken cancellation)

@@ -8,6 +8,7 @@ internal sealed class RetriedTask(TimeProvider time, Action<Exception, bool> fai
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
 
     private volatile int _failures;
+    private volatile string? _error;
     private long _endedAt;
     private bool _hasRun;
 
@@ -15,6 +16,9 @@ internal sealed class RetriedTask(TimeProvider time, Action<Exception, bool> fai
     public Task Running { get; private set; } = Task.CompletedTask;
 
     public bool IsFailing => _failures > 0;
+
+    /// <summary>Why the latest attempt that has ended failed, or null.</summary>
+    public string? Error => _error;
 
     private TimeSpan Backoff => _failures == 0
         ? TimeSpan.Zero
@@ -32,7 +36,7 @@ internal sealed class RetriedTask(TimeProvider time, Action<Exception, bool> fai
         try
         {
             await attempt(cancellation);
-            _failures = 0;
+            (_failures, _error) = (0, null);
         }
         catch (Exception) when (cancellation.IsCancellationRequested)
         {
@@ -41,6 +45,7 @@ internal sealed class RetriedTask(TimeProvider time, Action<Exception, bool> fai
         catch (Exception failure)
         {
             _failures++;
+            _error = failure.Message;
             failed(failure, _failures == 1);
         }
 

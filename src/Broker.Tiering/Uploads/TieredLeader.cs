@@ -5,6 +5,7 @@ using Broker.Server.Partitions;
 using Broker.Server.Partitions.Remote;
 using Broker.Server.Timing;
 using Broker.Tiering.Manifests;
+using Broker.Tiering.Objects;
 
 namespace Broker.Tiering.Uploads;
 
@@ -29,8 +30,10 @@ internal sealed class TieredLeader : IDisposable
     private readonly ManifestWriter _writer;
     private readonly RetriedTask _changes;
     private readonly RetriedTask _merges;
+    private readonly RetriedTask _reuploads;
     private readonly RetriedTask _retention;
     private readonly RetriedTask _sweeps;
+    private readonly Cleanup _cleanup;
     private readonly CancellationTokenSource _ended = new();
 
     // The first offset that waited, and since when. Only Tick and the properties use them.
@@ -40,21 +43,19 @@ internal sealed class TieredLeader : IDisposable
 
     // Records below it are uploaded without waiting for a full object.
     private Offset _flushTo;
-    private (RemoteManifest Manifest, Func<bool> IsDue)? _garbage;
+    private MissingRange? _reuploaded;
     private TimeSpan _sweepPause;
 
-    /// <param name="aged">A manifest whose grace period passed before this term, if there is one.</param>
-    public TieredLeader(
-        Replica replica, Partition partition, Term term, RemoteManifest? aged, UploadResources shared, Random random)
+    public TieredLeader(Replica replica, Partition partition, Term term, UploadResources shared, Random random)
     {
-        if (aged is not null)
-            _garbage = (aged, static () => true);
         (_replica, _partition, _term, _shared) = (replica, partition, term, shared);
         _writer = new ManifestWriter(replica, partition, term, shared, random);
         _changes = shared.NewTask(replica.Id, "uploading to remote storage");
         _merges = shared.NewTask(replica.Id, "merging remote objects");
+        _reuploads = shared.NewTask(replica.Id, "uploading missing records again");
         _retention = shared.NewTask(replica.Id, "applying retention to remote storage");
         _sweeps = shared.NewTask(replica.Id, "deleting unused remote objects");
+        _cleanup = new Cleanup(shared.OwnStore, RemoteKeys.CleanupOf(replica.Id), shared.Grace);
     }
 
     /// <summary>The stable bytes that are not uploaded.</summary>
@@ -81,11 +82,12 @@ internal sealed class TieredLeader : IDisposable
     public bool IsFor(Replica replica, Term term) => replica == _replica && term == _term;
 
     /// <summary>Starts what is due. Does not block.</summary>
-    public void Tick()
+    /// <param name="missing">What this replica could not confirm before an eviction.</param>
+    public void Tick(MissingRange? missing)
     {
         TrackWait();
-        if (_changes.IsReady() && _merges.Running.IsCompleted)
-            StartChange();
+        if (_changes.IsReady() && _merges.Running.IsCompleted && _reuploads.Running.IsCompleted)
+            StartChange(missing);
         if (_retention.IsReady(_shared.Options.TaskInterval) && _partition.HasEvicted)
             _retention.Start(ExpireAsync, _ended.Token);
         if (_sweeps.IsReady(_sweepPause) && Manifest is not null && !NeedsRepair)
@@ -96,7 +98,8 @@ internal sealed class TieredLeader : IDisposable
     public async Task EndAsync()
     {
         _ended.Cancel();
-        await Waiting.AllAsync([_changes.Running, _merges.Running, _retention.Running, _sweeps.Running]);
+        await Waiting.AllAsync(
+            [_changes.Running, _merges.Running, _reuploads.Running, _retention.Running, _sweeps.Running]);
         Dispose();
     }
 
@@ -111,7 +114,7 @@ internal sealed class TieredLeader : IDisposable
             _waiting = (next, _shared.Time.GetTimestamp());
     }
 
-    private void StartChange()
+    private void StartChange(MissingRange? missing)
     {
         // A new leader does not know how long records have waited, and must not restart their timer.
         if (_isFirstTick || Wait >= _shared.Options.UploadInterval)
@@ -131,6 +134,10 @@ internal sealed class TieredLeader : IDisposable
         {
             if (_changes.IsReady(RetirePause))
                 _changes.Start(_writer.RetireAsync, _ended.Token);
+        }
+        else if (isReady && missing is not null && CanReupload(missing))
+        {
+            _reuploads.Start(cancellation => ReuploadAsync(missing, cancellation), _ended.Token);
         }
         else if (isReady && IsMergeDue(manifest))
         {
@@ -159,6 +166,9 @@ internal sealed class TieredLeader : IDisposable
         return MergePolicy.Find(manifest, _partition.Settings, _shared.Options.ObjectBytes) is not null;
     }
 
+    private bool CanReupload(MissingRange missing) => Uploads && missing != _reuploaded && _reuploads.IsReady()
+        && Offset.Max(missing.First, _replica.Log.DeletedBelow) >= _partition.Replica.LocalStart;
+
     private bool IsUploadDue() => LagBytes is > 0 and long lag && (lag >= _shared.Options.ObjectBytes || MustFlush());
 
     private bool MustFlush() => _writer.NextOffset < _flushTo || _replica.HasFullMember;
@@ -173,6 +183,12 @@ internal sealed class TieredLeader : IDisposable
         const int MaxRounds = 16;
         for (int round = 0; round < MaxRounds && IsUploadDue(); round++)
             await _writer.UploadAsync(MustFlush(), cancellation);
+    }
+
+    private async Task ReuploadAsync(MissingRange missing, CancellationToken cancellation)
+    {
+        await _writer.ReuploadAsync(missing, cancellation);
+        _reuploaded = missing;
     }
 
     private async Task ExpireAsync(CancellationToken cancellation)
@@ -203,12 +219,10 @@ internal sealed class TieredLeader : IDisposable
 
     private void StartSweep()
     {
-        if (_garbage is { } stale && stale.Manifest.Lineage != Manifest!.Lineage)
-            _garbage = null;
-        if (_garbage is null && _writer.TakeGarbage())
-            _garbage = (Manifest!, _shared.Grace.Begin());
-        if (_garbage is { } garbage && garbage.IsDue())
-            _sweeps.Start(cancellation => SweepAsync(garbage.Manifest, cancellation), _ended.Token);
+        if (_writer.TakeGarbage())
+            _cleanup.Request();
+        if (_cleanup.IsDue && Manifest is { } manifest)
+            _sweeps.Start(cancellation => SweepAsync(manifest, cancellation), _ended.Token);
     }
 
     private async Task SweepAsync(RemoteManifest manifest, CancellationToken cancellation)
@@ -216,12 +230,19 @@ internal sealed class TieredLeader : IDisposable
         await _shared.Sweeps.EnterAsync(cancellation);
         try
         {
-            _sweepPause = SweepPausePerObject * await _shared.Collector.SweepAsync(_replica.Id, manifest, cancellation);
-            _garbage = null;
+            await _cleanup.RunAsync(_shared.Cluster.Image.ClusterId, CollectAsync, cancellation);
         }
         finally
         {
             _shared.Sweeps.Leave();
+        }
+
+        async Task<Garbage?> CollectAsync(Garbage? due)
+        {
+            (long listed, Garbage? found) =
+                await _shared.Collector.SweepAsync(_replica.Id, manifest, due, cancellation);
+            _sweepPause = SweepPausePerObject * listed;
+            return found;
         }
     }
 }

@@ -5,14 +5,14 @@ namespace Broker.Tiering.Uploads;
 
 internal static partial class UploadLog
 {
-    [LoggerMessage(LogLevel.Warning, "{Partition}: {Work} failed and will be retried. {Reason}")]
+    [LoggerMessage(4500, LogLevel.Warning, "{Partition}: {Work} failed and will be retried. {Reason}")]
     public static partial void Failed(
         ILogger logger, Exception? unexpected, PartitionId partition, string work, string reason);
 
     [LoggerMessage(LogLevel.Warning, "Deleting the objects of deleted topics failed and will be retried. {Reason}")]
     public static partial void TopicCleanupFailed(ILogger logger, string reason);
 
-    [LoggerMessage(LogLevel.Information, "{Partition}: uploads to remote storage begin at offset {Start}.")]
+    [LoggerMessage(4501, LogLevel.Information, "{Partition}: uploads to remote storage begin at offset {Start}.")]
     public static partial void Began(ILogger logger, PartitionId partition, Offset start);
 
     [LoggerMessage(LogLevel.Information,
@@ -22,6 +22,13 @@ internal static partial class UploadLog
     [LoggerMessage(LogLevel.Warning,
         "{Partition}: the remote manifest was lost, and has been rebuilt from {Count} objects in the bucket.")]
     public static partial void Rebuilt(ILogger logger, PartitionId partition, int count);
+
+    [LoggerMessage(4502, LogLevel.Error, "{Partition}: keeping segments that may be the only copy: {Cause}.")]
+    public static partial void EvictionBlocked(ILogger logger, PartitionId partition, string cause);
+
+    [LoggerMessage(4503, LogLevel.Warning,
+        "{Partition}: offsets {First} to {Last} were missing from remote storage, and have been uploaded again.")]
+    public static partial void Reuploaded(ILogger logger, PartitionId partition, Offset first, Offset last);
 
     [LoggerMessage(LogLevel.Error, "{Partition}: the missing object {Key} could not be rebuilt. {Reason}")]
     public static partial void RepairFailed(ILogger logger, PartitionId partition, string key, string reason);

@@ -9,14 +9,18 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Tiering.Uploads;
 
-/// <summary>What the tiered partitions that one broker leads share.</summary>
+/// <summary>What the tiered replicas of one broker share.</summary>
 internal sealed class UploadResources
 {
     private const int ConcurrentCleanups = 4;
+    private const int ConcurrentChecks = 8;
 
     private long _failures;
 
     public required IObjectStore Store { get; init; }
+
+    /// <summary>Like <see cref="Store"/>, but never reads from an origin.</summary>
+    public required IObjectStore OwnStore { get; init; }
 
     public required RemoteLogOptions Options { get; init; }
 
@@ -25,6 +29,8 @@ internal sealed class UploadResources
     public required ObjectUploader Uploader { get; init; }
 
     public required ManifestPages Pages { get; init; }
+
+    public required UploadCheck Check { get; init; }
 
     public required GarbageCollector Collector { get; init; }
 
@@ -41,6 +47,8 @@ internal sealed class UploadResources
     public required ILogger Logger { get; init; }
 
     public Turns Sweeps { get; } = new(ConcurrentCleanups);
+
+    public Turns Checks { get; } = new(ConcurrentChecks);
 
     public long Failures => Volatile.Read(ref _failures);
 

@@ -39,12 +39,13 @@ internal sealed class UploadService
     private readonly DeletedTopicCleaner _deletedTopics;
     private readonly Random _random;
     private readonly List<Task> _ending = [];
-    private readonly ConditionalWeakTable<Partition, AgedManifest> _aged = [];
+    private readonly ConditionalWeakTable<Partition, Evictor> _evictors = [];
     private SortedDictionary<PartitionId, TieredLeader> _leaders = [];
     private (long Versions, long At) _lastChange;
     private volatile UploadStatus _status = UploadStatus.Empty;
 
-    public UploadService(TieringHost host, IObjectStore store)
+    /// <param name="ownStore">The same store without its origin.</param>
+    public UploadService(TieringHost host, IObjectStore store, IObjectStore ownStore, StoreOwnership ownership)
     {
         (RemoteLogOptions options, TimeProvider time) = (host.Options.RemoteLog, host.Environment.Time);
         NodeControl control = host.Control;
@@ -58,12 +59,14 @@ internal sealed class UploadService
         _shared = new UploadResources
         {
             Store = store,
+            OwnStore = ownStore,
             Options = options,
             Cluster = control.View,
             Uploader = new ObjectUploader(
                 store, (int)concurrency, () => control.LiveOptions.At(control.Watch.Image).RemoteLog.CopyBytesPerSecond,
                 time),
             Pages = pages,
+            Check = new UploadCheck(store, pages, ownership.RequireAsync),
             Collector = new GarbageCollector(store, pages),
             Grace = new GracePeriod(options.DeleteDelay, time),
             Disk = new DiskReads(host.Environment.Scheduler, DiskLoops, "upload"),
@@ -99,7 +102,7 @@ internal sealed class UploadService
                 if (_shared.Cluster.Image.Level < FeatureLevel.TieredStorage)
                     continue;
 
-                Tick(replicas = _replicas.Host.Replicas);
+                Tick(replicas = _replicas.Host.Replicas, cancellation);
                 if (_leadsMetadata())
                     _deletedTopics.Tick(cancellation);
             }
@@ -114,10 +117,9 @@ internal sealed class UploadService
         }
     }
 
-    private void Tick(IReadOnlyList<Replica> replicas)
+    private void Tick(IReadOnlyList<Replica> replicas, CancellationToken cancellation)
     {
         long now = _shared.Time.ExpiryNow();
-        ClusterId cluster = _shared.Cluster.Image.ClusterId;
         long versions = 0;
         DiskPressure? pressure = null;
         SortedDictionary<PartitionId, TieredLeader> led = [];
@@ -133,13 +135,15 @@ internal sealed class UploadService
             }
 
             versions += partition.Remote.Manifest?.Version ?? 0;
-            Eviction.Apply(replica, partition, cluster, pressure ??= PressureOf(replicas), now);
-            AgedOf(partition).Observe(partition.Remote.Manifest);
+            Evictor evictor = EvictorOf(replica, partition);
+            if (evictor.Tick(pressure ??= PressureOf(replicas), now, cancellation) is { } check)
+                _ending.Add(check);
+            status = status.Add(evictor);
             if (partition.Status is not { IsLeaderReady: true } leading)
                 continue;
 
             TieredLeader leader = led[replica.Id] = TakeLeader(replica, partition, leading.Term);
-            leader.Tick();
+            leader.Tick(evictor.Missing);
             status = status.Add(leader);
         }
 
@@ -153,24 +157,21 @@ internal sealed class UploadService
     private TieredLeader TakeLeader(Replica replica, Partition partition, Term term)
     {
         if (!_leaders.TryGetValue(replica.Id, out TieredLeader? leader) || !leader.IsFor(replica, term))
-        {
-            return new TieredLeader(
-                replica, partition, term, AgedOf(partition).Take(), _shared, new Random(_random.Next()));
-        }
+            return new TieredLeader(replica, partition, term, _shared, new Random(_random.Next()));
 
         _leaders.Remove(replica.Id);
         return leader;
     }
 
-    private AgedManifest AgedOf(Partition partition)
+    private Evictor EvictorOf(Replica replica, Partition partition)
     {
-        if (!_aged.TryGetValue(partition, out AgedManifest? aged))
+        if (!_evictors.TryGetValue(partition, out Evictor? evictor))
         {
-            aged = new AgedManifest(_shared.Grace);
-            _aged.Add(partition, aged);
+            evictor = new Evictor(replica, partition, _shared);
+            _evictors.Add(partition, evictor);
         }
 
-        return aged;
+        return evictor;
     }
 
     // Without a reserve, the free space is not tracked, and reading it could block.

@@ -3,10 +3,16 @@ using Broker.Server.Monitoring;
 
 namespace Broker.Tiering.Uploads;
 
-/// <summary>The totals of the tiered partitions that a broker leads, for health and metrics.</summary>
+/// <summary>The totals of a broker's tiered replicas, for health and metrics.</summary>
 internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long RemoteBytes, int Stuck, int Incomplete)
 {
     public static readonly UploadStatus Empty = new(0, TimeSpan.Zero, 0, 0, 0);
+
+    /// <summary>The replicas that cannot evict, in any role. The other totals are those of leaders.</summary>
+    public int Blocked { get; init; }
+
+    /// <summary>The problem of the first blocked replica.</summary>
+    public string? BlockedBy { get; init; }
 
     public static void Register(
         HealthConditions health, BrokerMeter meter, UploadResources shared, Func<UploadStatus> status)
@@ -18,6 +24,10 @@ internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long Re
         health.Add("remote_manifest_incomplete", Severity.Warning, () => status() is { Incomplete: > 0 } now
             ? $"{now.Incomplete} tiered partitions lost their manifest, and not all their records were found in the "
                 + "bucket. The broker's log has the offsets. Delete the records below them to clear this warning."
+            : null);
+        health.Add("remote_eviction_blocked", Severity.Warning, () => status() is { Blocked: > 0 } now
+            ? $"{now.Blocked} tiered replicas keep segments whose upload they cannot confirm, so the disk will fill. "
+                + now.BlockedBy
             : null);
         meter.Gauge(
             "broker.remote.upload.lag", "By", "Stable bytes of led partitions that are not uploaded.",
@@ -38,10 +48,15 @@ internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long Re
             () => shared.Collector.Deleted);
     }
 
-    public UploadStatus Add(TieredLeader leader) => new(
-        LagBytes + leader.LagBytes,
-        leader.Wait > LongestWait ? leader.Wait : LongestWait,
-        RemoteBytes + leader.RemoteBytes,
-        Stuck + (leader.IsStuck ? 1 : 0),
-        Incomplete + (leader.IsIncomplete ? 1 : 0));
+    public UploadStatus Add(TieredLeader leader) => this with
+    {
+        LagBytes = LagBytes + leader.LagBytes,
+        LongestWait = leader.Wait > LongestWait ? leader.Wait : LongestWait,
+        RemoteBytes = RemoteBytes + leader.RemoteBytes,
+        Stuck = Stuck + (leader.IsStuck ? 1 : 0),
+        Incomplete = Incomplete + (leader.IsIncomplete ? 1 : 0),
+    };
+
+    public UploadStatus Add(Evictor evictor) =>
+        evictor.Problem is { } problem ? this with { Blocked = Blocked + 1, BlockedBy = BlockedBy ?? problem } : this;
 }

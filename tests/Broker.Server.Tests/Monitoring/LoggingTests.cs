@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Groups;
 using Broker.Server.Monitoring;
 using Broker.Server.Reconciliation;
@@ -33,6 +34,24 @@ public sealed class LoggingTests
         ReconciliationLog.GivenBack(logger, default, new BrokerId(1));
         time.Advance(LogBursts.Window);
         Assert.Equal((11, 1), (log.Count(Transfer), log.Count(Summary)));
+    }
+
+    [Fact]
+    public void A_disk_that_keeps_filling_logs_ten_partitions_and_a_summary_per_minute()
+    {
+        const int Full = 3106, Summary = 2800;
+        var time = new FakeTimeProvider();
+        using var log = new EventLog();
+        using var loggers = new PartitionLoggers(log, new(() => ClusterImage.Empty), new LogBursts(time));
+        ILogger logger = loggers.CreateLogger("test");
+        for (int round = 0; round < 24; round++)
+        {
+            for (int index = 0; index < 55; index++)
+                logger.StorageFull(new PartitionId(TopicId.Empty, index));
+            time.Advance(TimeSpan.FromSeconds(5));
+        }
+
+        Assert.Equal((20, 2), (log.Count(Full), log.Count(Summary)));
     }
 
     [Fact]

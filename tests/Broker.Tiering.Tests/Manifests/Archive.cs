@@ -49,15 +49,13 @@ internal sealed class Archive
         }
     }
 
-    /// <summary>Returns the object's key.</summary>
-    public string Upload(ManifestDraft draft, int records = 10, int term = 1, params AbortedTransaction[] aborted)
+    public static SealedObject Build(Offset first, int records, int term = 1, params AbortedTransaction[] aborted)
     {
-        Offset first = draft.Manifest.End;
         using var writer = new ObjectWriter(RecordBytes, objectBytes: 8192);
         writer.BeginEpoch(new RemoteEpoch(new Term(term), first));
         for (Offset at = first; at < first + records; at += 1)
             writer.Append(Enumerable.Repeat((byte)at.Value, RecordBytes).ToArray(), at, at.Value);
-        SealedObject built = writer.Finish(new ObjectIndex
+        return writer.Finish(new ObjectIndex
         {
             Partition = Id,
             First = first,
@@ -67,6 +65,12 @@ internal sealed class Archive
             RetainedSince = first.Value + records - 1,
             Aborted = [.. aborted],
         });
+    }
+
+    /// <summary>Returns the object's key.</summary>
+    public string Upload(ManifestDraft draft, int records = 10, int term = 1, params AbortedTransaction[] aborted)
+    {
+        SealedObject built = Build(draft.Manifest.End, records, term, aborted);
         RemoteEntry entry = Put(draft, built);
         draft.Append(entry, built.Index);
         return RemoteKeys.Of(Id, entry);
@@ -79,8 +83,13 @@ internal sealed class Archive
         Manifest = draft.Manifest;
     }
 
-    public Task SweepAsync(RemoteManifest? manifest = null) =>
-        new GarbageCollector(Store, new ManifestPages(Store)).SweepAsync(Id, manifest ?? Manifest, Token);
+    /// <summary>Finds the garbage, and deletes it without a grace period.</summary>
+    public async Task SweepAsync(RemoteManifest? manifest = null)
+    {
+        var collector = new GarbageCollector(Store, new ManifestPages(Store));
+        (_, Garbage? found) = await collector.SweepAsync(Id, manifest ?? Manifest, null, Token);
+        Assert.Null((await collector.SweepAsync(Id, manifest ?? Manifest, found, Token)).Found);
+    }
 
     /// <summary>The objects and pages from the manifest's start on.</summary>
     public async Task<List<RemoteEntry>> LiveAsync() => await new ManifestPages(Store)

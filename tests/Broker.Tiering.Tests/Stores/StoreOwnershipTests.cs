@@ -70,6 +70,18 @@ public sealed class StoreOwnershipTests
     }
 
     [Fact]
+    public async Task A_write_to_a_prefix_that_has_just_become_empty_is_not_acknowledged()
+    {
+        await using ClaimingCluster cluster = new(_bucket, await RunOnceAsync(null));
+        await cluster.UntilOwnerAsync();
+        foreach (string key in _bucket.Keys)
+            _bucket.Remove(key);
+
+        Assert.Equal(StoreStatus.NotOwner, await cluster.PutAsync("a"));
+        Assert.Equal(StoreStatus.NotOwner, (await cluster.Ownership.RequireAsync(Token)).Status);
+    }
+
+    [Fact]
     public async Task A_recovered_cluster_with_the_latest_claim_continues()
     {
         ClusterImage image = await RunOnceAsync(null);

@@ -90,10 +90,12 @@ public sealed class GarbageCollectorTests
         await _archive.AppendAsync(3);
         _archive.Bucket.Set(RemoteKeys.MarkerOf(Id.Topic), [1]);
         var collector = new GarbageCollector(_archive.Store, new ManifestPages(_archive.Store));
+        _archive.Bucket.Set(RemoteKeys.CleanupOf(Id), [1]);
 
-        await collector.DeleteTopicsAsync(topic => topic != Id.Topic, Token);
-        Assert.Equal(4, _archive.Bucket.Keys.Count);
-        await collector.DeleteTopicsAsync(topic => topic == Id.Topic, Token);
+        Garbage? found = await collector.SweepTopicsAsync(topic => topic == Id.Topic, null, Token);
+        Assert.Null(await collector.SweepTopicsAsync(topic => topic != Id.Topic, found, Token));
+        Assert.Equal(5, _archive.Bucket.Keys.Count);
+        Assert.Null(await collector.SweepTopicsAsync(topic => topic == Id.Topic, found, Token));
         Assert.Empty(_archive.Bucket.Keys);
     }
 
@@ -107,18 +109,6 @@ public sealed class GarbageCollectorTests
         Assert.False(isOver());
         time.Ms = 1500;
         Assert.True(isOver());
-    }
-
-    [Fact]
-    public void A_new_leader_gets_the_manifest_whose_grace_period_passed_while_it_followed()
-    {
-        var time = new ManualTime();
-        var aged = new AgedManifest(new GracePeriod(TimeSpan.FromMilliseconds(500), time));
-        for (int version = 1; version <= 12; version++, time.Ms += 100)
-        {
-            aged.Observe(new RemoteManifest { Version = version });
-            Assert.Equal(version switch { 6 => 1, 11 => 6, _ => 0 }, aged.Take()?.Version ?? 0);
-        }
     }
 
     private sealed class ManualTime : TimeProvider

@@ -63,7 +63,10 @@ internal readonly record struct RemoteOutcome(PartitionFault Fault, string? Mess
     /// <summary>Never fails. The log's readers are woken when it completes.</summary>
     public Task? Download { get; init; }
 
-    /// <summary>The offset that the call reached, after any gap that compaction left.</summary>
+    /// <summary>
+    /// The offset that the call reached, after any gap that compaction left. If an object is corrupt or missing, the
+    /// end of the records that cannot be read.
+    /// </summary>
     public Offset Next { get; init; }
 
     public Offset? BlockEnd { get; init; }

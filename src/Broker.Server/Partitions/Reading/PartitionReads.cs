@@ -167,6 +167,8 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             Fault = read.Fault,
             Message = read.Message,
             Download = read.Download,
+            UnreadableEnd = Offset.Max(
+                range.From + 1, read.Fault == PartitionFault.RemoteCorrupt ? read.Next : replica.LocalStart),
             Aborted = read.Aborted ?? [],
         });
     }

@@ -18,7 +18,10 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private const int FailuresBeforeWarning = 4;
 
     private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SkipPeriod = TimeSpan.FromSeconds(2);
 
+    // Records below the offset could not be downloaded. They stay pending, and the later ones go first for a while.
+    private (long Below, long Since) _skipped;
     private int _isRunning;
     private uint _failedSends;
     private bool _hasLoggedLoop;
@@ -42,23 +45,36 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         int failures = 0;
         while (TakePending() is ({ } machine, { } pending))
         {
+            long from = _skipped.Below;
+            string? error;
             try
             {
                 // If the decision were lost in a failover, a dead-lettered record could still be accepted.
-                Error = await share.Flush() ? await CopyAsync(machine, pending) : "The leader is changing.";
+                error = await share.Flush() ? await CopyAsync(machine, pending) : "The leader is changing.";
             }
             catch (Exception failure)
             {
-                Error = failure.Message;
+                error = failure.Message;
             }
 
+            // The error of skipped records remains.
+            if (error is null && from > 0)
+                continue;
+
+            Error = error;
             failures = Error is null ? 0 : failures + 1;
             IsBlocked = failures >= FailuresBeforeWarning;
             if (failures == FailuresBeforeWarning)
                 QueueLog.DeadLettersPending(resources.Logger, share.Partition.Id, share.Group, Error!);
-            if (failures > 0)
+            if (failures > 0 && !(_skipped.Below > from && HasPendingFrom(_skipped.Below)))
                 await Task.Delay(TimeSpan.FromMilliseconds(50 << Math.Min(failures, 5)), resources.Deadlines.Time);
         }
+    }
+
+    private bool HasPendingFrom(long offset)
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+            return machine is not null && machine.DeadLetters.TryFind(offset, out _);
     }
 
     private (DeliveryMachine?, RangeMap<RecordState>?) TakePending()
@@ -68,12 +84,18 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             if (machine is not { DeadLetters.Count: > 0 })
             {
                 // Under the lock, so that the next dead letter starts the pump again.
-                (Error, IsBlocked, _isRunning) = (null, false, 0);
+                (Error, IsBlocked, _skipped, _isRunning) = (null, false, (0, 0), 0);
                 return default;
             }
 
+            if (_skipped.Below > 0 && (resources.Deadlines.Since(_skipped.Since) >= SkipPeriod
+                || !machine.DeadLetters.TryFind(_skipped.Below, out _)))
+            {
+                _skipped = (0, 0);
+            }
+
             var pending = new RangeMap<RecordState>();
-            foreach (OffsetRun<RecordState> run in machine.DeadLetters)
+            foreach (OffsetRun<RecordState> run in machine.DeadLetters.Within(_skipped.Below, long.MaxValue))
             {
                 pending.Set(run.First, run.End, run.Value);
                 if (pending.Count == MaxRuns)
@@ -104,8 +126,14 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             pending.TryFind(0, out OffsetRun<RecordState> first);
             FetchOutcome outcome =
                 await share.Reader.ReadOrDownloadAsync(first.First, pending.Length > 1 ? ReadBytes : 1, read);
+            if (outcome.Download is not null || outcome.Message is not null)
+            {
+                _skipped = (outcome.UnreadableEnd.Value, resources.Deadlines.Now);
+                return outcome.Message ?? $"Offset {first.First} is still being downloaded from remote storage.";
+            }
+
             if (outcome.Fault != PartitionFault.None || read.NextOffset.Value <= first.First)
-                return outcome.Message ?? $"Offset {first.First} cannot be read ({outcome.Fault}).";
+                return $"Offset {first.First} cannot be read ({outcome.Fault}).";
             bytes = await resources.Decompression.RunAsync(
                 () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
         }

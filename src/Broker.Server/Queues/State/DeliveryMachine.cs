@@ -22,6 +22,9 @@ internal sealed class DeliveryMachine
     // No fetch has examined this offset or any later one.
     private long _frontier;
 
+    // Unexamined offsets below the frontier: remote records that fetches passed while they could not be read.
+    private readonly RangeMap<bool> _passed = new();
+
     /// <param name="maxEntries">With this many runs and timers, no new records are examined until some finish.</param>
     public DeliveryMachine(ShareLedger ledger, DeliveryCounts counts, int maxEntries)
     {
@@ -111,6 +114,7 @@ internal sealed class DeliveryMachine
         foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(0, logStart))
             _locks.Remove(run);
         DeadLetters.Remove(0, logStart);
+        _passed.Remove(0, logStart);
         Store(Ledger.Start, logStart, RecordState.Finished);
         ForgetDelays();
         long removed = Ledger.Start + Ledger.Finished - before;
@@ -132,9 +136,20 @@ internal sealed class DeliveryMachine
     }
 
     /// <summary>Finds the next offsets to read, if a lock is free.</summary>
-    public bool TryFindReady(long from, long limit, out OffsetRun<bool> run) =>
-        _ready.Runs.TryFind(from, out run) && InFlight < Config.MaxRecordLocks
-        && run.First < (IsSaturated ? Math.Min(limit, SaturatedEnd) : limit);
+    public bool TryFindReady(long from, long limit, out OffsetRun<bool> run)
+    {
+        bool isFound = _ready.Runs.TryFind(from, out run);
+
+        // Passed records are new ones, and wait for the budget too. The oldest do not, since finishing them frees it.
+        while (isFound && IsSaturated && run.First - Ledger.Start >= Config.MaxRecordLocks
+            && _passed.TryFind(run.First, out OffsetRun<bool> passed) && passed.First == run.First)
+        {
+            isFound = _ready.Runs.TryFind(passed.End, out run);
+        }
+
+        return isFound && InFlight < Config.MaxRecordLocks
+            && run.First < (IsSaturated ? Math.Min(limit, SaturatedEnd) : limit);
+    }
 
     /// <summary>Starts a fetch, and limits it to a fair share if other members are fetching too.</summary>
     /// <param name="fetching">The members with a fetch in progress, including this one.</param>
@@ -478,6 +493,10 @@ internal sealed class DeliveryMachine
     private void TakeReady(long first, long end)
     {
         _ready.Runs.Remove(first, end);
+        if (first < _frontier && _passed.Count > 0)
+            _passed.Remove(first, end);
+        else if (Math.Max(_frontier, _logStart) is var reached && first > reached)
+            _passed.Set(reached, first, true);
         _frontier = Math.Max(_frontier, end);
     }
 

@@ -71,6 +71,30 @@ public sealed class DeliveryMachineTests
         }
     }
 
+    [Fact]
+    public void Remote_records_that_fetches_have_passed_are_all_delivered_within_the_entry_limit()
+    {
+        var bench = new MachineBench(new() { MaxRecordLocks = 4 }, maxEntries: 10)
+        {
+            End = 1_000,
+            WindowOf = offset => new DeliveryWindow(offset % 2 * 100, long.MaxValue),
+        };
+        bench.Machine.Skip(996, 1_000);
+
+        int early = AcceptAll();
+        Assert.InRange(bench.Machine.Entries, 10, 12);
+        bench.Advance(100);
+        Assert.Equal((996, 1_000), (early + AcceptAll(), bench.Machine.Ledger.Start));
+
+        int AcceptAll()
+        {
+            int count = 0;
+            for (; bench.Fetch("a", 1) is { Count: > 0 } next; count++)
+                bench.Acknowledge(next, AcknowledgeType.Accept);
+            return count;
+        }
+    }
+
     [Theory]
     [InlineData(2, new[] { 100, 100 })]
     [InlineData(5, new[] { 100, 100, 100, 50, 1 })]

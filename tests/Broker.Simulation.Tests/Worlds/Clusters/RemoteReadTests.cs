@@ -1,9 +1,11 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Partitions.Remote;
 using Broker.Server.Routing;
 using Broker.Simulation.Clients;
 using Broker.Simulation.Worlds.Clusters;
+using Broker.Tiering.Objects;
 using Xunit;
 using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
 
@@ -171,7 +173,72 @@ public sealed class RemoteReadTests : IDisposable
         Assert.Equal(Enumerable.Range(0, Evicted + 10).Select(ValueAt).Append("local").Order(), jobs.Order());
     }
 
+    [Fact]
+    public void A_queue_passes_a_lost_object_and_a_new_leader_delivers_its_jobs_once_it_is_restored()
+    {
+        (Destination queue, BrokerId entry) = CreateEvicted("jobs", isQueue: true);
+        (string key, byte[] intact) = Lose(50);
+        RemoteEntry lost = RemoteKeys.Parse(key)!;
+        int[] waiting = [.. Enumerable.Range((int)lost.First.Value, (int)(lost.Next - lost.First))];
+
+        Assert.Equal(
+            Enumerable.Range(0, Evicted + 10).Except(waiting).Select(ValueAt),
+            Receive(entry, queue, Evicted + 10 - waiting.Length));
+
+        BrokerId leader = _world.LeaderOf(queue);
+        _world.World.Seat(leader).Kill();
+        Bucket.Objects.Set(key, intact);
+        _world.World.RunFor(TimeSpan.FromSeconds(5));
+        Assert.Equal(waiting.Select(ValueAt), Receive(entry, queue, waiting.Length));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_unreadable_dead_letter_stays_pending_and_does_not_block_later_ones(bool hangs)
+    {
+        Destination letters = _world.Create("jobs.dlq", isQueue: false, localMs: 600_000);
+        Destination queue = _world.Create("jobs", localMs: 5_000);
+        (BrokerId entry, _) = _world.FollowersOf(queue);
+        foreach (int offset in Enumerable.Range(0, 100))
+            Produce(entry, queue, 0, ValueAt(offset));
+        using ICallerSession session = _world.Open(entry);
+        List<Receipt> receipts = [];
+        while (receipts.Count < 100)
+            receipts.AddRange(Receipts(ReceivePage()));
+        _world.World.RunFor(TimeSpan.FromSeconds(8));
+        Assert.Equal(100, LocalStart(entry, queue));
+
+        (string key, byte[] intact) = Lose(30);
+        Bucket.ChangeFaults(faults => faults.IsHung = hangs);
+        Produce(entry, queue, 0, ValueAt(100));
+        Receipt[] rejected = [receipts[30], receipts[80], .. Receipts(ReceivePage())];
+        Assert.All(
+            _world.Run(entry, () => session.AcknowledgeAsync(queue.Name, rejected, Settlement.Reject)), Assert.Null);
+        _world.World.RunFor(TimeSpan.FromSeconds(hangs ? 2.5 : 1));
+        Assert.Equal(hangs ? [ValueAt(100)] : [ValueAt(80), ValueAt(100)], DeadLetters());
+        _world.Until(() => Bucket.HealthOf(_world.LeaderOf(queue)).Any(each => each.Kind == "dead_letters_blocked"));
+
+        Bucket.Objects.Set(key, intact);
+        Bucket.Heal();
+        _world.World.RunFor(TimeSpan.FromSeconds(8));
+        Assert.Equal([ValueAt(100), ValueAt(30), ValueAt(80)], DeadLetters().Order(StringComparer.Ordinal));
+
+        FetchResult ReceivePage() =>
+            _world.Run(entry, () => session.ReceiveAsync(queue, queue.Name, Now, CancellationToken.None));
+
+        string[] DeadLetters() => [.. _world.ReadAll(entry, letters).Select(ValueOf)];
+    }
+
     private static string ValueAt(int offset) => $"<{offset}>".PadRight(1000, '.');
+
+    private (string Key, byte[] Bytes) Lose(int offset)
+    {
+        string key = Assert.Single(Bucket.KeysWith(Records(ValueAt(offset))[0].Value!.Value.ToArray()));
+        byte[] bytes = Bucket.Objects.Find(key)!;
+        Bucket.Objects.Remove(key);
+        return (key, bytes);
+    }
 
     private string? HealthOf(Destination topic) => Bucket.HealthOf(_world.LeaderOf(topic))
         .FirstOrDefault(condition => condition.Kind == "remote_object_corrupt")?.Message;

@@ -75,12 +75,15 @@ internal sealed class RoutedWorld : IDisposable
         TimeSpan.FromMilliseconds(milliseconds), new SimulatedTime(World.Queue, World.Seat(broker).Life));
 
     /// <summary>Returns once every broker knows the topic and its leaders.</summary>
-    public Destination Create(string name, int partitions = 1, bool isQueue = true)
+    /// <param name="localMs">With tiering, how long records stay local. By default they are evicted at once.</param>
+    public Destination Create(string name, int partitions = 1, bool isQueue = true, int? localMs = null)
     {
         BrokerId first = World.Seats[0].Id;
+        KeyValuePair<string, string?> local =
+            localMs is null ? new("local.retention.bytes", "0") : new("local.retention.ms", $"{localMs}");
         KeyValuePair<string, string?>[] tiering = World.Bucket is null
             ? []
-            : [new("remote.storage.enable", "true"), new("segment.bytes", "2048"), new("local.retention.bytes", "0")];
+            : [new("remote.storage.enable", "true"), new("segment.bytes", "2048"), local];
         var spec = new TopicWish(
             name, TopicId.Empty, partitions, 3, [], [new(QueueConfigs.IsQueue, $"{isQueue}"), .. tiering]);
         var topics = World.Seat(first).Node!.Access!.Services.TopicService;

@@ -45,6 +45,9 @@ internal sealed class SimulatedBucket
     /// <summary>Set it before the run. Backups delay the deletion of tiered objects.</summary>
     public bool HasBackups { get; set; }
 
+    /// <summary>Applies to the brokers that start afterwards. By default it depends on the seed.</summary>
+    public TimeSpan? DeleteDelay { get; set; }
+
     public MemoryBucket Objects => _objects;
 
     public bool Contains(byte[] token) => KeysWith(token).Any();
@@ -56,6 +59,9 @@ internal sealed class SimulatedBucket
     public Offset? LogStartOf(BrokerId broker, PartitionId partition) =>
         _hosts[broker].Host.Replicas.Partitions.Find(partition)?.Replica.LogStart;
 
+    public Offset? LocalStartOf(BrokerId broker, PartitionId partition) =>
+        _hosts[broker].Host.Replicas.Partitions.Find(partition)?.Replica.LocalStart;
+
     public IReadOnlyList<HealthCondition> HealthOf(BrokerId broker) => _hosts[broker].Host.Parts.Health.Current();
 
     /// <summary>Small objects and short delays, so that pages, merges and deletions race with reads.</summary>
@@ -65,7 +71,7 @@ internal sealed class SimulatedBucket
         {
             ObjectBytes = 2048 << (_world.Seed % 4),
             UploadInterval = TimeSpan.FromMilliseconds(50 + (_world.Seed * 53 % 300)),
-            DeleteDelay = TimeSpan.FromMilliseconds(_world.Seed % 3 * 400),
+            DeleteDelay = DeleteDelay ?? TimeSpan.FromMilliseconds(_world.Seed % 3 * 400),
             TaskInterval = TimeSpan.FromMilliseconds(500),
         },
         Backup = new() { IsEnabled = HasBackups, Interval = TimeSpan.FromMilliseconds(600), RetainedPoints = 3 },
