@@ -1,4 +1,5 @@
 using Broker.Server.Partitions.Reading;
+using Broker.Storage;
 
 namespace Broker.Tiering.Reads;
 
@@ -41,7 +42,10 @@ internal sealed class DownloadCache(
     /// <summary>Read-ahead leaves the last quarter to readers that are waiting.</summary>
     public long ReadAheadBytes => capacity - (capacity / 4);
 
-    /// <summary>Returns the value, or starts its download. A fault stays until a retry succeeds.</summary>
+    /// <summary>
+    /// Returns the value, or starts its download. A fault stays until a retry succeeds. The caller must release a value
+    /// that is a <see cref="SharedBuffer"/>.
+    /// </summary>
     /// <param name="isLastUse">False reserves the value until <see cref="Release"/>.</param>
     public Downloaded Get(in Download download, bool isLastUse)
     {
@@ -61,6 +65,7 @@ internal sealed class DownloadCache(
             if (slot.Value is { } value)
             {
                 (slot.FirstRead, slot.IsReleased) = (slot.FirstRead ?? now, isLastUse);
+                (value as SharedBuffer)?.Retain();
                 if (isLastUse)
                     Admit(now);
                 return new Downloaded(value, default);
@@ -78,7 +83,7 @@ internal sealed class DownloadCache(
     }
 
     /// <summary>Starts a download if memory is free. Returns false if it is neither cached nor started.</summary>
-    /// <param name="value">The value, if it has arrived.</param>
+    /// <param name="value">The value, if it has arrived. A buffer is not retained.</param>
     public bool TryReadAhead(in Download download, out object? value)
     {
         lock (_gate)
@@ -136,6 +141,10 @@ internal sealed class DownloadCache(
                 slot.Fault = slot.IsRequested ? result.Outcome : null;
                 (slot.FailedAt, slot.FirstFailure) = (now, slot.FirstFailure ?? now);
                 Uncharge(slot);
+            }
+            else if (result.Value is SharedBuffer { Capacity: var occupied } && occupied > slot.Charge)
+            {
+                (_used, slot.Charge) = (_used + occupied - slot.Charge, occupied);
             }
 
             Admit(now);
@@ -241,6 +250,7 @@ internal sealed class DownloadCache(
     private void Remove(Slot slot)
     {
         _slots.Remove(slot.Download.Key);
+        (slot.Value as SharedBuffer)?.Release();
         Uncharge(slot);
     }
 
@@ -254,7 +264,7 @@ internal sealed class DownloadCache(
     {
         public Download Download => download;
 
-        public long Charge => charge;
+        public long Charge { get; set; } = charge;
 
         /// <summary>Set while the download waits or is in flight.</summary>
         public TaskCompletionSource? Done { get; set; }

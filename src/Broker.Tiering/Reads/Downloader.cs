@@ -22,7 +22,7 @@ internal sealed class Downloader(IObjectStore store, CorruptObjects corrupt)
 
     public long Failures => Volatile.Read(ref _failures);
 
-    /// <summary>Never throws. A chunk is a <see cref="SharedBuffer"/> that needs no release.</summary>
+    /// <summary>Never throws. A chunk is a <see cref="SharedBuffer"/> that the caller owns.</summary>
     /// <param name="failingFor">How long ago the first of the earlier attempts failed.</param>
     public async Task<Downloaded> RunAsync(Download download, TimeSpan failingFor, CancellationToken stop)
     {
@@ -80,15 +80,15 @@ internal sealed class Downloader(IObjectStore store, CorruptObjects corrupt)
     private async Task<SharedBuffer> ReadChunkAsync(Download chunk, string key, CancellationToken stop)
     {
         int start = chunk.Key.Position;
-        byte[] bytes = (await store.GetRangeAsync(key, start, chunk.Length, stop)).OrThrow();
+        SharedBuffer bytes = (await store.GetPooledAsync(key, start, chunk.Length, stop)).OrThrow();
         if (bytes.Length != chunk.Length)
             throw new CorruptObjectException(key, $"it ends before byte {start + chunk.Length}");
         foreach (ObjectBlock block in chunk.Blocks.Span)
         {
-            if (!block.Matches(bytes.AsSpan(block.Position - start, block.Length)))
+            if (!block.Matches(bytes.Span.Slice(block.Position - start, block.Length)))
                 throw new CorruptObjectException(key, $"the block at byte {block.Position} fails its checksum");
         }
 
-        return SharedBuffer.Wrap(bytes);
+        return bytes;
     }
 }

@@ -9,7 +9,10 @@ namespace Broker.Tiering.Reads;
 internal sealed class ReadStreams(TimeProvider time)
 {
     private const int MaxStreams = 4096;
-    private const int Growth = 4;
+    private const int Growth = 8;
+
+    /// <summary>Twice the downloads in flight, so that one slow response does not stop the next requests.</summary>
+    private const int MaxWindow = 2 * DownloadCache.MaxReadAheadsInFlight;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<PartitionId, List<Reader>> _readers = [];
@@ -27,7 +30,7 @@ internal sealed class ReadStreams(TimeProvider time)
 
             if (mustWait && reader.WaitedAt != from)
             {
-                reader.Window = Math.Min(reader.Window * Growth, DownloadCache.MaxReadAheadsInFlight);
+                reader.Window = Math.Min(reader.Window * Growth, MaxWindow);
                 reader.WaitedAt = from;
             }
 

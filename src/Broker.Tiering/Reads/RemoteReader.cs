@@ -17,7 +17,7 @@ namespace Broker.Tiering.Reads;
 /// </summary>
 internal sealed class RemoteReader : IRemoteReads, IDisposable
 {
-    private const int MaxChunkBytes = 1 << 20;
+    private const int ChunkBytes = 1 << 20;
     private const long AnyTimestamp = long.MinValue;
 
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(1);
@@ -45,7 +45,10 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
         _metadata = new DownloadCache(cacheBytes / 8, minEntries: 16, maxEntries: 4096, time, Enqueue);
         _chunks = new DownloadCache(cacheBytes - (cacheBytes / 8), minEntries: 1, maxEntries: 1024, time, Enqueue);
         _streams = new ReadStreams(time);
-        _chunkBytes = (int)Math.Clamp(cacheBytes / 16, 1, MaxChunkBytes);
+
+        // Larger chunks put more bytes in flight, but only a large cache still holds enough for many readers.
+        _chunkBytes =
+            cacheBytes >= 128L * ChunkBytes ? 2 * ChunkBytes : (int)Math.Clamp(cacheBytes / 16, 1, ChunkBytes);
     }
 
     public long CachedBytes => _metadata.Used + _chunks.Used;
@@ -105,6 +108,7 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
 
             Offset? listedBelow = into.Entries > 0 ? into.NextOffset : null;
             isFull = !TryTakeAll(frames, place.Index.Blocks[place.Block].Position - chunk.Key.Position, request, into);
+            frames.Release();
             if (aborted is not null && into.Entries > 0)
                 AddAborted(place.Index, range.From, listedBelow, into.NextOffset, aborted);
             next = Offset.Max(next, isFull ? request.NextOffset : chunk.Blocks.Span[^1].Next);
@@ -276,11 +280,13 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
         if (!Covers(manifest, from))
             return;
 
+        // Indexes go twice as far as chunks. Otherwise each object's chunks would wait a round trip for theirs.
         long share = _chunks.ReadAheadBytes / Math.Max(1, _streams.Count);
+        long reach = 2 * Math.Min(share, (long)window * _chunkBytes);
         for (ImmutableArray<RemoteEntry> entries = manifest!.Entries; from < Offset.Min(end, manifest.End);)
         {
             RemoteEntry entry = entries[IndexOf(entries, from)];
-            if (share <= 0 || !_metadata.TryReadAhead(Download.OfMetadata(log, entry), out object? value))
+            if (!_metadata.TryReadAhead(Download.OfMetadata(log, entry), out object? value))
                 return;
             if (value is ImmutableArray<RemoteEntry> page)
             {
@@ -288,20 +294,20 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
                 continue;
             }
 
-            if (window <= 0)
+            if (reach <= 0)
                 return;
-            if (value is ObjectIndex index && index.BlockOf(from) is var block && block < index.Blocks.Length)
+            if (window > 0 && value is ObjectIndex index && index.BlockOf(from) is var block
+                && block < index.Blocks.Length)
             {
                 Download chunk = ChunkOf(log, new Place(entry, index, block));
-                (from, window, share) = (chunk.Blocks.Span[^1].Next, window - 1, share - chunk.Length);
-                if (share < 0 || !_chunks.TryReadAhead(chunk, out _))
-                    return;
+                (from, share, reach) = (chunk.Blocks.Span[^1].Next, share - chunk.Length, reach - _chunkBytes);
+                window = share >= 0 && _chunks.TryReadAhead(chunk, out _) ? window - 1 : 0;
             }
             else
             {
                 // Its chunks follow at a later read. The indexes after it are downloaded meanwhile.
                 window -= (int)Math.Min(window, 1 + (entry.Bytes / _chunkBytes));
-                (from, share) = (entry.Next, share - entry.Bytes);
+                (from, share, reach) = (entry.Next, share - entry.Bytes, reach - Math.Max(entry.Bytes, _chunkBytes));
             }
 
             entries = manifest.Entries;

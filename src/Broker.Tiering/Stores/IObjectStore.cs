@@ -1,3 +1,5 @@
+using Broker.Storage;
+
 namespace Broker.Tiering.Stores;
 
 /// <summary>
@@ -26,6 +28,19 @@ internal interface IObjectStore : IDisposable
 
     /// <summary>Reads a range. The result is shorter, or empty, if the object ends first.</summary>
     Task<StoreResult<byte[]>> GetRangeAsync(string key, long offset, int length, CancellationToken cancellation);
+
+    /// <summary>Like <see cref="GetRangeAsync"/>, into a pooled buffer that the caller releases.</summary>
+    async Task<StoreResult<SharedBuffer>> GetPooledAsync(
+        string key, long offset, int length, CancellationToken cancellation)
+    {
+        StoreResult<byte[]> read = await GetRangeAsync(key, offset, length, cancellation);
+        if (!read.IsOk)
+            return read.Outcome.As<SharedBuffer>();
+
+        SharedBuffer buffer = SharedBuffer.Rent(read.Value.Length);
+        read.Value.CopyTo(buffer.Span);
+        return StoreResult.Of(buffer);
+    }
 
     Task<StoreResult<ObjectInfo>> HeadAsync(string key, CancellationToken cancellation);
 

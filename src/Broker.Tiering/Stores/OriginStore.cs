@@ -1,4 +1,5 @@
 using Broker.Server.Configuration;
+using Broker.Storage;
 
 namespace Broker.Tiering.Stores;
 
@@ -34,6 +35,10 @@ internal sealed class OriginStore(IObjectStore inner, Func<string, IObjectStore>
     public Task<StoreResult<byte[]>> GetRangeAsync(
         string key, long offset, int length, CancellationToken cancellation) =>
         ReadAsync(store => store.GetRangeAsync(key, offset, length, cancellation), cancellation);
+
+    public Task<StoreResult<SharedBuffer>> GetPooledAsync(
+        string key, long offset, int length, CancellationToken cancellation) =>
+        ReadAsync(store => store.GetPooledAsync(key, offset, length, cancellation), cancellation);
 
     public Task<StoreResult<ObjectInfo>> HeadAsync(string key, CancellationToken cancellation) =>
         ReadAsync(store => store.HeadAsync(key, cancellation), cancellation);

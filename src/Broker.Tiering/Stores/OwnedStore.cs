@@ -1,3 +1,5 @@
+using Broker.Storage;
+
 namespace Broker.Tiering.Stores;
 
 /// <summary>
@@ -26,6 +28,10 @@ internal sealed class OwnedStore(IObjectStore inner, StoreOwnership ownership) :
     public Task<StoreResult<byte[]>> GetRangeAsync(
         string key, long offset, int length, CancellationToken cancellation) =>
         inner.GetRangeAsync(key, offset, length, cancellation);
+
+    public Task<StoreResult<SharedBuffer>> GetPooledAsync(
+        string key, long offset, int length, CancellationToken cancellation) =>
+        inner.GetPooledAsync(key, offset, length, cancellation);
 
     public Task<StoreResult<ObjectInfo>> HeadAsync(string key, CancellationToken cancellation) =>
         inner.HeadAsync(key, cancellation);

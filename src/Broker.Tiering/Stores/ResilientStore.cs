@@ -1,5 +1,6 @@
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Storage;
 
 namespace Broker.Tiering.Stores;
 
@@ -45,6 +46,17 @@ internal sealed class ResilientStore(
     public Task<StoreResult<byte[]>> GetRangeAsync(
         string key, long offset, int length, CancellationToken cancellation) =>
         ReadAsync(key, length, token => inner.GetRangeAsync(key, offset, length, token), cancellation);
+
+    // Each attempt has its own buffer. That of an abandoned one is left to the garbage collector.
+    public async Task<StoreResult<SharedBuffer>> GetPooledAsync(
+        string key, long offset, int length, CancellationToken cancellation)
+    {
+        StoreResult<SharedBuffer> result = await CallAsync(
+            StoreOperation.Get, key, length, token => inner.GetPooledAsync(key, offset, length, token), cancellation);
+        if (result.IsOk)
+            Statistics.Downloaded(result.Value.Length);
+        return result;
+    }
 
     public Task<StoreResult<ObjectInfo>> HeadAsync(string key, CancellationToken cancellation) =>
         CallAsync(StoreOperation.Head, key, 0, token => inner.HeadAsync(key, token), cancellation);

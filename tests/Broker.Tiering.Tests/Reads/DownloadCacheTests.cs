@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Partitions.Remote;
+using Broker.Storage;
 using Broker.Tiering.Reads;
 
 namespace Broker.Tiering.Tests.Reads;
@@ -110,6 +111,21 @@ public sealed class DownloadCacheTests
 
         Assert.Equal([0, 1, 2, 8, 9], _started);
         Assert.Equal([0, 1], Enumerable.Range(0, 3).Where(chunk => Get(chunk).Value is not null));
+    }
+
+    [Fact]
+    public void A_buffer_counts_with_its_capacity_and_lives_until_the_cache_and_its_reader_have_released_it()
+    {
+        SharedBuffer buffer = SharedBuffer.Rent(ChunkBytes);
+        Get(0);
+        _cache.Complete(Chunk(0).Key, new Downloaded(buffer, default));
+        Assert.Same(buffer, Get(0).Value);
+        Assert.Equal(buffer.Capacity, _cache.Used);
+
+        Pass(30);
+        Assert.Equal((0, ChunkBytes), (_cache.Used, buffer.Memory.Length));
+        buffer.Release();
+        Assert.Throws<ObjectDisposedException>(() => buffer.Memory);
     }
 
     [Fact]

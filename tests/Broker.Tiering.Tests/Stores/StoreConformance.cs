@@ -35,6 +35,7 @@ public abstract class StoreConformance
         [
             (await store.GetAsync("no/such", Token)).Outcome,
             (await store.GetRangeAsync("no/such", 5, 5, Token)).Outcome,
+            (await store.GetPooledAsync("no/such", 5, 5, Token)).Outcome,
             (await store.HeadAsync("no/such", Token)).Outcome,
         ];
         Assert.All(results, result => Assert.Equal(StoreStatus.NotFound, result.Status));
@@ -55,6 +56,9 @@ public abstract class StoreConformance
         byte[] data = Bytes(size);
         (await store.PutAsync("k", data, Token)).ThrowIfFailed();
         Assert.Equal(data.Skip(offset).Take(length), (await store.GetRangeAsync("k", offset, length, Token)).OrThrow());
+        Assert.Equal(
+            data.Skip(offset).Take(length),
+            (await store.GetPooledAsync("k", offset, length, Token)).OrThrow().Memory.ToArray());
         Assert.Equal(data, (await store.GetAsync("k", Token)).OrThrow());
     }
 

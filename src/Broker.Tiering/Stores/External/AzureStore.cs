@@ -31,20 +31,18 @@ internal sealed class AzureStore(StoreLocation location, RemoteStorageOptions op
             },
             cancellation);
 
-    protected override async Task<byte[]> ReadAsync(
-        string key, long offset, int? length, CancellationToken cancellation)
+    protected override async Task ReadAsync(
+        string key, long offset, int? length, Func<long, Memory<byte>> allocate, CancellationToken cancellation)
     {
         try
         {
             using BlobDownloadStreamingResult response = (await BlobOf(key).DownloadStreamingAsync(
                 new BlobDownloadOptions { Range = new HttpRange(offset, length) }, cancellation)).Value;
-            byte[] bytes = NewBuffer(response.Details.ContentLength, length);
-            await response.Content.ReadExactlyAsync(bytes, cancellation);
-            return bytes;
+            await response.Content.ReadExactlyAsync(allocate(response.Details.ContentLength), cancellation);
         }
         catch (RequestFailedException failure) when (failure.Status == 416)
         {
-            return [];
+            // The object ends before the range.
         }
     }
 

@@ -38,8 +38,9 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
         string key, ReadOnlyMemory<byte> data, bool onlyIfAbsent, CancellationToken cancellation) =>
         RunAsync(() => Write(key, data.Span, onlyIfAbsent, cancellation), cancellation);
 
-    protected override Task<byte[]> ReadAsync(string key, long offset, int? length, CancellationToken cancellation) =>
-        RunAsync(() => Read(key, offset, length), cancellation);
+    protected override Task ReadAsync(
+        string key, long offset, int? length, Func<long, Memory<byte>> allocate, CancellationToken cancellation) =>
+        RunAsync(() => Read(key, offset, length, allocate), cancellation);
 
     protected override Task<ObjectInfo> DescribeAsync(string key, CancellationToken cancellation) => RunAsync(
         () =>
@@ -176,17 +177,18 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
         _isPrepared = true;
     }
 
-    private byte[] Read(string key, long offset, int? length)
+    private int Read(string key, long offset, int? length, Func<long, Memory<byte>> allocate)
     {
         using SafeFileHandle file = Open(key);
-        byte[] bytes = NewBuffer(Math.Clamp(RandomAccess.GetLength(file) - offset, 0, length ?? long.MaxValue), length);
+        Span<byte> bytes =
+            allocate(Math.Clamp(RandomAccess.GetLength(file) - offset, 0, length ?? long.MaxValue)).Span;
         for (int done = 0; done < bytes.Length;)
         {
-            int read = RandomAccess.Read(file, bytes.AsSpan(done), offset + done);
+            int read = RandomAccess.Read(file, bytes[done..], offset + done);
             done += read > 0 ? read : throw new EndOfStreamException("the file became shorter");
         }
 
-        return bytes;
+        return bytes.Length;
     }
 
     private SafeFileHandle Open(string key)

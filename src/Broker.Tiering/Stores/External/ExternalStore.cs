@@ -1,4 +1,5 @@
 using Broker.Server.Configuration;
+using Broker.Storage;
 
 namespace Broker.Tiering.Stores.External;
 
@@ -31,13 +32,29 @@ internal abstract class ExternalStore(StoreLocation location) : IObjectStore
     public Task<StoreResult<byte[]>> GetAsync(string key, CancellationToken cancellation)
     {
         ObjectKeys.Validate(key);
-        return CallAsync(StoreOperation.Get, key, () => ReadAsync(key, 0, null, cancellation), cancellation);
+        return CallAsync(StoreOperation.Get, key, () => ReadArrayAsync(key, 0, null, cancellation), cancellation);
     }
 
     public Task<StoreResult<byte[]>> GetRangeAsync(string key, long offset, int length, CancellationToken cancellation)
     {
         ObjectKeys.Validate(key, offset, length);
-        return CallAsync(StoreOperation.Get, key, () => ReadAsync(key, offset, length, cancellation), cancellation);
+        return CallAsync(
+            StoreOperation.Get, key, () => ReadArrayAsync(key, offset, length, cancellation), cancellation);
+    }
+
+    public Task<StoreResult<SharedBuffer>> GetPooledAsync(
+        string key, long offset, int length, CancellationToken cancellation)
+    {
+        ObjectKeys.Validate(key, offset, length);
+        return CallAsync(StoreOperation.Get, key, ReadPooledAsync, cancellation);
+
+        async Task<SharedBuffer> ReadPooledAsync()
+        {
+            SharedBuffer? buffer = null;
+            await ReadAsync(
+                key, offset, length, size => (buffer = SharedBuffer.Rent(Checked(size, length))).Memory, cancellation);
+            return buffer ?? SharedBuffer.Rent(0);
+        }
     }
 
     public Task<StoreResult<ObjectInfo>> HeadAsync(string key, CancellationToken cancellation)
@@ -72,7 +89,9 @@ internal abstract class ExternalStore(StoreLocation location) : IObjectStore
         string key, ReadOnlyMemory<byte> data, bool onlyIfAbsent, CancellationToken cancellation);
 
     /// <param name="length">Null for the whole object.</param>
-    protected abstract Task<byte[]> ReadAsync(string key, long offset, int? length, CancellationToken cancellation);
+    /// <param name="allocate">Returns the memory for a response of a size. An empty one needs no call.</param>
+    protected abstract Task ReadAsync(
+        string key, long offset, int? length, Func<long, Memory<byte>> allocate, CancellationToken cancellation);
 
     protected abstract Task<ObjectInfo> DescribeAsync(string key, CancellationToken cancellation);
 
@@ -86,10 +105,6 @@ internal abstract class ExternalStore(StoreLocation location) : IObjectStore
     /// <summary>Makes an exception whose message is the cause of a failed call.</summary>
     protected static StoreException Failure(StoreStatus status, string cause) => new(new StoreResult(status, cause));
 
-    protected static byte[] NewBuffer(long size, int? requested) => size <= (requested ?? ObjectKeys.MaxObjectBytes)
-        ? GC.AllocateUninitializedArray<byte>((int)size)
-        : throw Failure(StoreStatus.Invalid, $"the response has {size} bytes, which is more than expected");
-
     protected static StoreResult FromHttp(int status, string? code) => new(
         (status, code) switch
         {
@@ -102,6 +117,19 @@ internal abstract class ExternalStore(StoreLocation location) : IObjectStore
             _ => StoreStatus.Invalid,
         },
         $"HTTP {status} {code}".TrimEnd());
+
+    private static int Checked(long size, int? requested) => size <= (requested ?? ObjectKeys.MaxObjectBytes)
+        ? (int)size
+        : throw Failure(StoreStatus.Invalid, $"the response has {size} bytes, which is more than expected");
+
+    private async Task<byte[]> ReadArrayAsync(string key, long offset, int? length, CancellationToken cancellation)
+    {
+        byte[] bytes = [];
+        await ReadAsync(
+            key, offset, length, size => bytes = GC.AllocateUninitializedArray<byte>(Checked(size, length)),
+            cancellation);
+        return bytes;
+    }
 
     private async Task<StoreResult> StoreAsync(
         string key, ReadOnlyMemory<byte> data, bool onlyIfAbsent, CancellationToken cancellation)

@@ -55,8 +55,8 @@ internal sealed class S3Store : ExternalStore
             },
             cancellation);
 
-    protected override async Task<byte[]> ReadAsync(
-        string key, long offset, int? length, CancellationToken cancellation)
+    protected override async Task ReadAsync(
+        string key, long offset, int? length, Func<long, Memory<byte>> allocate, CancellationToken cancellation)
     {
         var request = new GetObjectRequest { BucketName = _bucket, Key = _prefix + key };
         if (length is { } count)
@@ -64,13 +64,11 @@ internal sealed class S3Store : ExternalStore
         try
         {
             using GetObjectResponse response = await _client.Value.GetObjectAsync(request, cancellation);
-            byte[] bytes = NewBuffer(response.ContentLength, length);
-            await response.ResponseStream.ReadExactlyAsync(bytes, cancellation);
-            return bytes;
+            await response.ResponseStream.ReadExactlyAsync(allocate(response.ContentLength), cancellation);
         }
         catch (AmazonS3Exception failure) when (failure.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
         {
-            return [];
+            // The object ends before the range.
         }
     }
 
