@@ -62,7 +62,7 @@ public sealed class DevCommandTests
     }
 
     // The first of those that follow one another, for clients and for the brokers among themselves; nobody else's.
-    private static int FirstFreePort()
+    internal static int FirstFreePort()
     {
         while (true)
         {

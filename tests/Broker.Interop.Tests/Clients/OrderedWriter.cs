@@ -14,6 +14,8 @@ internal sealed class OrderedWriter(string bootstrap, string topic, int partitio
     private int _acknowledged;
     private int _ends;
 
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>In all partitions together, so far.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
@@ -24,7 +26,7 @@ internal sealed class OrderedWriter(string bootstrap, string topic, int partitio
             BootstrapServers = bootstrap,
             EnableIdempotence = true,
             LingerMs = 2,
-            MessageTimeoutMs = 60_000,
+            MessageTimeoutMs = (int)Timeout.TotalMilliseconds,
         };
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(configuration).Build();
         await Task.WhenAll(Enumerable.Range(0, partitions).Select(async partition =>
