@@ -162,12 +162,12 @@ groups:
           description: Run broker cluster health. See Ownership in docs/tiered-storage.md.
 
       - alert: RemoteUploadsStuck
-        expr: broker_health_condition{condition=~"remote_upload_stuck|remote_storage_missing"} == 1
+        expr: broker_health_condition{condition=~"remote_upload_stuck|remote_storage_missing|remote_eviction_blocked"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Broker {{ $labels.broker }} does not upload tiered topics"
-          description: Its disk may fill. See remote_upload_stuck in docs/runbooks.md.
+          summary: "Broker {{ $labels.broker }} does not upload or evict tiered topics"
+          description: Its disk may fill. Run broker cluster health, and see the condition in docs/runbooks.md.
 
       - alert: RemoteDataUnreadable
         expr: broker_health_condition{condition=~"remote_object_corrupt|remote_manifest_incomplete"} == 1
