@@ -26,6 +26,9 @@ internal static partial class LogMessages
         "{Partition}: reassigned back to this broker with an empty log; abstaining until it has caught up")]
     public static partial void ComesBack(this ILogger logger, PartitionId partition);
 
+    [LoggerMessage(1009, LogLevel.Information, "{Partition}: abstaining until it has caught up from the snapshot")]
+    public static partial void StillAbstains(this ILogger logger, PartitionId partition);
+
     [LoggerMessage(1004, LogLevel.Information, "{Partition}: re-replicated and out of quarantine")]
     public static partial void Healed(this ILogger logger, PartitionId partition);
 

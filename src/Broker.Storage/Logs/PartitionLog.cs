@@ -229,6 +229,8 @@ public sealed partial class PartitionLog : IDisposable
             logger.CutTornTail(Group, Recovery.TornBytes, Recovery.LastIndex);
         if (Recovery.ComesBack)
             logger.ComesBack(Group);
+        else if (Recovery.IsDamageReplaced)
+            logger.StillAbstains(Group);
         else if (Recovery.Damage is { } damage)
             logger.Quarantined(Group, damage, string.Join(", ", Recovery.SetAside));
     }

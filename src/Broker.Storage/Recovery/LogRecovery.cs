@@ -84,6 +84,8 @@ internal sealed class LogRecovery
             TailBound = _tail.Bound,
             Damage = damage,
             ComesBack = segments.Count == 0 && broken is null && _damaged.Names.Count == 0 && _known.IsLogForgotten,
+            IsDamageReplaced = damage?.At == _known.DamagedAt && _known.DamagedAt < _state.FirstIndex
+                && broken is null && _damaged.Names.Count == 0,
             SetAside = _damaged.Names,
         };
     }

@@ -32,6 +32,9 @@ public sealed record RecoveryReport
     /// </summary>
     public required bool ComesBack { get; init; }
 
+    /// <summary>The damage was reported before, and a snapshot has replaced that part of the log since.</summary>
+    internal bool IsDamageReplaced { get; init; }
+
     /// <summary>Files that were moved or copied to damaged/, by name.</summary>
     public required IReadOnlyList<string> SetAside { get; init; }
 }

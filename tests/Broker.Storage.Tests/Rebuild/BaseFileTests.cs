@@ -68,6 +68,21 @@ public sealed class BaseFileTests
     }
 
     [Fact]
+    public void A_quarantine_that_outlasts_a_snapshot_is_not_reported_as_new_corruption()
+    {
+        using var bench = new FilledLog(new Random(1));
+        bench.Now.Journal.RecordDamage(LogBench.Group, new LogIndex(1));
+        bench.Now.Journal.Flush();
+        Assert.False(bench.Reopen().Log.Recovery.IsDamageReplaced);
+        bench.Now.Log.BeginAnewFrom(Base);
+
+        PartitionLog log = bench.Reopen().Log;
+
+        Assert.NotNull(log.Damage);
+        Assert.True(log.Recovery.IsDamageReplaced);
+    }
+
+    [Fact]
     public void A_base_that_is_not_whole_changes_nothing()
     {
         using var bench = new FilledLog(new Random(1));
