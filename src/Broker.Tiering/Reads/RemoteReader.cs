@@ -17,7 +17,7 @@ namespace Broker.Tiering.Reads;
 /// </summary>
 internal sealed class RemoteReader : IRemoteReads, IDisposable
 {
-    private const int ChunkBytes = 1 << 20;
+    private const int MaxChunkBytes = 1 << 20;
     private const long AnyTimestamp = long.MinValue;
 
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(1);
@@ -45,10 +45,7 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
         _metadata = new DownloadCache(cacheBytes / 8, minEntries: 16, maxEntries: 4096, time, Enqueue);
         _chunks = new DownloadCache(cacheBytes - (cacheBytes / 8), minEntries: 1, maxEntries: 1024, time, Enqueue);
         _streams = new ReadStreams(time);
-
-        // Larger chunks put more bytes in flight, but only a large cache still holds enough for many readers.
-        _chunkBytes =
-            cacheBytes >= 128L * ChunkBytes ? 2 * ChunkBytes : (int)Math.Clamp(cacheBytes / 16, 1, ChunkBytes);
+        _chunkBytes = (int)Math.Clamp(cacheBytes / 16, 1, MaxChunkBytes);
     }
 
     public long CachedBytes => _metadata.Used + _chunks.Used;
