@@ -22,6 +22,7 @@ public sealed class RestoreTests : IDisposable
     {
         Requires.Programs("kcat");
         string input = WriteInput();
+        int schemaId;
         await using (ProcessCluster lost = await ProcessCluster.StartAsync(count: 0, more: 3, configure: Configure))
         {
             foreach (BrokerProcess broker in lost.Brokers)
@@ -33,6 +34,7 @@ public sealed class RestoreTests : IDisposable
                 """kcat -P -b $1 -t backlog -X enable.idempotence=true -X message.timeout.ms=0 -l "$2";""",
                 lost.Bootstrap, input);
             await AssertGroupReadsAsync(lost, input, first: 1);
+            schemaId = await RegisterAsync(lost, "before", "long");
 
             DateTimeOffset written = DateTimeOffset.UtcNow;
             await Deadline.UntilAsync("a backup point", Limit, async () =>
@@ -60,6 +62,11 @@ public sealed class RestoreTests : IDisposable
 
         await AssertGroupReadsAsync(restored, input, first: Consumed + 1);
         await ShellAsync("""kcat -C -eq -b $1 -t backlog -o beginning | cmp - "$2";""", restored.Bootstrap, input);
+        JsonNode schema = JsonNode.Parse(await restored.RunAsync("schema", "get", "before", "--format", "json"))!;
+        Assert.Equal((schemaId, "\"long\""), ((int)schema["id"]!, (string?)schema["schema"]));
+
+        // The lost cluster may have assigned the next ids after its last backup.
+        Assert.True(await RegisterAsync(restored, "after", "double") > schemaId + 1);
         await Deadline.UntilAsync("a backup of the restored cluster", Limit, async () =>
             (string?)(await BrokerAsync(restored, 1, "backup", "list"))["point"]!["cluster"]
                 == (string?)results[0]["cluster"]);
@@ -88,8 +95,17 @@ public sealed class RestoreTests : IDisposable
     private static Task<string> ShellAsync(string script, params string[] arguments) =>
         ChildProcess.RunAsync("sh", ["-c", script, "sh", .. arguments], "", Limit);
 
+    private async Task<int> RegisterAsync(ProcessCluster cluster, string subject, string avroType)
+    {
+        string file = Path.Combine(_folder, $"{subject}.avsc");
+        File.WriteAllText(file, $"\"{avroType}\"");
+        return (int)JsonNode.Parse(
+            await cluster.RunAsync("schema", "register", subject, file, "--format", "json"))!["id"]!;
+    }
+
     private void Configure(JsonObject settings)
     {
+        settings["schema.registry.bind"] = $"127.0.0.1:{FreePorts.Take(1)[0]}";
         settings["remote.storage.url"] = new Uri(Directory.CreateDirectory(Path.Combine(_folder, "bucket")).FullName)
             .AbsoluteUri;
         settings["remote.log.object.bytes"] = 2 << 20;
