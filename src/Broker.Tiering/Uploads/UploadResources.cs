@@ -14,6 +14,7 @@ internal sealed class UploadResources
 {
     private const int ConcurrentCleanups = 4;
     private const int ConcurrentChecks = 8;
+    private const int ConcurrentEarlyChecks = 4;
 
     private long _failures;
 
@@ -21,6 +22,8 @@ internal sealed class UploadResources
 
     /// <summary>Like <see cref="Store"/>, but never reads from an origin.</summary>
     public required IObjectStore OwnStore { get; init; }
+
+    public required StoreOwnership Ownership { get; init; }
 
     public required RemoteLogOptions Options { get; init; }
 
@@ -49,6 +52,9 @@ internal sealed class UploadResources
     public Turns Sweeps { get; } = new(ConcurrentCleanups);
 
     public Turns Checks { get; } = new(ConcurrentChecks);
+
+    /// <summary>Separate, so that they never delay an eviction that is due.</summary>
+    public Turns EarlyChecks { get; } = new(ConcurrentEarlyChecks);
 
     public long Failures => Volatile.Read(ref _failures);
 

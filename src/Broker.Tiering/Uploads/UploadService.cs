@@ -60,6 +60,7 @@ internal sealed class UploadService
         {
             Store = store,
             OwnStore = ownStore,
+            Ownership = ownership,
             Options = options,
             Cluster = control.View,
             Uploader = new ObjectUploader(

@@ -18,10 +18,15 @@ internal sealed class RoutedWorld : IDisposable
     public static readonly CallContext Caller =
         new(Principal.Anonymous, "10.0.0.1", "test", "", default) { Timeout = TimeSpan.FromSeconds(20) };
 
-    public RoutedWorld(int seed = 1, bool isTiered = false)
+    public RoutedWorld(int seed = 1, bool isTiered = false, long reserveBytes = 0)
     {
-        World = new ClusterWorld(
-            seed, new WorldOptions { HasNemesis = false, HasClients = false, HasTiering = isTiered });
+        World = new ClusterWorld(seed, new WorldOptions
+        {
+            HasNemesis = false,
+            HasClients = false,
+            HasTiering = isTiered,
+            DiskReserveBytes = reserveBytes,
+        });
         World.StartAll();
         Until(World.AllReady);
     }
