@@ -175,12 +175,15 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
 
     /// <summary>Takes every batch that may go now, by leader; partitions without a leader stay.</summary>
     /// <param name="snapshot">Who leads.</param>
-    /// <param name="identity">For batches that are numbered now.</param>
+    /// <param name="currentIdentity">
+    /// For batches that are numbered now. It is read under the lock, so that a record of the next transaction never
+    /// gets the epoch of the previous one.
+    /// </param>
     /// <param name="ready">Gets the batches.</param>
     /// <returns>When to look again, and whether some partition has no leader or needs another identity.</returns>
     public SendPlan Collect(
         ClusterSnapshot snapshot,
-        ProducerIdentity identity,
+        Func<ProducerIdentity> currentIdentity,
         Dictionary<BrokerId, List<PartitionQueue>> ready
     )
     {
@@ -189,6 +192,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         bool flushing = Volatile.Read(ref _flushing) > 0 || budget.HasWaiters;
         lock (_lock)
         {
+            ProducerIdentity identity = currentIdentity();
             foreach (PartitionQueue queue in _queues.Values)
             {
                 Expire(queue, now, snapshot);

@@ -36,6 +36,7 @@ internal sealed class BatchSender(
     public async Task RunAsync(CancellationToken token)
     {
         Dictionary<BrokerId, List<PartitionQueue>> ready = [];
+        Func<ProducerIdentity> identity = () => transactions?.Identity ?? _identity;
         try
         {
             while (true)
@@ -43,7 +44,7 @@ internal sealed class BatchSender(
                 token.ThrowIfCancellationRequested();
                 bool wasPreparing = _isPreparing;
                 ClusterSnapshot snapshot = metadata.Current;
-                SendPlan plan = queues.Collect(snapshot, transactions?.Identity ?? _identity, ready);
+                SendPlan plan = queues.Collect(snapshot, identity, ready);
                 foreach ((BrokerId broker, List<PartitionQueue> batches) in ready)
                 {
                     Send(snapshot.Brokers[broker], batches);
