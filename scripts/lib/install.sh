@@ -86,6 +86,15 @@ need_minio() {
     command -v minio >/dev/null || unavailable "minio on the PATH, or micromamba to install it"
 }
 
+# Debian's Node.js is too old for Azurite.
+need_azurite() {
+    . "$ROOT/scripts/lib/conda.sh"
+    need_conda "$STATE/node" nodejs=24 || true
+    node -e 'process.exit(parseInt(process.versions.node) >= 22 ? 0 : 1)' 2>/dev/null \
+        || unavailable "Node.js 22 or later on the PATH, or micromamba to install it"
+    need_npm "$ROOT/tests/azurite"
+}
+
 need_deployment_tools() {
     . "$ROOT/scripts/lib/conda.sh"
     need_packages systemd python3-yaml jq
@@ -150,7 +159,7 @@ install_test_tools() {
     optional need_prometheus
     optional need_postgresql
     optional need_npm "$ROOT/tests/Broker.Interop.Tests/node"
-    optional need_npm "$ROOT/tests/azurite"
+    optional need_azurite
     optional need_minio
     [ -z "${is_incomplete:-}" ] || echo "The tests that need these will be skipped." >&2
 }
