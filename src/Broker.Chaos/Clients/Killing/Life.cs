@@ -16,7 +16,9 @@ internal sealed class Life(IMortal client, bool endsInCalls, Action<Life> end) :
     /// <exception cref="InDoubtException">It was killed before there was an answer.</exception>
     public async Task<T> CallAsync<T>(Func<Task<T>> call)
     {
-        if (Begin(call) is { } answer && await Task.WhenAny(answer, _killed.Task) == answer)
+        // The kill itself fails a call in flight, and that failure can reach WhenAny first.
+        if (Begin(call) is { } answer && await Task.WhenAny(answer, _killed.Task) == answer
+            && !_killed.Task.IsCompleted)
         {
             return await answer;
         }
