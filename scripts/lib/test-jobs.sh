@@ -4,7 +4,7 @@
 . "$ROOT/scripts/lib/test-skips.sh"
 
 LOGS="$STATE/tests"
-declare -A job_names=() job_starts=()
+declare -A job_names=() job_starts=() builds=()
 passed=0 failed=0 skipped=0 problems=() finished=()
 
 # begin_jobs CONCURRENCY SECONDS FILTER: with a filter, a job may run no test.
@@ -32,14 +32,35 @@ start_job() {
     job_names[$!]=$name job_starts[$!]=$SECONDS
 }
 
+# start_build NAME COMMAND...: a job that builds what later suites need. Its failure ends the run.
+start_build() {
+    local name=$1
+    shift
+    wait_for_jobs $((max_jobs - 1))
+    setsid "$@" >"$LOGS/$name.log" 2>&1 </dev/null &
+    job_names[$!]=$name job_starts[$!]=$SECONDS builds[$!]=1
+    echo "== building the $name (see $LOGS/$name.log)"
+}
+
 # wait_for_jobs N: collects jobs until at most N are running.
 wait_for_jobs() {
-    local session
     while [ ${#job_names[@]} -gt "$1" ]; do
-        sleep 0.1
-        for session in "${!job_names[@]}"; do
-            kill -0 "$session" 2>/dev/null || collect_job "$session"
-        done
+        collect_ended
+    done
+}
+
+wait_for_builds() {
+    while [ ${#builds[@]} -gt 0 ]; do
+        collect_ended
+    done
+}
+
+collect_ended() {
+    local session
+    sleep 0.1
+    for session in "${!job_names[@]}"; do
+        kill -0 "$session" 2>/dev/null && continue
+        if [ -n "${builds[$session]:-}" ]; then collect_build "$session"; else collect_job "$session"; fi
     done
 }
 
@@ -78,6 +99,17 @@ check_leftovers() {
         fi
         sleep 0.1
     done
+}
+
+collect_build() {
+    local session=$1 name=${job_names[$1]}
+    if ! wait "$session"; then
+        tail -60 "$LOGS/$name.log" >&2
+        die "the build of the $name failed"
+    fi
+    kill_session "$session"
+    unset "job_names[$session]" "builds[$session]"
+    echo "== built the $name in $((SECONDS - job_starts[$session])) s"
 }
 
 collect_job() {
