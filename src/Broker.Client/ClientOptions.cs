@@ -25,7 +25,10 @@ public sealed record ClientOptions
     /// <summary>Authenticates connections. Default: no SASL.</summary>
     public SaslOptions? Sasl { get; init; }
 
-    /// <summary>The timeout for opening a connection, including its handshake. Positive; default 5 s.</summary>
+    /// <summary>
+    /// The timeout for each step of opening a connection: the TCP connection, the TLS handshake, getting an access
+    /// token, and each ApiVersions or SASL request. Positive; default 5 s.
+    /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>

@@ -54,19 +54,17 @@ internal sealed class BrokerConnection : IAsyncDisposable
     public static async Task<BrokerConnection> OpenAsync(
         HostAndPort address, ClientOptions options, NameCache names, CancellationToken closing, bool isRetry = false)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(closing);
-        using CancellationTokenSource time = new(options.ConnectTimeout, options.Clock);
-        using CancellationTokenRegistration link = time.Token.UnsafeRegister(_ => limit.Cancel(), null);
+        using HandshakeTimeout timeout = new(options.ConnectTimeout, options.Clock, closing);
         BrokerConnection connection = new(address, options, names);
         bool isNegotiated = false;
         try
         {
-            await connection._socket.ConnectAsync(address, options, limit.Token).ConfigureAwait(false);
+            await connection._socket.ConnectAsync(address, options, timeout).ConfigureAwait(false);
             connection._receiving = connection.ReceiveAsync();
-            await connection.NegotiateAsync(limit.Token).ConfigureAwait(false);
+            await connection.NegotiateAsync(timeout).ConfigureAwait(false);
             isNegotiated = true;
             if (options.Sasl is not null)
-                await connection.AuthenticateAsync(limit.Token).ConfigureAwait(false);
+                await connection.AuthenticateAsync(timeout).ConfigureAwait(false);
             return connection;
         }
         catch (Exception e)
@@ -206,7 +204,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         _closing.Dispose();
     }
 
-    private async Task NegotiateAsync(CancellationToken token)
+    private async Task NegotiateAsync(HandshakeTimeout timeout)
     {
         ApiVersionsRequest request =
             new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = SdkVersion.Number };
@@ -215,9 +213,10 @@ internal sealed class BrokerConnection : IAsyncDisposable
         do
         {
             // An older broker rejects the version and lists no other API until it gets a version that it knows.
-            Task<ResponseFrame> answer = await WriteAsync(request, version, expectsAnswer: true, token)
+            Task<ResponseFrame> answer = await WriteAsync(request, version, expectsAnswer: true, timeout.Token)
                 .ConfigureAwait(false);
-            ResponseFrame frame = await answer.WaitAsync(token).ConfigureAwait(false);
+            ResponseFrame frame = await answer.WaitAsync(timeout.Token).ConfigureAwait(false);
+            timeout.Restart();
             response = Decode<ApiVersionsResponse>(frame, ApiKey.ApiVersions, version, fallback: 0);
         }
         while (response.ErrorCode == ErrorCode.UnsupportedVersion && --version >= 0);
@@ -239,9 +238,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
         {
             if (_reauthenticateAt is { } due && due <= _options.Clock.GetTimestamp())
             {
-                using CancellationTokenSource limit = new(_options.RequestTimeout, _options.Clock);
-                using CancellationTokenRegistration link = token.UnsafeRegister(_ => limit.Cancel(), null);
-                await AuthenticateAsync(limit.Token).ConfigureAwait(false);
+                using HandshakeTimeout timeout = new(_options.RequestTimeout, _options.Clock, token);
+                await AuthenticateAsync(timeout).ConfigureAwait(false);
             }
 
             int correlationId = Encode(request, version);
@@ -269,8 +267,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
     }
 
-    private async Task AuthenticateAsync(CancellationToken token) =>
-        _reauthenticateAt = await new SaslLogin(this, _options, token).RunAsync().ConfigureAwait(false);
+    private async Task AuthenticateAsync(HandshakeTimeout timeout) =>
+        _reauthenticateAt = await new SaslLogin(this, _options, timeout).RunAsync().ConfigureAwait(false);
 
     /// <summary>Returns the request's correlation id.</summary>
     private int Encode(IRequest request, short version)

@@ -15,19 +15,24 @@ internal sealed class BrokerSocket : IDisposable
 
     public bool IsEncrypted => _socket is not null && _stream is not null;
 
-    public async Task ConnectAsync(HostAndPort address, ClientOptions options, CancellationToken token)
+    public async Task ConnectAsync(HostAndPort address, ClientOptions options, HandshakeTimeout timeout)
     {
         if (options.OpenTunnel is { } open)
         {
-            _stream = await open(address, token).ConfigureAwait(false);
+            _stream = await open(address, timeout.Token).ConfigureAwait(false);
+            timeout.Restart();
             return;
         }
 
         _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await _socket.ConnectAsync(address.Host, address.Port, token).ConfigureAwait(false);
+        await _socket.ConnectAsync(address.Host, address.Port, timeout.Token).ConfigureAwait(false);
+        timeout.Restart();
         if (options.Tls is { } tls)
-            _stream = await TlsHandshake.RunAsync(new NetworkStream(_socket), address, tls, token)
+        {
+            _stream = await TlsHandshake.RunAsync(new NetworkStream(_socket), address, tls, timeout.Token)
                 .ConfigureAwait(false);
+            timeout.Restart();
+        }
     }
 
     public async Task SendAsync(ProtocolWriter writer)

@@ -8,7 +8,7 @@ using Broker.Protocol.Security;
 namespace Broker.Client.Security;
 
 /// <summary>One SASL authentication or re-authentication of a connection that sends nothing else meanwhile.</summary>
-internal sealed class SaslLogin(BrokerConnection connection, ClientOptions options, CancellationToken token)
+internal sealed class SaslLogin(BrokerConnection connection, ClientOptions options, HandshakeTimeout timeout)
 {
     /// <summary>The part of a session after which it is renewed.</summary>
     private const double RenewalPoint = 0.7;
@@ -54,7 +54,7 @@ internal sealed class SaslLogin(BrokerConnection connection, ClientOptions optio
     public async Task<long?> RunAsync()
     {
         SaslHandshakeRequest request = new() { Mechanism = _sasl.MechanismName };
-        SaslHandshakeResponse offer = await connection.SendExclusiveAsync(request, token).ConfigureAwait(false);
+        SaslHandshakeResponse offer = await ExchangeAsync(request).ConfigureAwait(false);
         if (offer.ErrorCode != ErrorCode.None)
         {
             string offered = offer.Mechanisms.Count == 0 ? "no SASL" : string.Join(", ", offer.Mechanisms);
@@ -73,7 +73,8 @@ internal sealed class SaslLogin(BrokerConnection connection, ClientOptions optio
 
     private async Task BearerAsync()
     {
-        string access = await AccessTokens.GetAsync(_sasl, options.Clock, token).ConfigureAwait(false);
+        string access = await AccessTokens.GetAsync(_sasl, options.Clock, timeout.Token).ConfigureAwait(false);
+        timeout.Restart();
 
         string challenge = await SendAsync($"n,,\u0001auth=Bearer {access}\u0001\u0001").ConfigureAwait(false);
         if (challenge.Length == 0)
@@ -110,11 +111,19 @@ internal sealed class SaslLogin(BrokerConnection connection, ClientOptions optio
     private async Task<string> SendAsync(string message)
     {
         SaslAuthenticateRequest request = new() { AuthBytes = Encoding.UTF8.GetBytes(message) };
-        SaslAuthenticateResponse response = await connection.SendExclusiveAsync(request, token).ConfigureAwait(false);
+        SaslAuthenticateResponse response = await ExchangeAsync(request).ConfigureAwait(false);
         _lifetimeMs = Math.Min(response.SessionLifetimeMs, int.MaxValue);
         return response.ErrorCode == ErrorCode.None
             ? Encoding.UTF8.GetString(response.AuthBytes.Span)
             : throw Failure(response.ErrorMessage, response.ErrorCode);
+    }
+
+    private async Task<TResponse> ExchangeAsync<TResponse>(IRequestFor<TResponse> request)
+        where TResponse : class, IResponse, new()
+    {
+        TResponse response = await connection.SendExclusiveAsync(request, timeout.Token).ConfigureAwait(false);
+        timeout.Restart();
+        return response;
     }
 
     private RequestException Failure(string? reason, ErrorCode code = ErrorCode.SaslAuthenticationFailed) =>
