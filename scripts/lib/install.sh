@@ -86,13 +86,22 @@ need_minio() {
     command -v minio >/dev/null || unavailable "minio on the PATH, or micromamba to install it"
 }
 
-# Debian's Node.js is too old for Azurite.
-need_azurite() {
+# Debian's Node.js is too old for Azurite and for some stock clients.
+need_recent_node() {
     . "$ROOT/scripts/lib/conda.sh"
     need_conda "$STATE/node" nodejs=24 || true
     node -e 'process.exit(parseInt(process.versions.node) >= 22 ? 0 : 1)' 2>/dev/null \
         || unavailable "Node.js 22 or later on the PATH, or micromamba to install it"
+}
+
+need_azurite() {
+    need_recent_node
     need_npm "$ROOT/tests/azurite"
+}
+
+need_node_clients() {
+    need_recent_node
+    need_npm "$ROOT/tests/Broker.Interop.Tests/node"
 }
 
 need_deployment_tools() {
@@ -158,7 +167,7 @@ install_test_tools() {
     optional need_chaos_tools
     optional need_prometheus
     optional need_postgresql
-    optional need_npm "$ROOT/tests/Broker.Interop.Tests/node"
+    optional need_node_clients
     optional need_azurite
     optional need_minio
     [ -z "${is_incomplete:-}" ] || echo "The tests that need these will be skipped." >&2
