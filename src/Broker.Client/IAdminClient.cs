@@ -44,7 +44,7 @@ public interface IAdminClient
     Task<IReadOnlyDictionary<string, string?>> DescribeTopicConfigsAsync(
         string name, CancellationToken token = default);
 
-    /// <inheritdoc cref="AdminClient.ReassignAsync"/>
+    /// <inheritdoc cref="AdminClient.ReassignAsync(string, int, IReadOnlyList{BrokerId}, CancellationToken)"/>
     Task ReassignAsync(
         string topic, int partition, IReadOnlyList<BrokerId>? replicas, CancellationToken token = default);
 

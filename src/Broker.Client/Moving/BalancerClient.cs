@@ -52,7 +52,8 @@ public sealed class BalancerClient : IBalancerClient
             : _configs.AlterAsync(broker, new Dictionary<string, string?>(), ["broker.maintenance"], token);
 
     /// <summary>
-    /// Starts a move of a computed plan. Unlike <see cref="AdminClient.ReassignAsync"/>, it does not pin the partition.
+    /// Starts a move of a computed plan. Unlike <see cref="IAdminClient.ReassignAsync"/>, it does not pin the
+    /// partition.
     /// </summary>
     public Task MoveAsync(ReplicaMove move, CancellationToken token = default) =>
         _admin.ReassignAsync(move.Topic, [move.Partition], move.Replicas, KeepPin, token);
