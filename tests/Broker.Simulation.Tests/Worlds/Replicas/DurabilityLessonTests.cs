@@ -100,7 +100,7 @@ public sealed class DurabilityLessonTests
         ReplicaSeat victim = scenario.Leader!;
         GroupRecord neighbour = scenario.World.Groups[1];
         Term neighbours = scenario.Seats.Max(seat => seat.RecordOf(neighbour)!.Term);
-        Assert.True(victim.Decay(scenario.Group, butNewest: victim.SegmentsOf(scenario.Group) - 1));
+        victim.CorruptOldEntry(scenario.Group);
 
         Assert.False(scenario.Read(victim));
 
@@ -120,7 +120,7 @@ public sealed class DurabilityLessonTests
         using var scenario = new Scenario(seed);
         scenario.FillSegments();
         ReplicaSeat victim = scenario.Followers.First();
-        Assert.True(victim.Decay(scenario.Group, butNewest: victim.SegmentsOf(scenario.Group) - 1));
+        victim.CorruptOldEntry(scenario.Group);
 
         Assert.False(scenario.Read(victim));
 

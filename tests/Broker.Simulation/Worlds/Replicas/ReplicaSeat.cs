@@ -57,6 +57,8 @@ internal sealed class ReplicaSeat : Machine
 
     public Replica? Find(GroupRecord group) => Host?.Find(group.Id);
 
+    public bool HasSessionWith(BrokerId peer) => _mesh?.SessionWith(peer) is not null;
+
     public bool IsAsleep(GroupRecord group) => Find(group)?.Owner.IsAsleep == true;
 
     public LogIndex? CleanPointOf(GroupRecord group) => Find(group)?.Owner.CleanPoint();
@@ -113,13 +115,13 @@ internal sealed class ReplicaSeat : Machine
             return false;
 
         string path = $"{DirectoryOf(group)}/{names[Queue.Random.Next(names.Count - butNewest)]}";
-        int length = Disk.Contents(path).Length;
-        int from = Math.Min(length / 4, SegmentHeaderBytes);
-        IsRotten = true;
-        _beforeDecay.Add(Disk.Contents(path));
-        Disk.FlipBit(path, Queue.Draw(from, length - 1), Queue.Random.Next(8));
+        FlipBit(path, from: Math.Min(Disk.Contents(path).Length / 4, SegmentHeaderBytes));
         return true;
     }
+
+    /// <summary>Flips a bit in an entry of the first segment. A read finds that, but not a bit of the header.</summary>
+    public void CorruptOldEntry(GroupRecord group) =>
+        FlipBit($"{DirectoryOf(group)}/{SegmentNames(group)[0]}", from: SegmentHeaderBytes);
 
     /// <summary>A bit of a group's checkpoint changes. False: it has none.</summary>
     public bool DecayCheckpoint(GroupRecord group)
@@ -142,7 +144,12 @@ internal sealed class ReplicaSeat : Machine
             Queue.After(1, Life, "reopen", () => _ = ReopenAsync(Life, host, group, new SimulatedTime(Queue, Life)));
     }
 
-    public int SegmentsOf(GroupRecord group) => SegmentNames(group).Count;
+    private void FlipBit(string path, int from)
+    {
+        IsRotten = true;
+        _beforeDecay.Add(Disk.Contents(path));
+        Disk.FlipBit(path, Queue.Draw(from, Disk.Contents(path).Length - 1), Queue.Random.Next(8));
+    }
 
     private List<string> SegmentNames(GroupRecord group) =>
         [.. Disk.ListFiles(DirectoryOf(group)).Where(file => file.EndsWith(".log", StringComparison.Ordinal))];

@@ -22,6 +22,10 @@ internal sealed class SleepTrial(ReplicaWorld world)
         if (world.HostOptions.Raft.SleepTicks == 0)
             return null;
 
+        // A new peer session wakes the groups, and a connection attempt from before the faults ended may be pending.
+        if (!world.RunUntil(world.Options.Recovery, () => world.Seats.All(IsConnected)))
+            return world.Findings.First ?? "Liveness: the brokers do not reconnect";
+        world.RunFor(Settling);
         if (!world.RunUntil(world.Options.Recovery, () => world.Seats.All(SleepsAll)))
             return world.Findings.First ?? $"Liveness: they don't sleep: {Describe()}";
 
@@ -80,6 +84,9 @@ internal sealed class SleepTrial(ReplicaWorld world)
     private bool IsLedWithout(ReplicaSeat victim, GroupRecord group) => world.Seats.Any(seat =>
         seat != victim && seat.Find(group) is { Status: { IsLeaderReady: true, Term: var term } }
         && term >= world.Seats.Max(other => other.Find(group)?.Status.Term ?? Term.Zero));
+
+    private bool IsConnected(ReplicaSeat seat) =>
+        world.Seats.All(other => other == seat || seat.HasSessionWith(other.Id));
 
     private bool SleepsAll(ReplicaSeat seat) =>
         seat.IsComplete && world.Groups.All(seat.IsAsleep);
