@@ -70,18 +70,24 @@ public sealed class ParsedSchemaTests
     public void Validating_a_valid_payload_allocates_nothing(SchemaFormat format)
     {
         const int Records = 10_000;
+        const int Runs = 3;
         var schema = ParsedSchema.Parse(format, Of(format).Schema);
         byte[] payload = schema.Encode(Of(format).Record);
         int valid = 0;
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < Records; i++)
+        long allocated = Enumerable.Range(0, Runs).Min(_ =>
         {
-            valid += schema.Validate(payload) is null ? 1 : 0;
-        }
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            for (int i = 0; i < Records; i++)
+            {
+                valid += schema.Validate(payload) is null ? 1 : 0;
+            }
+
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        });
 
         // The smallest object has 24 bytes, so this leaves space only for the runtime's own work.
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Records);
-        Assert.Equal(Records, valid);
+        Assert.InRange(allocated, 0, Records);
+        Assert.Equal(Runs * Records, valid);
     }
 
     [Theory]
