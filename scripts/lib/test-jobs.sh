@@ -138,7 +138,8 @@ count_job() {
     read -r total errors failures skips not_run _ <<<"$(tr -c '0-9' ' ' <<<"${2#*Total:}")"
     local bad=$((errors + failures)) good=$((total - failures - skips - not_run))
     if [ $bad -gt 0 ]; then
-        grep -avE '^ *(Discover|Starting:|Finished:|=== TEST)' "$LOGS/$name.log"
+        # Lines that start with % are librdkafka's log.
+        grep -avE '^ *(Discover|Starting:|Finished:|=== TEST|%[0-7]\|)' "$LOGS/$name.log"
         problems+=("$name: $bad failed")
     fi
     echo "== $name: $good passed, $bad failed, $((skips + not_run)) skipped in $seconds s"

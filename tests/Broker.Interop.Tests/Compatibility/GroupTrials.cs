@@ -65,14 +65,17 @@ internal static class GroupTrials
         await trial.FillAsync(Partitions, 0);
         using Reader one = await trial.ReadAsync(instance: "one");
         int[] before;
+        int told;
         using (Reader two = await trial.ReadAsync(instance: "two"))
         {
             await SharedAsync(one, two);
             before = [.. two.Assigned];
+            told = one.Rebalances.Count;
+
+            // This waits for all other trials, which can take longer than the session of a stopped member.
+            await trial.LoseBrokerAsync(one, two);
         }
 
-        int told = one.Rebalances.Count;
-        await trial.LoseBrokerAsync(one);
         using Reader again = await trial.ReadAsync(instance: "two");
         await Reader.UntilAsync("the same work", () => again.Assigned.SequenceEqual(before), one, again);
         Assert.Equal(told, one.Rebalances.Count);
