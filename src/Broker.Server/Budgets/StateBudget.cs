@@ -76,9 +76,9 @@ internal sealed class StateBudget(BudgetDefinition definition, long? configured,
 
     /// <summary>Null if the state may grow by that much, and otherwise the message for the client.</summary>
     /// <param name="isExisting">Whether an existing entry grows, which may use the reserve.</param>
-    /// <param name="inPartition">The part of this budget that the partition already uses.</param>
+    /// <param name="inPartition">What the partition already uses; null if the state is not in a partition.</param>
     /// <param name="used">Replaces <see cref="Used"/>, for a caller that has measured the state itself.</param>
-    public string? Admit(long growth, bool isExisting, long inPartition = 0, long? used = null)
+    public string? Admit(long growth, bool isExisting, long? inPartition = null, long? used = null)
     {
         if (growth <= 0)
             return null;
@@ -87,7 +87,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long? configured,
         long after = (used ?? Used) + growth;
         if (LevelOf(after - 1, Limit) >= refusing)
             return Refuse($"({Limit} bytes) is full");
-        if (LevelOf(inPartition + growth, PartitionLimit) >= refusing)
+        if (inPartition is { } held && LevelOf(held + growth, PartitionLimit) >= refusing)
             return Refuse($"is full in this partition ({PartitionLimit} bytes)");
         return used is null && PeerLevel >= refusing
             ? Refuse("is full on another broker")
