@@ -11,6 +11,9 @@ namespace Broker.Cli.Commands.Records;
 /// <summary><c>broker produce</c>: writes records from standard input or files.</summary>
 internal sealed class ProduceCommand : ClientCommand
 {
+    /// <summary>Applies after an interruption. Otherwise every record has its result by then.</summary>
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
+
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _separator = new("--key-separator", "-k")
@@ -100,9 +103,21 @@ internal sealed class ProduceCommand : ClientCommand
             Acks = parsed.GetValue(_acks),
             Idempotent = parsed.GetValue(_acks) == Acks.All,
             Compression = parsed.GetValue(_compression),
+            CloseTimeout = CloseTimeout,
         });
-        long count = await new ProduceRun(producer, input, position => Report(position, format)).RunAsync(token);
-        await Console.Error.WriteLineAsync($"{count} records acknowledged");
+        ProduceRun run = new(producer, input, position => Report(position, format));
+        try
+        {
+            await run.RunAsync(token);
+        }
+        catch (OperationCanceledException) when (token.IsCancellationRequested)
+        {
+            await Console.Error.WriteLineAsync(
+                $"Interrupted: {run.Acknowledged} records acknowledged. Later records may have been written too.");
+            throw;
+        }
+
+        await Console.Error.WriteLineAsync($"{run.Acknowledged} records acknowledged");
     }
 
     private RecordInput InputOf(ParseResult parsed, InputSchema? key, InputSchema? value, RecordConverter converter)

@@ -13,35 +13,35 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
     private readonly Channel<(InputPosition, Task<RecordPosition>)> _inFlight =
         Channel.CreateBounded<(InputPosition, Task<RecordPosition>)>(10_000);
 
-    /// <summary>Returns the number of records acknowledged.</summary>
+    public long Acknowledged { get; private set; }
+
     /// <exception cref="UsageException">The input is invalid.</exception>
     /// <exception cref="IOException">A record could not be read or written.</exception>
-    public async Task<long> RunAsync(CancellationToken token)
+    public async Task RunAsync(CancellationToken token)
     {
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
         Task sending = SendAsync(reading.Token, token);
         (InputPosition Position, Exception Cause, long Before)? first = null;
-        long acknowledged = 0;
         await foreach ((InputPosition position, Task<RecordPosition> result) in _inFlight.Reader.ReadAllAsync(token))
         {
             try
             {
                 onAcknowledged(await result.WaitAsync(token));
-                acknowledged++;
+                Acknowledged++;
             }
             catch (Exception failure) when (!token.IsCancellationRequested)
             {
-                first ??= (position, failure, acknowledged);
+                first ??= (position, failure, Acknowledged);
                 await reading.CancelAsync();
             }
         }
 
         await sending;
         if (first is not var (at, cause, before))
-            return acknowledged;
+            return;
 
-        string later = acknowledged > before ? $", {acknowledged - before} of them from later lines" : "";
-        string message = $"{at}: {cause.Message.TrimEnd('.')}. {acknowledged} records were written{later}.";
+        string later = Acknowledged > before ? $", {Acknowledged - before} of them from later lines" : "";
+        string message = $"{at}: {cause.Message.TrimEnd('.')}. {Acknowledged} records were written{later}.";
         throw cause is FormatException or ArgumentException
             ? new UsageException(message)
             : new IOException(message, cause);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Broker.Testing;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Records;
@@ -31,6 +32,26 @@ public sealed class ProduceCommandTests(CliFixture cli)
         Assert.Equal(2, result.Code);
         Assert.Matches("line 3: .*no key separator.* 2 records were written", result.Error);
         Assert.Equal("1\n2\n", await ConsumeAsync(topic, "value"));
+    }
+
+    [Fact]
+    public async Task An_interruption_during_an_outage_ends_the_command_and_reports_the_count()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestCluster cluster = await TestCluster.StartAsync(1, token);
+        await cluster.CreateTopicAsync("orders", 1, token);
+        using Process produce = cli.Start("produce", "orders", "--format", "json", "-b", cluster.BootstrapServers);
+        await produce.StandardInput.WriteLineAsync("first");
+        Assert.Contains("offset", await produce.StandardOutput.ReadLineAsync(token));
+        await cluster[1].KillAsync();
+
+        // More than the pipe holds, so the command has read some of it.
+        for (int i = 0; i < 300; i++)
+            await produce.StandardInput.WriteLineAsync(new string('x', 1000));
+        using Process signal = Process.Start("sh", ["-c", $"kill -TERM {produce.Id}"]);
+
+        Assert.Equal(130, await CliFixture.WaitForExitAsync(produce));
+        Assert.Contains("Interrupted: 1 records acknowledged", await produce.StandardError.ReadToEndAsync(token));
     }
 
     [Fact]
