@@ -54,6 +54,8 @@ internal sealed class DevCommand : Command
         LogLevel level = parsed.GetValue(_verbose) ? LogLevel.Information : LogLevel.Warning;
         using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, LogLevel.Trace));
         string? directory = parsed.GetValue(_data)?.FullName;
+        if (File.Exists(directory))
+            throw new IOException($"{directory} is a file; --data needs a directory.");
         var amqp = new DevAmqp(parsed.GetValue(_amqpPort));
         var dev = new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level);
         var registry = new DevSchemaRegistry(parsed.GetValue(_registryPort), dev.Uses);
