@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
@@ -50,7 +51,11 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
         foreach (string key in security.Except(_known))
             Console.Error.WriteLine($"warning: {path}: {key} is not supported and is ignored");
 
-        options = options with { ClientId = Get("client.id") ?? options.ClientId };
+        options = options with
+        {
+            ClientId = Get("client.id") ?? options.ClientId,
+            ConnectTimeout = Timeout("socket.connection.setup.timeout.ms") ?? options.ConnectTimeout,
+        };
         return (protocol ?? (security.Length == 0 ? "PLAINTEXT" : "")) switch
         {
             "PLAINTEXT" => options,
@@ -76,6 +81,16 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
     {
         _known.UnionWith(keys);
         return keys.Select(key => _values.GetValueOrDefault(key)).FirstOrDefault(value => value is { Length: > 0 });
+    }
+
+    private TimeSpan? Timeout(string key)
+    {
+        if (Get(key) is not { } text)
+            return null;
+        if (int.TryParse(text, CultureInfo.InvariantCulture, out int milliseconds) && milliseconds > 0)
+            return TimeSpan.FromMilliseconds(milliseconds);
+        Console.Error.WriteLine($"warning: {path}: {key} is not a positive number and is ignored");
+        return null;
     }
 
     private TlsOptions ReadTls()
