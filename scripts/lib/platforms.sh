@@ -1,4 +1,4 @@
-# Sourced by scripts/package, whose `build` and `$work` it uses: self-contained JIT builds for other platforms.
+# Sourced by scripts/package, whose `build` and `$work` it uses: self-contained builds for other platforms.
 # The libraries are the same for every platform, so each build compiles only Broker.Cli again.
 
 # package_platform RID NAME OUTPUT [FILE]...: writes OUTPUT/NAME.zip for Windows, or else OUTPUT/NAME.tar.gz. The
@@ -9,7 +9,7 @@ package_platform() {
     shift 3
     local staging="${work:?}/$rid-archive"
     echo "Building the self-contained $rid executable..." >&2
-    build "$rid" publish src/Broker.Cli --runtime "$rid" --self-contained
+    build "$rid" publish src/Broker.Cli --runtime "$rid" --self-contained -p:PublishReadyToRun=true
     rm -rf "$staging"
     mkdir -p "$staging"
     mv "$work/$rid" "$staging/$name"

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Broker.Chaos.Clusters;
 using Broker.Interop.Tests.Clients;
 using Broker.Interop.Tests.Cluster;
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Xunit;
 
 namespace Broker.Interop.Tests.Platforms;
@@ -29,7 +31,7 @@ public sealed class PlatformTests
         var writer = new OrderedWriter(bootstrap, Topic, Partitions) { Timeout = Emulator.Limit };
 
         using LaunchedProcess killed = await StartDevAsync(platform, port, data, "killed.log");
-        await client.CreateTopicAsync(Topic, Partitions, 3, new Dictionary<string, string>());
+        await CreateTopicAsync(client);
         var schema = new JsonObject { ["schema"] = """{"type":"enum","name":"Name","symbols":["ADA"]}""" };
         await CallRegistryAsync(platform, "killed.log", "subjects/names-value/versions", schema);
         Task writing = writer.RunAsync();
@@ -98,9 +100,8 @@ public sealed class PlatformTests
         await writer.FindAllAsync(client);
     }
 
-    // Only the x64 side connects: under qemu, the command's first handshake exceeds its connection timeout.
     [Fact]
-    public async Task Certificates_created_on_arm64_secure_a_cluster()
+    public async Task The_arm64_command_line_creates_certificates_and_connects_over_TLS()
     {
         await using Emulator arm = await Emulator.StartAsync(Qemu.Runtime);
         await arm.RunAsync("tls", "create", arm.Folder, "--broker", "127.0.0.1");
@@ -108,12 +109,18 @@ public sealed class PlatformTests
         {
             settings["listener.security.protocol.map"] = "client:SSL";
             settings["ssl.keystore.location"] = Path.Combine(arm.Folder, "broker-1.pem");
+            settings["connection.authentication.timeout.ms"] = (int)Emulator.Limit.TotalMilliseconds;
         });
         string profile = Path.Combine(arm.Folder, "tls.properties");
-        await File.WriteAllTextAsync(profile, $"security.protocol=SSL\nssl.ca.location={arm.Folder}/ca.crt\n", Token);
+        string[] lines =
+        [
+            "security.protocol=SSL", $"ssl.ca.location={arm.Folder}/ca.crt",
+            $"socket.connection.setup.timeout.ms={Emulator.Limit.TotalMilliseconds}",
+        ];
+        await File.WriteAllLinesAsync(profile, lines, Token);
         await cluster.RunAsync("topic", "create", Topic, "--profile", profile);
 
-        Assert.Contains(Topic, await cluster.RunAsync("topic", "list", "--profile", profile));
+        Assert.Contains(Topic, await arm.RunAsync("topic", "list", "-b", cluster.Bootstrap, "--profile", profile));
     }
 
     private static void Configure(JsonObject settings, string store)
@@ -167,6 +174,22 @@ public sealed class PlatformTests
             throw;
         }
     }
+
+    /// <summary>Under qemu, the first request can take longer than the client's timeout.</summary>
+    private static Task CreateTopicAsync(ConfluentClient client) =>
+        Deadline.UntilAsync("the topic to be created", Emulator.Limit, async () =>
+        {
+            try
+            {
+                await client.CreateTopicAsync(Topic, Partitions, 3, new Dictionary<string, string>());
+                return true;
+            }
+            catch (KafkaException failure)
+            {
+                TestContext.Current.SendDiagnosticMessage(failure.Message);
+                return failure is CreateTopicsException { Results: [{ Error.Code: ErrorCode.TopicAlreadyExists }] };
+            }
+        });
 
     /// <summary>Under qemu, compiling the first request can take longer than the registry's own timeout.</summary>
     private static async Task<string> CallRegistryAsync(
