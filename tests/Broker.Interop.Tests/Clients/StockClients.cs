@@ -106,6 +106,7 @@ internal static class StockClients
         if (Path.GetExtension(script) != ".py")
         {
             Requires.That(HasNodePackages, NodeNeed);
+            Requires.Success(NodeNeed, Node, "-e", "process.exit(parseInt(process.versions.node) >= 22 ? 0 : 1)");
             return;
         }
 
