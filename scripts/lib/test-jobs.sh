@@ -109,7 +109,7 @@ collect_build() {
     fi
     kill_session "$session"
     unset "job_names[$session]" "builds[$session]"
-    echo "== built the $name in $((SECONDS - job_starts[$session])) s"
+    echo "== the build of the $name ended after $((SECONDS - job_starts[$session])) s"
 }
 
 collect_job() {
