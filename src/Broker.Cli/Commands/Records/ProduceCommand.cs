@@ -112,6 +112,8 @@ internal sealed class ProduceCommand : ClientCommand
         }
         catch (OperationCanceledException) when (token.IsCancellationRequested)
         {
+            if (run.Error is { } error)
+                await Console.Error.WriteLineAsync(error);
             await Console.Error.WriteLineAsync(
                 $"Interrupted: {run.Acknowledged} records acknowledged. Later records may have been written too.");
             throw;

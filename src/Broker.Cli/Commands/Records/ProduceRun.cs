@@ -13,7 +13,22 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
     private readonly Channel<(InputPosition, Task<RecordPosition>)> _inFlight =
         Channel.CreateBounded<(InputPosition, Task<RecordPosition>)>(10_000);
 
+    private (InputPosition Position, Exception Cause, long Before)? _firstError;
+
     public long Acknowledged { get; private set; }
+
+    /// <summary>The first error with its input position, and how many records were written; null if none.</summary>
+    public string? Error
+    {
+        get
+        {
+            if (_firstError is not var (at, cause, before))
+                return null;
+
+            string later = Acknowledged > before ? $", {Acknowledged - before} of them from later lines" : "";
+            return $"{at}: {cause.Message.TrimEnd('.')}. {Acknowledged} records were written{later}.";
+        }
+    }
 
     /// <exception cref="UsageException">The input is invalid.</exception>
     /// <exception cref="IOException">A record could not be read or written.</exception>
@@ -21,7 +36,6 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
     {
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
         Task sending = SendAsync(reading.Token, token);
-        (InputPosition Position, Exception Cause, long Before)? first = null;
         await foreach ((InputPosition position, Task<RecordPosition> result) in _inFlight.Reader.ReadAllAsync(token))
         {
             try
@@ -31,20 +45,18 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
             }
             catch (Exception failure) when (!token.IsCancellationRequested)
             {
-                first ??= (position, failure, Acknowledged);
+                _firstError ??= (position, failure, Acknowledged);
                 await reading.CancelAsync();
             }
         }
 
         await sending;
-        if (first is not var (at, cause, before))
-            return;
-
-        string later = Acknowledged > before ? $", {Acknowledged - before} of them from later lines" : "";
-        string message = $"{at}: {cause.Message.TrimEnd('.')}. {Acknowledged} records were written{later}.";
-        throw cause is FormatException or ArgumentException
-            ? new UsageException(message)
-            : new IOException(message, cause);
+        if (_firstError?.Cause is { } cause && Error is { } error)
+        {
+            throw cause is FormatException or ArgumentException
+                ? new UsageException(error)
+                : new IOException(error, cause);
+        }
     }
 
     private async Task SendAsync(CancellationToken reading, CancellationToken token)

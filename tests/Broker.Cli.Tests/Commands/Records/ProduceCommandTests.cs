@@ -55,6 +55,45 @@ public sealed class ProduceCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task An_interruption_reports_a_record_that_was_rejected_before_it()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestCluster cluster = await TestCluster.StartAsync(3, token);
+        (await cli.RunAsync("topic", "create", "orders", "-p", "3", "-r", "1", "-c", "max.message.bytes=1024",
+            "-b", cluster.BootstrapServers)).Success();
+        TestBroker[] leaders = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(partition => cluster.WaitForLeaderAsync("orders", partition, token)));
+        Assert.Distinct(leaders);
+        string healthy = leaders[1].Options.Listeners[0].Advertised.ToString();
+        using Process produce = cli.Start("produce", "orders", "--input", "json", "--format", "json", "-b", healthy);
+        await WriteAsync(0, "first");
+        Assert.Contains("offset", await produce.StandardOutput.ReadLineAsync(token));
+
+        // The rejection of line 2 is delayed until the command has read all lines. Line 4 gets no response.
+        using IDisposable outage = leaders[2].PartitionClients();
+        using (leaders[0].PartitionClients())
+        {
+            await WriteAsync(0, new string('x', 2000));
+            await WriteAsync(1, "third");
+            await WriteAsync(2, "fourth");
+            await WriteAsync(1, "fifth");
+            (await cli.RunAsync("consume", "orders", "--partition", "1", "--from", "beginning", "-n", "2",
+                "-b", healthy)).Success();
+        }
+
+        Assert.Contains("offset", await produce.StandardOutput.ReadLineAsync(token));
+        using Process signal = Process.Start("sh", ["-c", $"kill -TERM {produce.Id}"]);
+
+        Assert.Equal(130, await CliFixture.WaitForExitAsync(produce));
+        Assert.Matches(
+            "line 2: .*MESSAGE_TOO_LARGE.* 2 records were written, 1 of them from later lines.\nInterrupted",
+            await produce.StandardError.ReadToEndAsync(token));
+
+        Task WriteAsync(int partition, string value) =>
+            produce.StandardInput.WriteLineAsync($$"""{"partition":{{partition}},"value":"{{value}}"}""");
+    }
+
+    [Fact]
     public async Task A_rejected_record_ends_the_command_while_its_input_is_open()
     {
         using Process produce = cli.Start("produce", await cli.NewTopicAsync());
