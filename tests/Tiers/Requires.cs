@@ -52,7 +52,10 @@ internal static class Requires
 
     /// <summary>Needs a command to exit with 0. It runs once per process.</summary>
     public static void Success(string need, string program, params string[] arguments) =>
-        That(Find(program) is { } path && RunOnce(path, arguments).Code == 0, need);
+        That(Succeeds(program, arguments), need);
+
+    public static bool Succeeds(string program, params string[] arguments) =>
+        Find(program) is { } path && RunOnce(path, arguments).Code == 0;
 
     /// <summary>Calls a function of scripts/lib/install.sh, once per process.</summary>
     public static void Installed(string function)

@@ -68,11 +68,11 @@ public sealed class BrokerConfigTests(SharedCluster cluster) : IAsyncDisposable
         Assert.Empty(await RunAsync("--delete-config", MessageBytes));
     }
 
-    /// <summary>The cluster is everybody's.</summary>
+    /// <summary>Resets the shared cluster. This also runs after a skip, so it needs no optional client.</summary>
     public async ValueTask DisposeAsync()
     {
-        var client = (ScriptClient)StockClients.Named("python3-kafka", cluster.Bootstrap);
-        await client.ReplaceBrokerConfigsAsync("", Nothing);
+        var client = new ConfluentClient(cluster.Bootstrap);
+        await RunAsync("--delete-config", MessageBytes);
         foreach (int broker in await client.BrokersAsync())
             await client.ReplaceBrokerConfigsAsync(broker, Nothing);
     }

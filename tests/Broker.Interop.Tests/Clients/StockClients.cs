@@ -90,7 +90,8 @@ internal static class StockClients
 
     public static string Node => File.Exists(InstalledNode) ? InstalledNode : "node";
 
-    public static bool HasNodePackages => File.Exists(Script("node/node_modules/.package-lock.json"));
+    public static bool HasNode => File.Exists(Script("node/node_modules/.package-lock.json"))
+        && Requires.Succeeds(Node, "-e", "process.exit(parseInt(process.versions.node) >= 22 ? 0 : 1)");
 
     /// <summary>Skips the test unless every stock client is installed.</summary>
     public static void RequireAll()
@@ -105,8 +106,7 @@ internal static class StockClients
     {
         if (Path.GetExtension(script) != ".py")
         {
-            Requires.That(HasNodePackages, NodeNeed);
-            Requires.Success(NodeNeed, Node, "-e", "process.exit(parseInt(process.versions.node) >= 22 ? 0 : 1)");
+            Requires.That(HasNode, NodeNeed);
             return;
         }
 

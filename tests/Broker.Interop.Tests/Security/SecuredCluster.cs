@@ -27,7 +27,7 @@ public sealed class SecuredCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        if (!StockClients.HasNodePackages)
+        if (!StockClients.HasNode)
             return;
 
         _provider = Process.Start(new ProcessStartInfo(StockClients.Node, [Script, "service", ClientSecret])
