@@ -29,6 +29,20 @@ public sealed class StaticMemberTests
     }
 
     [Fact]
+    public void A_member_that_is_down_during_a_coordinator_failover_returns_without_a_rebalance()
+    {
+        string[] ids = _test.BecomeStable(null, "i1");
+        _test.TakeOver();
+        _test.Pass(GroupUnderTest.Session - TimeSpan.FromSeconds(1));
+        Answer<JoinAnswer> join = _test.Join(instance: "i1");
+        _test.Write();
+
+        Assert.Equal((ErrorCode.None, 1), (join.Value.Error, join.Value.Generation));
+        Assert.Equal("of " + ids[1], GroupUnderTest.Text(_test.Sync(join.Value.MemberId, "i1").Value.Assignment));
+        Assert.Equal(ErrorCode.None, _test.Heartbeat(ids[0]));
+    }
+
+    [Fact]
     public void A_leader_that_starts_again_is_told_to_skip_the_assignment()
     {
         _test.BecomeStable("i1", null);
