@@ -11,9 +11,6 @@ namespace Broker.Cli.Commands.Records;
 /// <summary><c>broker produce</c>: writes records from standard input or files.</summary>
 internal sealed class ProduceCommand : ClientCommand
 {
-    /// <summary>Applies after an interruption. Otherwise every record has its result by then.</summary>
-    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
-
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _separator = new("--key-separator", "-k")
@@ -103,7 +100,8 @@ internal sealed class ProduceCommand : ClientCommand
             Acks = parsed.GetValue(_acks),
             Idempotent = parsed.GetValue(_acks) == Acks.All,
             Compression = parsed.GetValue(_compression),
-            CloseTimeout = CloseTimeout,
+            // The run has already waited for the records in flight.
+            CloseTimeout = TimeSpan.Zero,
         });
         ProduceRun run = new(producer, input, position => Report(position, format));
         try
@@ -113,9 +111,9 @@ internal sealed class ProduceCommand : ClientCommand
         catch (OperationCanceledException) when (token.IsCancellationRequested)
         {
             if (run.Error is { } error)
-                await Console.Error.WriteLineAsync(error);
-            await Console.Error.WriteLineAsync(
-                $"Interrupted: {run.Acknowledged} records acknowledged. Later records may have been written too.");
+                await Console.Error.WriteLineAsync($"broker: {error}");
+            string later = run.IsComplete ? "" : " Later records may have been written too.";
+            await Console.Error.WriteLineAsync($"Interrupted: {run.Acknowledged} records acknowledged.{later}");
             throw;
         }
 

@@ -5,8 +5,8 @@ using Broker.Client;
 namespace Broker.Cli.Commands.Records;
 
 /// <summary>
-/// Sends an input's records. At the first error it stops reading and waits for the records in flight, so that the
-/// error can state exactly how many were written.
+/// Sends an input's records. At the first error or an interruption it stops reading and waits for the records in
+/// flight, so that it can state exactly how many were written.
 /// </summary>
 internal sealed class ProduceRun(Producer producer, RecordInput input, Action<RecordPosition> onAcknowledged)
 {
@@ -15,7 +15,13 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
 
     private (InputPosition Position, Exception Cause, long Before)? _firstError;
 
+    /// <summary>How long to wait for the records in flight after an interruption.</summary>
+    public TimeSpan InterruptTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
     public long Acknowledged { get; private set; }
+
+    /// <summary>Whether every record that was sent has its result.</summary>
+    public bool IsComplete { get; private set; }
 
     /// <summary>The first error with its input position, and how many records were written; null if none.</summary>
     public string? Error
@@ -35,22 +41,26 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
     public async Task RunAsync(CancellationToken token)
     {
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
-        Task sending = SendAsync(reading.Token, token);
-        await foreach ((InputPosition position, Task<RecordPosition> result) in _inFlight.Reader.ReadAllAsync(token))
+        using CancellationTokenSource waiting = new();
+        using CancellationTokenRegistration interruption = token.Register(() => waiting.CancelAfter(InterruptTimeout));
+        Task sending = SendAsync(reading.Token, token, waiting.Token);
+        await foreach ((InputPosition at, Task<RecordPosition> result) in _inFlight.Reader.ReadAllAsync(waiting.Token))
         {
             try
             {
-                onAcknowledged(await result.WaitAsync(token));
+                onAcknowledged(await result.WaitAsync(waiting.Token));
                 Acknowledged++;
             }
-            catch (Exception failure) when (!token.IsCancellationRequested)
+            catch (Exception failure) when (!waiting.IsCancellationRequested)
             {
-                _firstError ??= (position, failure, Acknowledged);
+                _firstError ??= (at, failure, Acknowledged);
                 await reading.CancelAsync();
             }
         }
 
         await sending;
+        IsComplete = true;
+        token.ThrowIfCancellationRequested();
         if (_firstError?.Cause is { } cause && Error is { } error)
         {
             throw cause is FormatException or ArgumentException
@@ -59,7 +69,7 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
         }
     }
 
-    private async Task SendAsync(CancellationToken reading, CancellationToken token)
+    private async Task SendAsync(CancellationToken reading, CancellationToken token, CancellationToken waiting)
     {
         try
         {
@@ -67,12 +77,16 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
             {
                 reading.ThrowIfCancellationRequested();
                 Task<RecordPosition> result = await producer.EnqueueAsync(record, token);
-                await _inFlight.Writer.WriteAsync((input.Position, result), token);
+                await _inFlight.Writer.WriteAsync((input.Position, result), waiting);
             }
         }
-        catch (Exception failure)
+        catch (Exception failure) when (!token.IsCancellationRequested)
         {
-            await _inFlight.Writer.WriteAsync((input.Position, Task.FromException<RecordPosition>(failure)), token);
+            await _inFlight.Writer.WriteAsync((input.Position, Task.FromException<RecordPosition>(failure)), waiting);
+        }
+        catch (Exception) when (!waiting.IsCancellationRequested)
+        {
+            // The interruption ends the input.
         }
         finally
         {

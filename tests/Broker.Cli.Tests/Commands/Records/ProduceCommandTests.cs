@@ -51,7 +51,9 @@ public sealed class ProduceCommandTests(CliFixture cli)
         using Process signal = Process.Start("sh", ["-c", $"kill -TERM {produce.Id}"]);
 
         Assert.Equal(130, await CliFixture.WaitForExitAsync(produce));
-        Assert.Contains("Interrupted: 1 records acknowledged", await produce.StandardError.ReadToEndAsync(token));
+        Assert.Contains(
+            "Interrupted: 1 records acknowledged. Later records may have been written too.",
+            await produce.StandardError.ReadToEndAsync(token));
     }
 
     [Fact]
