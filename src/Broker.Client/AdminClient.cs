@@ -428,6 +428,13 @@ public sealed class AdminClient : IAdminClient
 
     internal static void ThrowIfFailed(ErrorCode code, string what, string? message)
     {
+        // After a timeout the result is unknown, and the change is often committed.
+        if (code == ErrorCode.RequestTimedOut)
+        {
+            what = what.Replace(" was not ", " may have been ", StringComparison.Ordinal)
+                .Replace(" were not ", " may have been ", StringComparison.Ordinal);
+        }
+
         if (code != ErrorCode.None)
         {
             throw new RequestException(code, what, message);

@@ -25,6 +25,21 @@ public sealed class AdminClientTests : IAsyncDisposable
         Assert.Equal([("grows", 3), ("grows", 3)], _asked);
     }
 
+    [Theory]
+    [InlineData(ErrorCode.RequestTimedOut, "topic 'grows' may have been expanded")]
+    [InlineData(ErrorCode.InvalidPartitions, "topic 'grows' was not expanded")]
+    public async Task Only_a_rejection_is_reported_as_no_change(ErrorCode code, string expected)
+    {
+        Answer(code);
+        await using BrokerClient client = await _broker.ConnectAsync(Token);
+
+        RequestException failure = await Assert.ThrowsAsync<RequestException>(
+            () => client.Admin.AddPartitionsAsync("grows", 3, Token));
+
+        Assert.Equal(code, failure.Code);
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Partitions_that_are_refused_are_asked_for_once()
     {
