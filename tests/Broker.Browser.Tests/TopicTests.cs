@@ -1,3 +1,4 @@
+using Broker.Client;
 using Broker.Testing;
 using Microsoft.Playwright;
 using Xunit;
@@ -83,8 +84,11 @@ public sealed class TopicTests(ConsoleFixture fixture) : ConsoleTest(fixture)
     public async Task Ten_thousand_partitions_are_paged_searched_and_read()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
-        await cluster.CreateTopicAsync("wide", 10_000, Token);
-        await using var client = await cluster.ConnectAsync(Token);
+
+        // On a busy machine, creating this many logs takes longer than the default request timeout.
+        await using var client = await BrokerClient.ConnectAsync(
+            cluster.ClientOptions with { RequestTimeout = TimeSpan.FromMinutes(5) }, Token);
+        await client.Admin.CreateTopicAsync("wide", new TopicSettings { Partitions = 10_000 }, Token);
         await using var producer = client.CreateProducer();
         await producer.SendAsync(new() { Topic = "wide", Partition = 9876, Value = "far"u8.ToArray() }, Token);
         await using var server = await ServeAsync(cluster);
