@@ -27,6 +27,7 @@ internal sealed class ChaosScript : IDisposable
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
+                Environment = { ["PATH"] = UserPath },
             })!;
         _process.StandardInput.Close();
         _output = _process.StandardOutput.ReadToEndAsync();
@@ -34,6 +35,10 @@ internal sealed class ChaosScript : IDisposable
     }
 
     public string Report { get; }
+
+    /// <summary>The PATH of a user other than root, which lacks the administrator's programs.</summary>
+    private static string UserPath => string.Join(
+        ':', $"{Environment.GetEnvironmentVariable("PATH")}".Split(':').Except(["/usr/sbin", "/sbin"]));
 
     /// <summary>Processes whose command line names the report folder: the harness and its brokers.</summary>
     public IEnumerable<(int Id, string Command)> Processes =>
