@@ -16,11 +16,12 @@ public sealed class PartitionClient : IPartitionClient
     private const long EarliestPendingUpload = -6;
 
     private readonly AdminClient _admin;
+    private readonly MetadataCache _metadata;
     private readonly Func<Isolation, OffsetLookup> _lookup;
 
     internal PartitionClient(ClientOptions options, ConnectionPool pool, MetadataCache metadata, AdminClient admin)
     {
-        _admin = admin;
+        (_admin, _metadata) = (admin, metadata);
         _lookup = isolation => new OffsetLookup(options, pool, metadata, isolation);
     }
 
@@ -79,6 +80,20 @@ public sealed class PartitionClient : IPartitionClient
     /// <exception cref="RequestException">The partition does not exist, or is offline for another reason.</exception>
     public async Task<bool> AcceptStateLossAsync(TopicPartition partition, CancellationToken token = default) =>
         (await ElectAsync([partition], UncleanElection, token).ConfigureAwait(false)).Count > 0;
+
+    /// <summary>
+    /// Returns the log start offset and the high watermark of a partition that is known to exist. A broker that does
+    /// not know it yet causes a retry.
+    /// </summary>
+    internal async Task<(TopicPartition Partition, long Start, long End)> FindBoundsAsync(
+        TopicPartition partition, CancellationToken token)
+    {
+        await _metadata.GetAsync(partition.Topic, token).ConfigureAwait(false);
+        OffsetLookup lookup = _lookup(Isolation.ReadUncommitted);
+        Offset start = await lookup.AskAsync(partition, StartPosition.EarliestTimestamp, token).ConfigureAwait(false);
+        Offset end = await lookup.AskAsync(partition, StartPosition.LatestTimestamp, token).ConfigureAwait(false);
+        return (partition, start.Value, end.Value);
+    }
 
     private async Task<IReadOnlyList<TopicPartition>> ElectAsync(
         IEnumerable<TopicPartition>? partitions, sbyte type, CancellationToken token)

@@ -163,15 +163,20 @@ internal sealed class QueueLifecycle(BrokerClient client)
     private async Task RequireEmptyAsync(string name, CancellationToken token)
     {
         string failed = $"queue '{name}' was not deleted";
-        QueueProgress[] partitions = [.. await client.Queues.ListOffsetsAsync(name, token).ConfigureAwait(false)];
-        if (Array.Find(partitions, each => each.Error is not null) is { } unknown)
+        var partitions = await client.Admin.ListCurrentPartitionsAsync([name, DeadLetterTopicOf(name)], token)
+            .ConfigureAwait(false);
+        QueueProgress[] progress = [.. await client.Queues.ListOffsetsAsync(name, token).ConfigureAwait(false)];
+        if (Array.Find(progress, each => each.Error is not null) is { } unknown)
             throw new RequestException(ErrorCode.LeaderNotAvailable, failed, $"{unknown.Partition}: {unknown.Error}");
 
-        long jobs = partitions.Sum(each => each.Backlog ?? 0);
-        Task<long> counted = CountDeadLettersAsync(name, token);
-        long deadLetters = await TryAsync(counted, ErrorCode.UnknownTopicOrPartition).ConfigureAwait(false)
-            ? await counted.ConfigureAwait(false)
-            : 0;
+        // A broker whose metadata lags reports no backlog for a new partition or a converted topic. The group has not
+        // fetched from such a partition, so all its records are jobs.
+        QueueProgress[] known = Array.FindAll(progress, each => each.Backlog is not null);
+        var unread = await BoundsAsync(partitions[name].Except(known.Select(each => each.Partition)), token)
+            .ConfigureAwait(false);
+        long jobs = known.Sum(each => each.Backlog!.Value) + unread.Sum(each => each.End - each.Start);
+        long deadLetters =
+            await CountDeadLettersAsync(name, partitions[DeadLetterTopicOf(name)], token).ConfigureAwait(false);
         if (jobs + deadLetters > 0)
         {
             throw new RequestException(
@@ -182,23 +187,21 @@ internal sealed class QueueLifecycle(BrokerClient client)
         }
     }
 
-    private async Task<long> CountDeadLettersAsync(string name, CancellationToken token)
+    private async Task<long> CountDeadLettersAsync(
+        string name, IEnumerable<TopicPartition> partitions, CancellationToken token)
     {
-        TopicDescription topic = await client.Admin.DescribeTopicAsync(DeadLetterTopicOf(name), token)
-            .ConfigureAwait(false);
-        TopicPartition[] partitions = [.. topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Index))];
-        var starts = await BoundsAsync(StartPosition.Earliest).ConfigureAwait(false);
-        var ends = await BoundsAsync(StartPosition.Latest).ConfigureAwait(false);
-        if (partitions.All(each => starts[each] == ends[each]))
+        var bounds = await BoundsAsync(partitions, token).ConfigureAwait(false);
+        if (bounds.All(each => each.Start == each.End))
             return 0;
 
         var redriven = await client.Groups.ListOffsetsAsync(Redrive.IdOf(name), token).ConfigureAwait(false);
-        return partitions.Sum(each =>
-            Math.Max(0, ends[each].Value - Math.Max(starts[each].Value, redriven.GetValueOrDefault(each).Value)));
-
-        Task<IReadOnlyDictionary<TopicPartition, Offset>> BoundsAsync(StartPosition at) =>
-            client.Partitions.ListOffsetsAsync(partitions, at, Isolation.ReadUncommitted, token);
+        return bounds.Sum(each =>
+            Math.Max(0, each.End - Math.Max(each.Start, redriven.GetValueOrDefault(each.Partition).Value)));
     }
+
+    private Task<(TopicPartition Partition, long Start, long End)[]> BoundsAsync(
+        IEnumerable<TopicPartition> partitions, CancellationToken token) =>
+        Task.WhenAll(partitions.Select(each => client.Partitions.FindBoundsAsync(each, token)));
 
     private async Task EnsureDeadLetterTopicAsync(string group, string topic, short? replicas, CancellationToken token)
     {
