@@ -132,7 +132,7 @@ internal sealed class LoopbackChannel : IMetadataPeerChannel, IDisposable
                 Socket socket = await _listener.AcceptSocketAsync(_stopping.Token);
                 _ = ServeAsync(socket);
             }
-            catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
+            catch (Exception e) when (e is SocketException or OperationCanceledException or InvalidOperationException)
             {
                 return;
             }

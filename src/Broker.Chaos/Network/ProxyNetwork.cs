@@ -77,12 +77,12 @@ internal sealed class ProxyNetwork : INetwork
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync();
+        await Task.WhenAll(_accepting);
         foreach (TcpListener listener in _listeners)
         {
             listener.Dispose();
         }
 
-        await Task.WhenAll(_accepting);
         _ports.Dispose();
         _closing.Dispose();
     }
