@@ -41,15 +41,24 @@ internal sealed class OffsetLookup(
         }
 
         Offset found = await AskAsync(partition, position.Timestamp, token).ConfigureAwait(false);
+        if (found.Value >= 0)
+        {
+            return found;
+        }
 
-        // No record is that young: begin behind the last one.
-        return found.Value >= 0
-            ? found
-            : await AskAsync(partition, StartPosition.LatestTimestamp, token).ConfigureAwait(false);
+        // No record is that new, so the position is the end. A record may be appended before the end is read.
+        Offset end = await AskAsync(partition, StartPosition.LatestTimestamp, token).ConfigureAwait(false);
+        found = await AskAsync(partition, position.Timestamp, token).ConfigureAwait(false);
+        return found.Value >= 0 ? found : end;
     }
 
     /// <summary>Returns the leader's response as it is: -1 if there is no such offset.</summary>
-    public async Task<Offset> AskAsync(TopicPartition partition, long timestamp, CancellationToken token)
+    public Task<Offset> AskAsync(TopicPartition partition, long timestamp, CancellationToken token) =>
+        AskAsync(partition, timestamp, isGone: null, token);
+
+    /// <param name="isGone">Called while the metadata lacks the partition. True ends the retries with -1.</param>
+    public async Task<Offset> AskAsync(
+        TopicPartition partition, long timestamp, Func<Task<bool>>? isGone, CancellationToken token)
     {
         Backoff backoff = new(options);
         long giveUp = Deadlines.After(options, options.OperationTimeout);
@@ -67,7 +76,11 @@ internal sealed class OffsetLookup(
             }
 
             await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
-            await metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
+            ClusterSnapshot snapshot = await metadata.RefreshThroughOutageAsync(giveUp, token).ConfigureAwait(false);
+            if (isGone is not null && snapshot.LeaderOf(partition) is null && await isGone().ConfigureAwait(false))
+            {
+                return new Offset(-1);
+            }
         }
     }
 
