@@ -82,17 +82,15 @@ public sealed class PartitionClient : IPartitionClient
         (await ElectAsync([partition], UncleanElection, token).ConfigureAwait(false)).Count > 0;
 
     /// <summary>
-    /// Returns the log start offset and the high watermark of a partition that is known to exist. A broker that does
-    /// not know it yet causes a retry.
+    /// Looks up an offset of a partition that existed a moment ago. A broker that does not know the partition yet
+    /// causes a retry, until <paramref name="isGone"/> returns true; the result is then -1.
     /// </summary>
-    internal async Task<(TopicPartition Partition, long Start, long End)> FindBoundsAsync(
-        TopicPartition partition, CancellationToken token)
+    internal async Task<long> FindOffsetAsync(
+        TopicPartition partition, long timestamp, Func<Task<bool>> isGone, CancellationToken token)
     {
         await _metadata.GetAsync(partition.Topic, token).ConfigureAwait(false);
         OffsetLookup lookup = _lookup(Isolation.ReadUncommitted);
-        Offset start = await lookup.AskAsync(partition, StartPosition.EarliestTimestamp, token).ConfigureAwait(false);
-        Offset end = await lookup.AskAsync(partition, StartPosition.LatestTimestamp, token).ConfigureAwait(false);
-        return (partition, start.Value, end.Value);
+        return (await lookup.AskAsync(partition, timestamp, isGone, token).ConfigureAwait(false)).Value;
     }
 
     private async Task<IReadOnlyList<TopicPartition>> ElectAsync(

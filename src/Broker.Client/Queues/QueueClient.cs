@@ -160,7 +160,7 @@ public sealed class QueueClient : IQueueClient
 
     internal async Task DeleteGroupAsync(string group, CancellationToken token)
     {
-        await DescribeMembersAsync(group, "was not deleted", token).ConfigureAwait(false);
+        await DescribeMembersAsync(group, "can't be deleted", token).ConfigureAwait(false);
         await _client.Groups.DeleteAsync(group, token).ConfigureAwait(false);
     }
 

@@ -127,7 +127,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
         }
 
         if (!force)
-            await RequireEmptyAsync(name, token).ConfigureAwait(false);
+            await new EmptyQueueCheck(client, name, DeadLetterTopicOf(name), token).RunAsync().ConfigureAwait(false);
         await TryAsync(client.Queues.DeleteGroupAsync(name, token), ErrorCode.GroupIdNotFound).ConfigureAwait(false);
         await client.Configs.ReplaceAsync(ConfigResourceType.Group, name, new ConfigMap(), token).ConfigureAwait(false);
         foreach (string topic in (string[])[DeadLetterTopicOf(name), name])
@@ -159,49 +159,6 @@ internal sealed class QueueLifecycle(BrokerClient client)
             return false;
         }
     }
-
-    private async Task RequireEmptyAsync(string name, CancellationToken token)
-    {
-        string failed = $"queue '{name}' was not deleted";
-        var partitions = await client.Admin.ListCurrentPartitionsAsync([name, DeadLetterTopicOf(name)], token)
-            .ConfigureAwait(false);
-        QueueProgress[] progress = [.. await client.Queues.ListOffsetsAsync(name, token).ConfigureAwait(false)];
-        if (Array.Find(progress, each => each.Error is not null) is { } unknown)
-            throw new RequestException(ErrorCode.LeaderNotAvailable, failed, $"{unknown.Partition}: {unknown.Error}");
-
-        // A broker whose metadata lags reports no backlog for a new partition or a converted topic. The group has not
-        // fetched from such a partition, so all its records are jobs.
-        QueueProgress[] known = Array.FindAll(progress, each => each.Backlog is not null);
-        var unread = await BoundsAsync(partitions[name].Except(known.Select(each => each.Partition)), token)
-            .ConfigureAwait(false);
-        long jobs = known.Sum(each => each.Backlog!.Value) + unread.Sum(each => each.End - each.Start);
-        long deadLetters =
-            await CountDeadLettersAsync(name, partitions[DeadLetterTopicOf(name)], token).ConfigureAwait(false);
-        if (jobs + deadLetters > 0)
-        {
-            throw new RequestException(
-                ErrorCode.PolicyViolation,
-                failed,
-                $"it has {jobs} unfinished jobs and {deadLetters} dead letters that were not redriven; "
-                + "finish them, or discard them with the force option");
-        }
-    }
-
-    private async Task<long> CountDeadLettersAsync(
-        string name, IEnumerable<TopicPartition> partitions, CancellationToken token)
-    {
-        var bounds = await BoundsAsync(partitions, token).ConfigureAwait(false);
-        if (bounds.All(each => each.Start == each.End))
-            return 0;
-
-        var redriven = await client.Groups.ListOffsetsAsync(Redrive.IdOf(name), token).ConfigureAwait(false);
-        return bounds.Sum(each =>
-            Math.Max(0, each.End - Math.Max(each.Start, redriven.GetValueOrDefault(each.Partition).Value)));
-    }
-
-    private Task<(TopicPartition Partition, long Start, long End)[]> BoundsAsync(
-        IEnumerable<TopicPartition> partitions, CancellationToken token) =>
-        Task.WhenAll(partitions.Select(each => client.Partitions.FindBoundsAsync(each, token)));
 
     private async Task EnsureDeadLetterTopicAsync(string group, string topic, short? replicas, CancellationToken token)
     {
@@ -235,10 +192,9 @@ internal sealed class QueueLifecycle(BrokerClient client)
         foreach ((string key, string? value) in settings.Configs)
             topic.Configs.Add(new() { Name = key, Value = value });
         var result = (await client.Admin.AskAnyAsync(request, token).ConfigureAwait(false)).Topics.Single();
-        if (result.ErrorCode == ErrorCode.TopicAlreadyExists)
-            return true;
-        AdminClient.ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
-        return false;
+        return result.ErrorCode is ErrorCode.None or ErrorCode.TopicAlreadyExists
+            ? result.ErrorCode == ErrorCode.TopicAlreadyExists
+            : throw new RequestException(result.ErrorCode, failed, result.ErrorMessage);
     }
 
     private async Task ValidateConfigsAsync(
@@ -250,6 +206,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
         foreach ((string key, string? value) in configs)
             resource.Configs.Add(new() { Name = key, Value = value });
         var result = (await client.Admin.AskAnyAsync(request, token).ConfigureAwait(false)).Responses.Single();
-        AdminClient.ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
+        if (result.ErrorCode != ErrorCode.None)
+            throw new RequestException(result.ErrorCode, failed, result.ErrorMessage);
     }
 }

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Broker.Client.Tests.Queues;
 
-/// <summary>Brokers with stale metadata must not make a queue look empty.</summary>
+/// <summary>Stale metadata and concurrent changes must not make a queue look empty.</summary>
 public sealed class QueueDeletionTests : IAsyncDisposable
 {
     private const long NoState = -1;
@@ -73,6 +73,57 @@ public sealed class QueueDeletionTests : IAsyncDisposable
         Assert.Contains("has 1 unfinished jobs and 4 dead letters", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Dead_letters_that_are_redriven_during_the_check_are_counted()
+    {
+        (_broker.Topics["jobs.dlq"], _backlogs, _ends[("jobs.dlq", 0)]) = (1, [0, 0], 12);
+        long redriven = 10;
+        AfterBacklogs(() => redriven = 12);
+        _broker.On<OffsetFetchRequest>(ApiKey.OffsetFetch, _ =>
+        {
+            OffsetFetchResponse response = new() { Groups = { new() { GroupId = "jobs.redrive" } } };
+            response.Groups[0].Topics.Add(
+                new() { Name = "jobs.dlq", Partitions = { new() { CommittedOffset = redriven } } });
+            return response;
+        });
+
+        Assert.Contains("and 2 dead letters", (await DeleteAsync()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_dead_letter_that_arrives_during_the_check_is_counted()
+    {
+        (_broker.Topics["jobs.dlq"], _backlogs) = (1, [0, 0]);
+        AfterBacklogs(() => _ends[("jobs.dlq", 0)] = 11);
+
+        Assert.Contains("and 1 dead letters", (await DeleteAsync()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_topic_that_is_deleted_during_the_check_counts_as_empty()
+    {
+        (_broker.Topics["jobs.dlq"], _backlogs) = (1, [0, 0]);
+        AfterBacklogs(() => _broker.Topics.Remove("jobs.dlq"));
+
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await DeleteAsync()).Code);
+    }
+
+    [Fact]
+    public async Task A_leader_that_does_not_know_its_partition_yet_is_asked_again()
+    {
+        (_backlogs, _ends[("jobs", 1)]) = ([0], 13);
+        int requests = 0;
+        _broker.On<ListOffsetsRequest>(ApiKey.ListOffsets, request =>
+        {
+            ListOffsetsResponse response = Offsets(request);
+            if (++requests % 2 == 1)
+                response.Topics[0].Partitions[0].ErrorCode = ErrorCode.UnknownTopicOrPartition;
+            return response;
+        });
+
+        Assert.Contains("has 3 unfinished jobs", (await DeleteAsync()).Message, StringComparison.Ordinal);
+    }
+
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
 
     private static DescribeConfigsResponse QueueConfigs() => new()
@@ -85,6 +136,13 @@ public sealed class QueueDeletionTests : IAsyncDisposable
         await using BrokerClient client = await _broker.ConnectAsync(Token);
         return await Assert.ThrowsAnyAsync<RequestException>(() => client.Queues.DeleteAsync("jobs", Token));
     }
+
+    private void AfterBacklogs(Action change) =>
+        _broker.On<DescribeShareGroupOffsetsRequest>(ApiKey.DescribeShareGroupOffsets, _ =>
+        {
+            change();
+            return Backlogs();
+        });
 
     private DescribeShareGroupOffsetsResponse Backlogs()
     {
@@ -101,6 +159,10 @@ public sealed class QueueDeletionTests : IAsyncDisposable
     {
         var (topic, partition) = (request.Topics.Single().Name, request.Topics.Single().Partitions.Single());
         long offset = partition.Timestamp == -1 ? _ends.GetValueOrDefault((topic, partition.PartitionIndex), 10) : 10;
-        return new() { Topics = { new() { Name = topic, Partitions = { new() { Offset = offset } } } } };
+        ErrorCode error = _broker.Topics.ContainsKey(topic) ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;
+        return new()
+        {
+            Topics = { new() { Name = topic, Partitions = { new() { ErrorCode = error, Offset = offset } } } },
+        };
     }
 }
