@@ -25,9 +25,10 @@ internal static class LineReader
     ];
 
     /// <summary>With <paramref name="raw"/>, splits at LF only and keeps marks and carriage returns.</summary>
+    /// <param name="lastLineDelay">How long to wait for a cancellation before a last line that has no end.</param>
     /// <exception cref="FormatException">A line is too long, or invalid in the encoding of its mark.</exception>
     public static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
-        Stream input, bool raw, [EnumeratorCancellation] CancellationToken token)
+        Stream input, bool raw, TimeSpan lastLineDelay, [EnumeratorCancellation] CancellationToken token)
     {
         PipeReader pipe = PipeReader.Create(input, new StreamPipeReaderOptions(bufferSize: 64 * 1024));
         Encoding encoding = raw ? Encoding.UTF8 : await ReadMarkAsync(pipe, token);
@@ -48,8 +49,10 @@ internal static class LineReader
                 throw new FormatException("the line is longer than 1 GiB; split it into smaller records");
             if (read.IsCompleted)
             {
-                if (!rest.IsEmpty)
-                    yield return ToUtf8(rest, encoding);
+                if (rest.IsEmpty)
+                    yield break;
+                await Task.Delay(lastLineDelay, token);
+                yield return ToUtf8(rest, encoding);
                 yield break;
             }
 

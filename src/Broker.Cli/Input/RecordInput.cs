@@ -16,6 +16,12 @@ internal sealed class RecordInput(
 {
     public const string StandardInput = "-";
 
+    /// <summary>
+    /// Ctrl-C also kills the process that writes to a pipe, and the end of its output can arrive before the signal.
+    /// This much waiting keeps a truncated record from being sent.
+    /// </summary>
+    private static readonly TimeSpan SignalDelay = TimeSpan.FromMilliseconds(200);
+
     /// <summary>Divides a line into key and value; empty: the line is the value.</summary>
     public byte[] KeySeparator { get; init; } = [];
 
@@ -37,15 +43,18 @@ internal sealed class RecordInput(
         {
             Position = new InputPosition(file == StandardInput ? "standard input" : file, 1);
             await using Stream input = file == StandardInput ? Console.OpenStandardInput() : File.OpenRead(file);
+            TimeSpan delay = input.CanSeek ? TimeSpan.Zero : SignalDelay;
             if (format == InputFormat.Whole)
             {
                 using var whole = new MemoryStream();
                 await input.CopyToAsync(whole, token).WaitAsync(token);
+                await Task.Delay(delay, token);
                 yield return await FinishAsync(Split(ContentOf(whole)), token);
                 continue;
             }
 
-            await foreach (ReadOnlyMemory<byte> line in LineReader.ReadAsync(input, format == InputFormat.Raw, token))
+            bool isRaw = format == InputFormat.Raw;
+            await foreach (ReadOnlyMemory<byte> line in LineReader.ReadAsync(input, isRaw, delay, token))
             {
                 foreach (InputRecord record in Parse(line))
                     yield return await FinishAsync(record, token);

@@ -38,12 +38,29 @@ public sealed class LineReaderTests
         Assert.Equal("\u00ff\u00fea\r|", await ReadAsync(input, Encoding.Latin1, raw: true));
     }
 
+    [Fact]
+    public async Task An_interruption_after_the_end_of_the_input_discards_a_line_without_an_end()
+    {
+        using CancellationTokenSource interruption = new();
+        using MemoryStream input = new("whole\npart"u8.ToArray());
+        await using var lines = LineReader.ReadAsync(input, raw: false, Timeout.InfiniteTimeSpan, interruption.Token)
+            .GetAsyncEnumerator(interruption.Token);
+        Assert.True(await lines.MoveNextAsync());
+        Assert.Equal("whole", Encoding.UTF8.GetString(lines.Current.Span));
+
+        Task<bool> next = lines.MoveNextAsync().AsTask();
+        await interruption.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
+    }
+
     private static async Task<string> ReadAsync(byte[] input, Encoding shown, bool raw = false)
     {
         HashSet<string> results = [];
         foreach (int chunk in (int[])[1, 3, 1000])
         {
-            var lines = LineReader.ReadAsync(new Chunks(input, chunk), raw, TestContext.Current.CancellationToken);
+            var lines = LineReader.ReadAsync(
+                new Chunks(input, chunk), raw, TimeSpan.Zero, TestContext.Current.CancellationToken);
             results.Add(string.Concat(await lines.Select(line => shown.GetString(line.Span) + "|").ToListAsync()));
         }
 

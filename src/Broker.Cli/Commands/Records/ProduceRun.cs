@@ -20,7 +20,7 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
 
     public long Acknowledged { get; private set; }
 
-    /// <summary>Whether every record that was sent has its result.</summary>
+    /// <summary>Whether it is known of every record that was sent whether it was written.</summary>
     public bool IsComplete { get; private set; }
 
     /// <summary>The first error with its input position, and how many records were written; null if none.</summary>
@@ -43,6 +43,7 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
         using CancellationTokenSource waiting = new();
         using CancellationTokenRegistration interruption = token.Register(() => waiting.CancelAfter(InterruptTimeout));
+        bool isInDoubt = false;
         Task sending = SendAsync(reading.Token, token, waiting.Token);
         await foreach ((InputPosition at, Task<RecordPosition> result) in _inFlight.Reader.ReadAllAsync(waiting.Token))
         {
@@ -53,13 +54,14 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
             }
             catch (Exception failure) when (!waiting.IsCancellationRequested)
             {
+                isInDoubt |= failure is RequestException { MayHaveBeenWritten: true };
                 _firstError ??= (at, failure, Acknowledged);
                 await reading.CancelAsync();
             }
         }
 
         await sending;
-        IsComplete = true;
+        IsComplete = !isInDoubt;
         token.ThrowIfCancellationRequested();
         if (_firstError?.Cause is { } cause && Error is { } error)
         {
