@@ -49,9 +49,11 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         if (error is not (null or { Code: ErrorCode.GroupIdNotFound, MayHaveSucceeded: true }))
             return error;
 
+        // Only that key is deleted, because this image may lack a config that has just been set.
         IReadOnlyDictionary<string, string> set = leaders.Cluster.Image.ConfigsOfGroup(group);
-        if (set.Count == 1 && set.GetValueOrDefault(ShareConfigTable.IsolationLevel) == ReadCommitted)
-            await ClearConfigsAsync(caller, group);
+        ConfigChange removal = new(ShareConfigTable.IsolationLevel, ConfigOperation.Delete, null);
+        if (set.Count == 1 && set.GetValueOrDefault(removal.Name) == ReadCommitted)
+            await AlterAsync(caller, new(ConfigResource.Group, group, ReplacesAll: false, [removal]));
         return null;
     }
 
