@@ -259,11 +259,16 @@ public sealed class AdminClient : IAdminClient
     /// <exception cref="UnreachableException">The connection failed; the reassignment may have started.</exception>
     public Task ReassignAsync(
         string topic, int partition, IReadOnlyList<BrokerId>? replicas, CancellationToken token = default) =>
-        ReassignAsync(topic, [partition], replicas, pin: 0, token);
+        ReassignAsync(topic, [partition], replicas, pin: 0, allowsFactorChange: true, token);
 
     /// <param name="pin">The request's tagged field of that name.</param>
     internal async Task ReassignAsync(
-        string topic, int[] partitions, IReadOnlyList<BrokerId>? replicas, sbyte pin, CancellationToken token)
+        string topic,
+        int[] partitions,
+        IReadOnlyList<BrokerId>? replicas,
+        sbyte pin,
+        bool allowsFactorChange,
+        CancellationToken token)
     {
         AlterPartitionReassignmentsRequest request = new() { TimeoutMs = TimeoutMs, Pin = pin };
         AlterPartitionReassignmentsRequest.ReassignableTopic named = request.Topics.Add();
@@ -275,8 +280,12 @@ public sealed class AdminClient : IAdminClient
             target.Replicas = replicas is null ? null : [.. replicas];
         }
 
+        // Version 0 cannot forbid the change.
+        void Adapt(BrokerConnection broker) =>
+            request.AllowReplicationFactorChange = allowsFactorChange || broker.VersionOf(request.ApiKey) < 1;
+
         AlterPartitionReassignmentsResponse response = await SendToControllerAsync(
-                request, answer => answer.ErrorCode, token)
+                request, answer => answer.ErrorCode, token, Adapt)
             .ConfigureAwait(false);
         ThrowIfFailed(response.ErrorCode, $"{topic}/{partitions[0]} was not reassigned", response.ErrorMessage);
         foreach (var result in response.Responses.Single().Partitions)
@@ -383,7 +392,8 @@ public sealed class AdminClient : IAdminClient
     private async Task<TResponse> SendToControllerAsync<TResponse>(
         IRequestFor<TResponse> request,
         Func<TResponse, ErrorCode> codeOf,
-        CancellationToken token
+        CancellationToken token,
+        Action<BrokerConnection>? adapt = null
     )
         where TResponse : class, IResponse, new()
     {
@@ -393,6 +403,7 @@ public sealed class AdminClient : IAdminClient
         {
             BrokerConnection connection =
                 await _metadata.ThroughOutageAsync(ConnectToControllerAsync, giveUp, token).ConfigureAwait(false);
+            adapt?.Invoke(connection);
             TResponse response = await connection
                 .SendAsync(request, _options.RequestTimeout, token)
                 .ConfigureAwait(false);

@@ -37,6 +37,9 @@ internal sealed class ScriptedBroker : IAsyncDisposable
     /// <summary>The topics of which it leads all partitions, and how many there are of each.</summary>
     public Dictionary<string, int> Topics { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The APIs that it serves only up to an older version.</summary>
+    public Dictionary<ApiKey, short> MaxVersions { get; } = [];
+
     /// <summary>Of all of them.</summary>
     public TopicId TopicId { get; set; }
 
@@ -135,13 +138,14 @@ internal sealed class ScriptedBroker : IAsyncDisposable
         return writer.ToArray();
     }
 
-    private static ApiVersionsResponse Versions()
+    private ApiVersionsResponse Versions()
     {
         var response = new ApiVersionsResponse();
         foreach (ApiDescription api in ApiCatalogue.All.Where(each => each.Key != ApiKey.SaslHandshake))
         {
             ApiVersionsResponse.ApiVersion served = response.ApiKeys.Add();
-            (served.ApiKey, served.MinVersion, served.MaxVersion) = ((short)api.Key, api.MinVersion, api.MaxVersion);
+            (served.ApiKey, served.MinVersion) = ((short)api.Key, api.MinVersion);
+            served.MaxVersion = MaxVersions.GetValueOrDefault(api.Key, api.MaxVersion);
         }
 
         return response;

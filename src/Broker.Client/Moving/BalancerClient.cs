@@ -53,10 +53,22 @@ public sealed class BalancerClient : IBalancerClient
 
     /// <summary>
     /// Starts a move of a computed plan. Unlike <see cref="IAdminClient.ReassignAsync"/>, it does not pin the
-    /// partition.
+    /// partition, and changes the replication factor only with <see cref="ReplicaMove.AllowsFactorChange"/>.
     /// </summary>
     public Task MoveAsync(ReplicaMove move, CancellationToken token = default) =>
-        _admin.ReassignAsync(move.Topic, [move.Partition], move.Replicas, KeepPin, token);
+        _admin.ReassignAsync(move.Topic, [move.Partition], move.Replicas, KeepPin, move.AllowsFactorChange, token);
+
+    /// <summary>
+    /// Counts a broker's replicas in the latest metadata, including those of topics that the caller may not describe.
+    /// Needs Describe on the cluster.
+    /// </summary>
+    /// <returns>Null if the broker that responds is older than 1.0.</returns>
+    public async Task<ReplicaCount?> CountReplicasAsync(BrokerId broker, CancellationToken token = default)
+    {
+        var counts = (await ReadLimitsAsync(token).ConfigureAwait(false)).ReplicaCounts;
+        var found = counts.FirstOrDefault(each => each.BrokerId == broker);
+        return counts.Count == 0 ? null : new ReplicaCount(found?.Total ?? 0, found?.Hidden ?? 0);
+    }
 
     /// <summary>Lets the balancer move a topic's manually placed partitions. Needs Alter on the cluster.</summary>
     public async Task UnpinAsync(string topic, CancellationToken token = default)
@@ -68,10 +80,10 @@ public sealed class BalancerClient : IBalancerClient
 
         // A broker that ignores the tagged field refuses the empty list, whereas null would cancel a reassignment.
         if (partitions.Length > 0)
-            await _admin.ReassignAsync(topic, partitions, [], Unpin, token).ConfigureAwait(false);
+            await _admin.ReassignAsync(topic, partitions, [], Unpin, true, token).ConfigureAwait(false);
     }
 
-    /// <summary>The pins, maintenance marks and disk threshold; all empty in a cluster that has no balancer.</summary>
+    /// <summary>The pins, maintenance marks, disk threshold and replica counts; all empty before 1.0.</summary>
     internal Task<ListPartitionReassignmentsResponse> ReadLimitsAsync(CancellationToken token) =>
         SendAsync(new() { IncludePins = true }, token);
 

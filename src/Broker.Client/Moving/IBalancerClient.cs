@@ -26,6 +26,9 @@ public interface IBalancerClient
     /// <inheritdoc cref="BalancerClient.MoveAsync"/>
     Task MoveAsync(ReplicaMove move, CancellationToken token = default);
 
+    /// <inheritdoc cref="BalancerClient.CountReplicasAsync"/>
+    Task<ReplicaCount?> CountReplicasAsync(BrokerId broker, CancellationToken token = default);
+
     /// <inheritdoc cref="BalancerClient.UnpinAsync"/>
     Task UnpinAsync(string topic, CancellationToken token = default);
 }

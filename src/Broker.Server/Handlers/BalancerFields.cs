@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Balancing;
 using Broker.Server.Security;
@@ -25,6 +26,9 @@ internal sealed class BalancerFields(BalancerService balancer, IClusterView clus
                 entry.Name = topic;
                 entry.PartitionIndexes.AddRange(partitions);
             }
+
+            foreach ((BrokerId broker, (int total, int hidden)) in balancer.CountReplicas(call))
+                response.ReplicaCounts.Add(new() { BrokerId = broker, Total = total, Hidden = hidden });
         }
 
         if (!request.IncludeBalancer)

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
@@ -44,6 +45,24 @@ internal sealed class BalancerService(
             Planned = Visible(report.Planned),
             Recent = Visible(report.Recent),
         });
+    }
+
+    /// <summary>Each broker's replicas, and how many belong to topics that the caller may not describe.</summary>
+    public Dictionary<BrokerId, (int Total, int Hidden)> CountReplicas(CallContext call)
+    {
+        ClusterImage image = cluster.Image;
+        Dictionary<BrokerId, (int Total, int Hidden)> counts = image.Brokers.Keys.ToDictionary(id => id, _ => (0, 0));
+        foreach (TopicImage topic in image.Topics.Values)
+        {
+            int hidden = authorizer.CanSeeTopic(call, topic.Name) ? 0 : 1;
+            foreach (BrokerId replica in topic.Partitions.SelectMany(partition => partition.Replicas))
+            {
+                (int Total, int Hidden) count = counts.GetValueOrDefault(replica);
+                counts[replica] = (count.Total + 1, count.Hidden + hidden);
+            }
+        }
+
+        return counts;
     }
 
     /// <summary>The pinned partitions of the topics that the caller may describe.</summary>

@@ -4,6 +4,7 @@ using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Moving;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Cluster;
 
@@ -13,6 +14,8 @@ namespace Broker.Cli.Commands.Cluster;
 /// </summary>
 internal sealed class DecommissionCommand : ClientCommand
 {
+    private const int MaxStalePlans = 10;
+
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly Argument<int> _broker = new("broker") { Description = "The id of the broker to decommission" };
@@ -54,6 +57,8 @@ internal sealed class DecommissionCommand : ClientCommand
         {
             IReadOnlyList<ReplicaMove> moves = await PlanAsync(client, leaving, token);
             Print(moves, format);
+            if (await client.Balancer.CountReplicasAsync(leaving, token) is { Hidden: > 0 } count)
+                throw HiddenReplicas(leaving, count);
             return moves.Count == 0;
         }
     }
@@ -75,10 +80,18 @@ internal sealed class DecommissionCommand : ClientCommand
 
         // Moves may be refused or taken back meanwhile, so that the plan is made again until nothing is left.
         int left = await CountAsync(client, leaving, token);
-        for (int told = -1; left > 0; left = await CountAsync(client, leaving, token))
+        for (int told = -1, stale = 0; left > 0; left = await CountAsync(client, leaving, token))
         {
-            foreach (ReplicaMove move in await PlanAsync(client, leaving, token))
-                await client.Balancer.MoveAsync(move, token);
+            try
+            {
+                foreach (ReplicaMove move in await PlanAsync(client, leaving, token))
+                    await client.Balancer.MoveAsync(move, token);
+            }
+            catch (RequestException e) when (e.Code == ErrorCode.InvalidReplicationFactor && ++stale < MaxStalePlans)
+            {
+                // The plan was made from stale metadata, so the next round makes another.
+            }
+
             if (told != left)
                 Tell(leaving, told = left, format);
             await Task.Delay(Pause, token);
@@ -94,7 +107,8 @@ internal sealed class DecommissionCommand : ClientCommand
         BrokerClient client, BrokerId leaving, CancellationToken token)
     {
         ClusterLayout layout = await ClusterLayout.ReadAsync(client, token);
-        if (layout.Brokers.All(broker => broker.Id != leaving) && Count(layout.Topics, leaving) == 0)
+        if (layout.Brokers.All(broker => broker.Id != leaving) && Count(layout.Topics, leaving) == 0
+            && await CountAsync(client, leaving, token) == 0)
             throw new UsageException($"broker {leaving} is not running and has no replicas; check the id");
         try
         {
@@ -106,8 +120,20 @@ internal sealed class DecommissionCommand : ClientCommand
         }
     }
 
+    // A topic listing can be stale, and omits the topics that the caller may not describe.
     private static async Task<int> CountAsync(BrokerClient client, BrokerId leaving, CancellationToken token) =>
-        Count(await client.Admin.ListTopicsAsync(token), leaving);
+        await client.Balancer.CountReplicasAsync(leaving, token) switch
+        {
+            null => Count(await client.Admin.ListTopicsAsync(token), leaving),
+            { Hidden: > 0 } count when count.Hidden == count.Total => throw HiddenReplicas(leaving, count),
+            { } count => count.Total,
+        };
+
+    private static RequestException HiddenReplicas(BrokerId leaving, ReplicaCount count) => new(
+        ErrorCode.TopicAuthorizationFailed,
+        $"broker {leaving} can't be emptied",
+        $"it has {count.Hidden} replicas of topics that this user may not describe; allow Describe on all topics, "
+        + "and run the command again");
 
     private static int Count(IReadOnlyList<TopicDescription> topics, BrokerId leaving) => topics.Sum(
         topic => topic.Partitions.Count(partition => partition.Replicas.Contains(leaving)));

@@ -35,6 +35,11 @@ internal static class StopCheck
         List<StopBlocker> blockers = [.. OfQuorum(quorum, stopping, remaining)];
         if (await HidesTopicsAsync(client, token))
             blockers.Add(new StopBlocker(null, "topics may be hidden from this user: allow Describe on all topics"));
+        foreach (BrokerId broker in stopping)
+        {
+            if (await OfUnlistedReplicasAsync(client, broker, topics, token) is { } reason)
+                blockers.Add(new StopBlocker(null, reason));
+        }
 
         // A failure such as a hung disk, or one in topics that the caller cannot see, hides how much margin is left.
         blockers.AddRange(health.Failures
@@ -60,6 +65,19 @@ internal static class StopCheck
         }
 
         return blockers;
+    }
+
+    private static async Task<string?> OfUnlistedReplicasAsync(
+        BrokerClient client, BrokerId broker, IReadOnlyList<TopicDescription> topics, CancellationToken token)
+    {
+        int listed = topics.Sum(topic => topic.Partitions.Count(partition => partition.Replicas.Contains(broker)));
+        return await client.Balancer.CountReplicasAsync(broker, token) switch
+        {
+            { Hidden: > 0 and int hidden } =>
+                $"broker {broker} has {hidden} replicas of topics hidden from this user: allow Describe on all topics",
+            { Total: int total } when total > listed => $"broker {broker} has just got new replicas: check again",
+            _ => null,
+        };
     }
 
     // Only a caller that may describe any topic learns that a random one does not exist.

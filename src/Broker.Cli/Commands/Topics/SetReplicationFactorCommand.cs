@@ -45,7 +45,7 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
         foreach (ReplicaMove move in moves)
         {
             if (!isPlan)
-                await client.Balancer.MoveAsync(move, token);
+                await client.Balancer.MoveAsync(move with { AllowsFactorChange = true }, token);
             string verb = isPlan ? "would be" : "is being";
             if (isText)
                 Console.WriteLine($"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.Replicas)}");

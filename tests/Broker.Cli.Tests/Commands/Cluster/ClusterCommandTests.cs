@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Broker.Client;
+using Broker.Client.Moving;
+using Broker.Model.Acls;
 using Broker.Testing;
 using Xunit;
 
@@ -48,6 +50,49 @@ public sealed class ClusterCommandTests(CliFixture cli)
             Assert.Contains(reason, result.Output + result.Error);
             Assert.Equal(1, result.Code);
         }
+    }
+
+    [Fact]
+    public async Task A_replica_of_a_hidden_topic_keeps_its_broker_from_being_removed()
+    {
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 2 }, Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await admin.Users.SetPasswordAsync("ops", "a-long-password", token: Token);
+        await admin.Acls.CreateAsync(
+            [
+                new("User:ops", AclOperation.All, AclResourceType.Cluster, AclBinding.ClusterName),
+                new("User:ops", AclOperation.All, AclResourceType.Topic, "*"),
+                new("User:ops", AclOperation.All, AclResourceType.Topic, "secret") { Permission = AclPermission.Deny },
+            ],
+            Token);
+
+        // Every broker has the user and the ACLs by the time it leads a partition of these topics.
+        foreach (string topic in (string[])["open", "secret"])
+            await cluster.CreateTopicAsync(topic, new TopicSettings { Partitions = 2, ReplicationFactor = 1 }, Token);
+        string profile = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(
+                profile,
+                $"bootstrap.servers={cluster.BootstrapServers}\nsecurity.protocol=SASL_SSL\n"
+                + $"ssl.ca.location={cluster.Security!.Tls.CaFile!.Replace('\\', '/')}\nsasl.mechanism=SCRAM-SHA-512\n"
+                + "sasl.username=ops\nsasl.password=a-long-password\n",
+                Token);
+            foreach (string command in (string[])["can-stop 2", "decommission 2 --plan", "decommission 2"])
+            {
+                CliResult result = await cli.RunAsync(["cluster", .. command.Split(' '), "--command-config", profile]);
+                Assert.Contains("has 1 replicas of topics", result.Output + result.Error);
+                Assert.DoesNotContain("secret", result.Output + result.Error);
+                Assert.Equal(1, result.Code);
+            }
+        }
+        finally
+        {
+            File.Delete(profile);
+        }
+
+        ReplicaCount left = (await admin.Balancer.CountReplicasAsync(new(2), Token))!;
+        Assert.Equal((1, 0), (left.Total, left.Hidden));
     }
 
     [Fact]
