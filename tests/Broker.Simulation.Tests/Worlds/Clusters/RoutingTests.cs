@@ -1,8 +1,10 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Server.Routing;
+using Broker.Server.Services.Configs;
 using Xunit;
 using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
 
@@ -186,6 +188,30 @@ public sealed class RoutingTests
         Assert.Null(world.Run(broker, () => session.UnsubscribeAsync("audit")));
         Assert.Equal(ErrorCode.GroupIdNotFound, world.Run(broker, () => session.UnsubscribeAsync("audit"))?.Code);
         Assert.Empty(world.World.Metadata.Image.ConfigsOfGroup("audit"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Unsubscribing_keeps_a_config_that_the_broker_has_not_seen_yet(int lagging)
+    {
+        using var world = new RoutedWorld();
+        Destination topic = world.Create("events", isQueue: false);
+        (BrokerId broker, BrokerId other) = (new(lagging), new((lagging % 3) + 1));
+        ICallerSession session = world.Open(broker);
+        Assert.Null(world.Run(broker, () => session.SubscribeAsync(topic, "audit")));
+        world.World.RunFor(TimeSpan.FromSeconds(1));
+
+        world.World.Metadata.Slow(broker);
+        ConfigResource change =
+            new(ConfigResource.Group, "audit", false, [new("share.delivery.count.limit", ConfigOperation.Set, "7")]);
+        var configs = world.World.Seat(other).Node!.Access!.Services.ConfigAlteration;
+        _ = world.Start(other, () => configs.AlterAsync(Caller, [change], validateOnly: false));
+        world.Until(() => world.World.Metadata.Image.ConfigsOfGroup("audit").Count == 2);
+        Assert.Null(world.Run(broker, () => session.UnsubscribeAsync("audit")));
+
+        Assert.Equal("7", world.World.Metadata.Image.ConfigsOfGroup("audit")["share.delivery.count.limit"]);
     }
 
     [Fact]
