@@ -105,7 +105,7 @@ internal sealed class RebalanceCommand : ClientCommand
         report.Tell(0, format);
     }
 
-    /// <summary>False: the topic was deleted meanwhile.</summary>
+    /// <summary>False: the topic was deleted, or its replication factor changed, after the plan was made.</summary>
     private static async Task<bool> TryMoveAsync(BrokerClient client, ReplicaMove move, CancellationToken token)
     {
         try
@@ -115,6 +115,13 @@ internal sealed class RebalanceCommand : ClientCommand
         }
         catch (RequestException refusal) when (refusal.Code == ErrorCode.UnknownTopicOrPartition)
         {
+            return false;
+        }
+        catch (RequestException refusal) when (refusal.Code == ErrorCode.InvalidReplicationFactor)
+        {
+            await Console.Error.WriteLineAsync(
+                $"warning: skipped {move.Topic}/{move.Partition}, whose replication factor has changed since the plan; "
+                + "run the command again to balance it");
             return false;
         }
     }
