@@ -41,7 +41,7 @@ public sealed class BrokerClient : IBrokerClient
         Features = new FeatureClient(options, _pool, Admin);
         BrokerConfigs = new BrokerConfigClient(options, _pool, Admin);
         Draining = new DrainMarks(Admin);
-        Balancer = new BalancerClient(Admin, BrokerConfigs);
+        Balancer = new BalancerClient(options, _pool, Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
         Partitions = new PartitionClient(options, _pool, _metadata, Admin);

@@ -1,4 +1,5 @@
 using Broker.Client.Configs;
+using Broker.Client.Connections;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
@@ -16,10 +17,14 @@ public sealed class BalancerClient : IBalancerClient
     private const sbyte KeepPin = 1;
     private const sbyte Unpin = 2;
 
+    private readonly ClientOptions _options;
+    private readonly ConnectionPool _pool;
     private readonly AdminClient _admin;
     private readonly BrokerConfigClient _configs;
 
-    internal BalancerClient(AdminClient admin, BrokerConfigClient configs) => (_admin, _configs) = (admin, configs);
+    internal BalancerClient(
+        ClientOptions options, ConnectionPool pool, AdminClient admin, BrokerConfigClient configs) =>
+        (_options, _pool, _admin, _configs) = (options, pool, admin, configs);
 
     /// <summary>Returns the state, the brokers' loads and the moves. Needs Describe on the cluster.</summary>
     public Task<BalancerStatus> DescribeAsync(CancellationToken token = default) => QueryAsync(false, token);
@@ -62,12 +67,14 @@ public sealed class BalancerClient : IBalancerClient
     /// Counts a broker's replicas in the latest metadata, including those of topics that the caller may not describe.
     /// Needs Describe on the cluster.
     /// </summary>
-    /// <returns>Null if the broker that responds is older than 1.0.</returns>
+    /// <returns>Null if all reachable brokers are older than 1.0.</returns>
     public async Task<ReplicaCount?> CountReplicasAsync(BrokerId broker, CancellationToken token = default)
     {
-        var counts = (await ReadLimitsAsync(token).ConfigureAwait(false)).ReplicaCounts;
-        var found = counts.FirstOrDefault(each => each.BrokerId == broker);
-        return counts.Count == 0 ? null : new ReplicaCount(found?.Total ?? 0, found?.Hidden ?? 0);
+        ListPartitionReassignmentsResponse? response = await ReadLimitsAsync(token).ConfigureAwait(false);
+        if (response.ReplicaCounts.Count == 0)
+            response = await FindReplicaCountsAsync(token).ConfigureAwait(false);
+        var found = response?.ReplicaCounts.FirstOrDefault(each => each.BrokerId == broker);
+        return response is null ? null : new ReplicaCount(found?.Total ?? 0, found?.Hidden ?? 0);
     }
 
     /// <summary>Lets the balancer move a topic's manually placed partitions. Needs Alter on the cluster.</summary>
@@ -123,6 +130,35 @@ public sealed class BalancerClient : IBalancerClient
             .. report.Moves.Where(move => move.Stage == stage).Select(move => new BalancerMove(
                 move.Topic, move.Partition, [.. move.From], [.. move.To], move.Bytes, move.Reason, move.Explanation)),
         ];
+    }
+
+    /// <summary>During a rolling upgrade only some brokers report the counts, and any one of them is enough.</summary>
+    private async Task<ListPartitionReassignmentsResponse?> FindReplicaCountsAsync(CancellationToken token)
+    {
+        var request = new ListPartitionReassignmentsRequest
+        {
+            IncludePins = true,
+            TimeoutMs = _admin.TimeoutMs,
+            Topics = [],
+        };
+        foreach (BrokerDescription broker in (await _admin.DescribeClusterAsync(token).ConfigureAwait(false)).Brokers)
+        {
+            try
+            {
+                BrokerConnection connection = await _pool.GetAsync(broker.Address, token).ConfigureAwait(false);
+                var response =
+                    await connection.SendAsync(request, _options.RequestTimeout, token).ConfigureAwait(false);
+                AdminClient.ThrowIfFailed(response.ErrorCode, "cannot count the replicas", response.ErrorMessage);
+                if (response.ReplicaCounts.Count > 0)
+                    return response;
+            }
+            catch (UnreachableException)
+            {
+                // A stopped broker is listed until its session expires.
+            }
+        }
+
+        return null;
     }
 
     private Task SetAsync(BrokerId? broker, string key, bool value, CancellationToken token) =>

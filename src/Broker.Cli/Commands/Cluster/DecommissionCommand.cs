@@ -86,6 +86,7 @@ internal sealed class DecommissionCommand : ClientCommand
             {
                 foreach (ReplicaMove move in await PlanAsync(client, leaving, token))
                     await client.Balancer.MoveAsync(move, token);
+                stale = 0;
             }
             catch (RequestException e) when (e.Code == ErrorCode.InvalidReplicationFactor && ++stale < MaxStalePlans)
             {
@@ -133,7 +134,7 @@ internal sealed class DecommissionCommand : ClientCommand
         ErrorCode.TopicAuthorizationFailed,
         $"broker {leaving} can't be emptied",
         $"it has {count.Hidden} replicas of topics that this user may not describe; allow Describe on all topics, "
-        + "and run the command again");
+        + "or wait for the balancer if it is enabled, and run the command again");
 
     private static int Count(IReadOnlyList<TopicDescription> topics, BrokerId leaving) => topics.Sum(
         topic => topic.Partitions.Count(partition => partition.Replicas.Contains(leaving)));

@@ -91,6 +91,7 @@ public sealed class ClusterCommandTests(CliFixture cli)
             File.Delete(profile);
         }
 
+        // The visible replica has moved. A test cluster's balancer is off, so the hidden one stays.
         ReplicaCount left = (await admin.Balancer.CountReplicasAsync(new(2), Token))!;
         Assert.Equal((1, 0), (left.Total, left.Hidden));
     }
