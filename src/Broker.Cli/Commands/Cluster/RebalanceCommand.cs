@@ -91,6 +91,8 @@ internal sealed class RebalanceCommand : ClientCommand
             {
                 if (await TryMoveAsync(client, move, token))
                     moving.Add((move.Topic, move.Partition));
+                else
+                    report.OutdatedMoves++;
             }
 
             IReadOnlyList<ReassignmentDescription> open = await client.Admin.ListReassignmentsAsync(token);
@@ -120,8 +122,7 @@ internal sealed class RebalanceCommand : ClientCommand
         catch (RequestException refusal) when (refusal.Code == ErrorCode.InvalidReplicationFactor)
         {
             await Console.Error.WriteLineAsync(
-                $"warning: skipped {move.Topic}/{move.Partition}, whose replication factor has changed since the plan; "
-                + "run the command again to balance it");
+                $"warning: skipped {move.Topic}/{move.Partition}: its replication factor has changed since the plan");
             return false;
         }
     }

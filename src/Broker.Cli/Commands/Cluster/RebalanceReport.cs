@@ -13,6 +13,9 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
 {
     public RebalancePlan Plan => plan;
 
+    /// <summary>The planned moves that were skipped because their topic had changed.</summary>
+    public int OutdatedMoves { get; set; }
+
     private string What => layout.AreSizesKnown
         ? "replicas, bytes and preferred leaders"
         : "replicas and preferred leaders";
@@ -84,6 +87,9 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
 
         Console.WriteLine(plan.Moves.Count == 0
             ? $"nothing to do: {What} are as balanced as possible"
+            : OutdatedMoves > 0
+            ? $"{plan.Moves.Count - OutdatedMoves} partitions were changed, and {OutdatedMoves} were skipped because "
+                + "their topics changed meanwhile: run the command again"
             : $"{What} are as balanced as possible: {plan.Moves.Count} partitions were changed");
         WriteNotes();
     }
