@@ -27,7 +27,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
 
     public async Task<bool> CreateAsync(string name, QueueSettings settings, CancellationToken token)
     {
-        string failed = $"queue '{name}' was not created";
+        string failed = $"queue '{name}' can't be created";
         ConfigMap ofGroup = [];
         ConfigMap ofTopic = new()
         {
@@ -192,9 +192,10 @@ internal sealed class QueueLifecycle(BrokerClient client)
         foreach ((string key, string? value) in settings.Configs)
             topic.Configs.Add(new() { Name = key, Value = value });
         var result = (await client.Admin.AskAnyAsync(request, token).ConfigureAwait(false)).Topics.Single();
-        return result.ErrorCode is ErrorCode.None or ErrorCode.TopicAlreadyExists
-            ? result.ErrorCode == ErrorCode.TopicAlreadyExists
-            : throw new RequestException(result.ErrorCode, failed, result.ErrorMessage);
+        if (result.ErrorCode == ErrorCode.TopicAlreadyExists)
+            return true;
+        AdminClient.ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
+        return false;
     }
 
     private async Task ValidateConfigsAsync(
@@ -206,7 +207,6 @@ internal sealed class QueueLifecycle(BrokerClient client)
         foreach ((string key, string? value) in configs)
             resource.Configs.Add(new() { Name = key, Value = value });
         var result = (await client.Admin.AskAnyAsync(request, token).ConfigureAwait(false)).Responses.Single();
-        if (result.ErrorCode != ErrorCode.None)
-            throw new RequestException(result.ErrorCode, failed, result.ErrorMessage);
+        AdminClient.ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
     }
 }
