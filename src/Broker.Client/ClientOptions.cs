@@ -57,6 +57,13 @@ public sealed record ClientOptions
     /// </summary>
     public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>
+    /// Whether admin calls and offset lookups wait for up to <see cref="OperationTimeout"/> while no broker is
+    /// reachable, once the client has reached its cluster. If false, they throw <see cref="UnreachableException"/> at
+    /// once. Calls to a group or transaction coordinator are retried either way. Default true.
+    /// </summary>
+    public bool WaitThroughOutage { get; init; } = true;
+
     /// <summary>The age at which metadata is refreshed even if no request has failed. Default 5 min.</summary>
     public TimeSpan MetadataMaxAge { get; init; } = TimeSpan.FromMinutes(5);
 

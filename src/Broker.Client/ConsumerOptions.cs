@@ -88,9 +88,17 @@ public sealed record ConsumerOptions
     /// <summary>
     /// After a loop ends by an exception or a <c>break</c>, the next loop starts with the interrupted record or batch,
     /// unless that was stored or committed. Default false: the next loop continues after it, and commits are held
-    /// (<see cref="IConsumerControl.HeldOffsets"/>).
+    /// (<see cref="IConsumerControl.HeldOffsets"/>) unless <see cref="AcceptInterrupted"/> is set.
     /// </summary>
     public bool RedeliverInterrupted { get; init; }
+
+    /// <summary>
+    /// After a loop ends by an exception or a <c>break</c>, the next loop continues after the interrupted record or
+    /// batch and counts it as processed, so commits are never held. Use it to read in pages with <c>Take</c>. If the
+    /// loop body threw, the next loop commits past the failed record. Can't be combined with
+    /// <see cref="RedeliverInterrupted"/>. Default false.
+    /// </summary>
+    public bool AcceptInterrupted { get; init; }
 
     /// <summary>
     /// The member gives up its partitions after this long without a successful heartbeat. A classic group removes it
@@ -124,6 +132,8 @@ public sealed record ConsumerOptions
             throw new ArgumentException("GroupId and GroupInstanceId must not be empty; set a name or null");
         if (Protocol == RebalanceProtocol.Consumer && Assignor == AssignmentStrategy.CooperativeSticky)
             throw new ArgumentException("the CooperativeSticky assignor needs the Classic or Auto protocol");
+        if (RedeliverInterrupted && AcceptInterrupted)
+            throw new ArgumentException("RedeliverInterrupted and AcceptInterrupted conflict; set only one of them");
 
         OptionChecks.Defined(Isolation.GetValueOrDefault(), nameof(Isolation));
         OptionChecks.Defined(OffsetReset.GetValueOrDefault(), nameof(OffsetReset));

@@ -130,6 +130,35 @@ public sealed class QueueHandlerTests
             config => config is { Name: "share.retry.backoff.ms", Value: "1000" });
     }
 
+    [Theory]
+    [InlineData(true, null, 0)]
+    [InlineData(true, "latest", 3)]
+    [InlineData(false, null, 3)]
+    public async Task A_new_group_starts_at_the_end_only_on_request(bool safeDefaults, string? reset, int first)
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 3);
+        if (reset is not null)
+        {
+            Dictionary<string, string?> configs = new() { ["share.auto.offset.reset"] = reset };
+            await test.Client.Queues.ConfigureAsync("workers", configs, Token);
+        }
+
+        using IHost host = await StartHostAsync(
+            test,
+            safeDefaults ? new() : new() { SafeDefaults = false },
+            (record, token) => Task.Run(() => test.Handled.Enqueue(record.Value), token));
+        await Until(async () => await ProgressAsync(test) is { StartOffset.Value: 3 });
+        await test.SendAsync(3, 1);
+        await Until(async () => await ProgressAsync(test) is { StartOffset.Value: 4 });
+
+        Assert.Equal(Enumerable.Range(first, 4 - first), test.Handled.Distinct().Order());
+        Assert.Equal(
+            safeDefaults,
+            (await test.Client.Queues.DescribeConfigsAsync("workers", Token)).Any(
+                config => config is { Name: "errors.deadletterqueue.topic.name", Value: "workers.dlq" }));
+    }
+
     [Fact]
     public async Task Without_a_dead_letter_topic_a_failing_job_is_kept_and_reported()
     {

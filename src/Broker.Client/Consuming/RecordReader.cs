@@ -129,12 +129,14 @@ internal sealed class RecordReader<TKey, TValue>(
         {
             if (settings.RedeliverInterrupted)
                 cursor.RewindIteration();
-            else if (settings.GroupId is not null && cursor.IterationStart is not null)
+            else if (!settings.AcceptInterrupted && settings.GroupId is not null && cursor.IterationStart is not null)
                 cursor.HoldUnstored();
             cursor.IterationStart = null;
         }
 
-        _inIteration.Clear();
+        // Accepted records are stored by the next loop's first poll, so that disposal alone does not commit them.
+        if (!settings.AcceptInterrupted)
+            _inIteration.Clear();
         _isReading = state.IsProcessing = state.IsWaiting = false;
     });
 

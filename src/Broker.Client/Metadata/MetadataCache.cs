@@ -152,7 +152,8 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
             {
                 return await step(token).ConfigureAwait(false);
             }
-            catch (UnreachableException) when (Current.Brokers.Count > 0 && !Deadlines.HasPassed(options, end))
+            catch (UnreachableException) when (
+                options.WaitThroughOutage && Current.Brokers.Count > 0 && !Deadlines.HasPassed(options, end))
             {
                 await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
             }

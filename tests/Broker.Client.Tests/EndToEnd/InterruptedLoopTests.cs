@@ -18,6 +18,59 @@ public sealed class InterruptedLoopTests(SharedCluster shared) : ClusterTest(sha
         Assert.Single(Log.Containing($"{First} are held at offset 9"));
     }
 
+    [Theory]
+    [InlineData(false, 9)]
+    [InlineData(true, 99)]
+    public async Task Pages_are_committed_only_if_interrupted_records_are_accepted(bool accepts, int committed)
+    {
+        await FillAsync(1, 100);
+        await using var consumer = Client.CreateConsumer<string, int>(InGroup with { AcceptInterrupted = accepts });
+        consumer.Subscribe(Topic);
+
+        for (int first = 0; first < 100; first += 10)
+            Assert.Equal(Numbers(first, 10), await TakeAsync(consumer, 10));
+        Assert.Equal(accepts, consumer.HeldOffsets.Count == 0);
+        await consumer.UnsubscribeAsync();
+
+        Assert.Equal(new Offset(committed), await consumer.CommittedAsync(First, Token));
+        Assert.Equal(accepts, !Log.Containing("set AcceptInterrupted").Any());
+    }
+
+    [Fact]
+    public async Task An_accepted_record_is_stored_when_the_next_loop_starts()
+    {
+        await using var consumer = await SubscribeAsync(InGroup with { AcceptInterrupted = true });
+        await TakeAsync(consumer, 3);
+        await TakeAsync(consumer, 1);
+        await consumer.UnsubscribeAsync();
+
+        Assert.Equal(new Offset(3), await consumer.CommittedAsync(First, Token));
+    }
+
+    [Fact]
+    public async Task A_commit_or_a_transaction_in_a_later_loop_passes_an_accepted_record()
+    {
+        await using var consumer = await SubscribeAsync(InGroup with { AutoCommit = false, AcceptInterrupted = true });
+        await using var producer = Client.CreateProducer<string, int>(new() { TransactionalId = Topic });
+        await TakeAsync(consumer, 3);
+        await foreach (var _ in consumer.ReadAsync(Token).Take(1))
+            await consumer.CommitAsync(Token);
+        Assert.Equal(new Offset(4), await consumer.CommittedAsync(First, Token));
+
+        await TakeAsync(consumer, 1);
+        await foreach (var _ in consumer.ReadAsync(Token).Take(1))
+        {
+            await using var transaction = await producer.BeginTransactionAsync(consumer, Token);
+            await transaction.CommitAsync(Token);
+        }
+
+        Assert.Equal(new Offset(6), await consumer.CommittedAsync(First, Token));
+    }
+
+    [Fact]
+    public void Interrupted_records_cannot_be_both_accepted_and_redelivered() => Assert.Throws<ArgumentException>(
+        () => Client.CreateConsumer<string, int>(new() { AcceptInterrupted = true, RedeliverInterrupted = true }));
+
     [Fact]
     public async Task With_manual_storing_a_loop_that_passes_an_unstored_record_warns()
     {

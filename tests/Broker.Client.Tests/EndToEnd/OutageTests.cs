@@ -39,6 +39,17 @@ public sealed class OutageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Admin_calls_fail_at_once_if_they_must_not_wait()
+    {
+        await using BrokerClient client = await BrokerClient.ConnectAsync(
+            _cluster.ClientOptions with { WaitThroughOutage = false, OperationTimeout = TimeSpan.FromHours(1) }, Token);
+        await _cluster[1].KillAsync();
+
+        await Assert.ThrowsAsync<UnreachableException>(
+            () => client.Admin.ListTopicsAsync(Token).WaitAsync(TimeSpan.FromSeconds(60), Token));
+    }
+
+    [Fact]
     public async Task A_first_send_throws_either_exception_as_configured()
     {
         using BrokerClient client = BrokerClient.Create(_cluster.ClientOptions);
