@@ -24,6 +24,7 @@ internal abstract class ClientCommand : Command
 
     private ConnectionProfile? _openProfile;
     private ClientOptions? _connection;
+    private Watching? _watching;
 
     protected ClientCommand(string name, string description)
         : base(name, description)
@@ -38,6 +39,14 @@ internal abstract class ClientCommand : Command
 
     /// <summary>The client connects on first use: validate all options before calling it.</summary>
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
+
+    /// <summary>Adds <c>--watch</c> with this description, and <c>--fail-fast</c>.</summary>
+    protected Watching AddWatch(string description)
+    {
+        _watching = new Watching(description);
+        _watching.AddTo(this);
+        return _watching;
+    }
 
     protected ClientOptions ConnectionOf(ParseResult parsed)
     {
@@ -65,7 +74,8 @@ internal abstract class ClientCommand : Command
 
     private async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
     {
-        ClientOptions options = _connection = ConnectionOf(parsed);
+        ClientOptions options = _connection =
+            ConnectionOf(parsed) with { WaitThroughOutage = _watching?.FailsFast(parsed) != true };
         await using BrokerClient client = BrokerClient.Create(options);
         await RunAsync(client, parsed, token);
         return ExitCode;

@@ -11,14 +11,13 @@ namespace Broker.Cli.Commands;
 internal abstract class WatchableCommand : ClientCommand
 {
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
-    private readonly Option<bool> _watch;
+    private readonly Watching _watch;
 
     /// <param name="until">How the watch ends, in words: <c>until nothing moves</c>.</param>
     protected WatchableCommand(string name, string description, string until)
         : base(name, description)
     {
-        _watch = Watching.Option($"Refresh every second, {until}");
-        Options.Add(_watch);
+        _watch = AddWatch($"Refresh every second, {until}");
         Options.Add(_format);
     }
 
@@ -27,6 +26,5 @@ internal abstract class WatchableCommand : ClientCommand
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token);
 
     protected sealed override Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token) =>
-        Watching.ShowAsync(
-            () => ShowAsync(client, parsed, parsed.GetValue(_format), token), parsed.GetValue(_watch), token);
+        _watch.ShowAsync(() => ShowAsync(client, parsed, parsed.GetValue(_format), token), parsed, token);
 }

@@ -5,17 +5,26 @@ using Broker.Protocol;
 
 namespace Broker.Cli.Commands;
 
-/// <summary>Shows something again every second, and waits while the cluster is unreachable.</summary>
-internal static class Watching
+/// <summary>A command's <c>--watch</c>, which repeats it every second and waits through outages.</summary>
+internal sealed class Watching(string description)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    public static Option<bool> Option(string description) => new("--watch", "-w") { Description = description };
+    private readonly Option<bool> _watch = new("--watch", "-w") { Description = description };
 
-    /// <param name="show">True: what was watched for has come.</param>
-    /// <param name="isWatched">False: once is enough.</param>
-    public static async Task ShowAsync(Func<Task<bool>> show, bool isWatched, CancellationToken token)
+    private readonly Option<bool> _failFast = new("--fail-fast")
     {
+        Description = "Exit with 1 when the cluster is unreachable or a request times out, instead of waiting",
+    };
+
+    public void AddTo(Command command) => command.Options.AddAll(_watch, _failFast);
+
+    public bool FailsFast(ParseResult parsed) => parsed.GetValue(_failFast);
+
+    /// <param name="show">Prints the current state, and returns true if the watch is finished.</param>
+    public async Task ShowAsync(Func<Task<bool>> show, ParseResult parsed, CancellationToken token)
+    {
+        bool isWatched = parsed.GetValue(_watch);
         for (string? reported = null; ; await Task.Delay(Pause, token))
         {
             try
@@ -24,10 +33,10 @@ internal static class Watching
                     return;
                 reported = null;
             }
-            catch (Exception e) when (isWatched && IsOutage(e) && !StandardOutput.IsClosed)
+            catch (Exception e) when (isWatched && !FailsFast(parsed) && IsOutage(e) && !StandardOutput.IsClosed)
             {
                 if (e.Message != reported)
-                    Console.Error.WriteLine($"waiting for the cluster: {reported = e.Message}");
+                    Console.Error.WriteLine($"waiting for the cluster: {reported = e.Message} (--fail-fast exits)");
             }
         }
     }

@@ -22,6 +22,11 @@ internal sealed class CreateCertificatesCommand : Command
     private readonly Option<string[]> _clients = new("--client") { Description = "A client's name. Repeatable" };
     private readonly Option<bool> _renew = new("--renew") { Description = "Replace certificates; needs the CA" };
 
+    private readonly Option<bool> _createAuthority = new("--create-ca")
+    {
+        Description = "Create a CA if the directory has none, even with --renew or beside existing certificates",
+    };
+
     private readonly Option<int> _days = new("--days")
     {
         Description = "How long the certificates are valid",
@@ -32,7 +37,7 @@ internal sealed class CreateCertificatesCommand : Command
         : base("create", "Create a CA, and certificates for brokers and clients")
     {
         Arguments.Add(_directory);
-        Options.AddAll(_brokers, _clients, _days, _renew);
+        Options.AddAll(_brokers, _clients, _days, _renew, _createAuthority);
         SetAction(Run);
     }
 
@@ -62,11 +67,11 @@ internal sealed class CreateCertificatesCommand : Command
             throw new UsageException($"{taken} exists; add --renew to replace it, or use --broker ID=HOST");
 
         bool hasAuthority = CertificateAuthority.Exists(directory);
-        if (!hasAuthority && (parsed.GetValue(_renew) || HasIssued(directory)))
+        if (!hasAuthority && !parsed.GetValue(_createAuthority) && (parsed.GetValue(_renew) || HasIssued(directory)))
         {
             throw new UsageException($"{directory} has no CA (ca.crt and ca.key), and no broker or client would trust "
-                + "a new one. Name the directory that holds the CA, or copy it there. To start a new CA, use an empty "
-                + "directory and omit --renew.");
+                + "a new one. Name the directory that holds the CA, or copy it there. To start a new CA, add "
+                + "--create-ca.");
         }
 
         try

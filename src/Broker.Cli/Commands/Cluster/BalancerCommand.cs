@@ -24,19 +24,19 @@ internal sealed class BalancerCommand : Command
     private sealed class Show : ClientCommand
     {
         private readonly bool _isPreview;
-        private readonly Option<bool> _watch = Watching.Option("Refresh every second until nothing is left to move");
+        private readonly Watching _watch;
         private readonly Option<OutputFormat> _format = CommonOptions.Format();
 
         public Show(string name, string description, bool isPreview)
             : base(name, description)
         {
             _isPreview = isPreview;
-            Options.Add(_watch);
+            _watch = AddWatch("Refresh every second until nothing is left to move");
             Options.Add(_format);
         }
 
         protected override Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token) =>
-            Watching.ShowAsync(
+            _watch.ShowAsync(
                 async () =>
                 {
                     BalancerStatus status =
@@ -45,7 +45,7 @@ internal sealed class BalancerCommand : Command
                     return status is { PlannedMoves: 0, Running.Count: 0 }
                         && (_isPreview || status.State != BalancerState.Waiting);
                 },
-                parsed.GetValue(_watch),
+                parsed,
                 token);
     }
 

@@ -22,8 +22,7 @@ internal sealed class DecommissionCommand : ClientCommand
 
     private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
 
-    private readonly Option<bool> _watch = Watching.Option(
-        "With --plan, refresh every second until nothing is left to move. Without --plan, progress is always printed");
+    private readonly Watching _watch;
 
     private readonly Option<bool> _cancel = new("--cancel")
     {
@@ -37,7 +36,8 @@ internal sealed class DecommissionCommand : ClientCommand
     {
         Arguments.Add(_broker);
         Options.Add(_plan);
-        Options.Add(_watch);
+        _watch = AddWatch("With --plan, refresh every second until nothing is left to move. "
+            + "Without --plan, progress is always printed");
         Options.Add(_cancel);
         Options.Add(_format);
     }
@@ -49,7 +49,7 @@ internal sealed class DecommissionCommand : ClientCommand
         if (parsed.GetValue(_cancel))
             await CancelAsync(client, leaving, format, token);
         else if (parsed.GetValue(_plan))
-            await Watching.ShowAsync(ShowPlanAsync, parsed.GetValue(_watch), token);
+            await _watch.ShowAsync(ShowPlanAsync, parsed, token);
         else
             await DrainAsync(client, leaving, format, token);
 

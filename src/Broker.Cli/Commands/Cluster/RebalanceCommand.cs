@@ -17,8 +17,7 @@ internal sealed class RebalanceCommand : ClientCommand
 
     private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
 
-    private readonly Option<bool> _watch = Watching.Option(
-        "With --plan, refresh every second until nothing is left to move. Without --plan, progress is always printed");
+    private readonly Watching _watch;
 
     private readonly Option<int> _concurrent = new("--concurrent")
     {
@@ -37,7 +36,8 @@ internal sealed class RebalanceCommand : ClientCommand
         : base("rebalance", "Spread replicas across racks, and balance replicas, bytes and leaders across brokers")
     {
         Options.Add(_plan);
-        Options.Add(_watch);
+        _watch = AddWatch("With --plan, refresh every second until nothing is left to move. "
+            + "Without --plan, progress is always printed");
         Options.Add(_concurrent);
         Options.Add(_includePinned);
         Options.Add(_format);
@@ -51,7 +51,7 @@ internal sealed class RebalanceCommand : ClientCommand
             throw new UsageException($"--concurrent {concurrent}: must be at least 1");
 
         if (parsed.GetValue(_plan))
-            await Watching.ShowAsync(() => ShowPlanAsync(client, parsed, token), parsed.GetValue(_watch), token);
+            await _watch.ShowAsync(() => ShowPlanAsync(client, parsed, token), parsed, token);
         else
             await CarryOutAsync(client, await PlanAsync(client, parsed, token), concurrent, format, token);
     }

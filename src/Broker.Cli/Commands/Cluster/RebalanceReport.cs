@@ -28,7 +28,8 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
             + $"broker cluster decommission {broker}, or add --cancel to use it again"),
         .. layout.InMaintenance.Order().Select(broker => $"skipped broker {broker} because it is in maintenance: end "
             + $"that with broker cluster maintenance {broker} --off"),
-        .. layout.Pinned.Take(1).Select(_ => BalancerOutput.PinNote(layout.Pinned.Count)),
+        .. layout.Pinned.Take(1).Select(
+            _ => $"{BalancerOutput.PinNote(layout.Pinned.Count)}; add --include-pinned to move them too"),
         .. plan.Uneven.Select(Explain),
         .. layout.Disks.Silent.OrderBy(broker => broker.Key).Select(
             broker => $"sizes are ignored because broker {broker.Key} did not report them: {broker.Value}"),

@@ -1,7 +1,9 @@
 using System.CommandLine;
+using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Node;
 using Broker.Tiering.Stores;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Cli.Commands.Serving;
 
@@ -15,6 +17,12 @@ internal sealed class CheckConfigCommand : Command
 
     private readonly Option<bool> _strict = new("--strict") { Description = "Treat warnings as errors" };
 
+    private readonly Option<bool> _skipStartupChecks = new("--skip-startup-checks")
+    {
+        Description = "Validate the settings, key files and open ports only, as in a CI job. Skips the checks of "
+            + "data.dir, addresses, limits, certificate validity, the peer secret and the HTTP API",
+    };
+
     private readonly Option<bool> _remoteStorage = new("--remote-storage")
     {
         Description = "Also write, read, list and delete a test object at remote.storage.url",
@@ -25,6 +33,7 @@ internal sealed class CheckConfigCommand : Command
     {
         _config.AddTo(this);
         Options.Add(_strict);
+        Options.Add(_skipStartupChecks);
         Options.Add(_remoteStorage);
         SetAction(RunAsync);
     }
@@ -32,9 +41,16 @@ internal sealed class CheckConfigCommand : Command
     private async Task RunAsync(ParseResult parsed, CancellationToken stop)
     {
         BrokerOptions options = _config.Load(parsed, out IReadOnlyList<string> warnings);
-        warnings = [.. warnings, .. StartupWarnings.Of(options)];
+        IReadOnlyList<string> found =
+            parsed.GetValue(_skipStartupChecks) ? OpenPortWarnings(options) : StartupWarnings.Of(options);
+        warnings = [.. warnings, .. found];
         if (warnings.Count > 0 && parsed.GetValue(_strict))
+        {
+            if (found.Count > OpenPortWarnings(options).Count)
+                warnings = [.. warnings, "If the broker will run on another machine, add --skip-startup-checks."];
             throw new ConfigurationException(warnings);
+        }
+
         foreach (string warning in warnings)
             Console.Error.WriteLine($"warning: {warning}");
 
@@ -50,6 +66,15 @@ internal sealed class CheckConfigCommand : Command
         Console.WriteLine($"ACLs: {(options.Authorization.IsEnabled ? "on" : "off")}");
         await CheckRemoteStorageAsync(options, parsed.GetValue(_remoteStorage), stop);
         Console.WriteLine("The configuration is valid.");
+    }
+
+    /// <exception cref="ConfigurationException">A certificate, key or password file cannot be loaded.</exception>
+    private static IReadOnlyList<string> OpenPortWarnings(BrokerOptions options)
+    {
+        var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
+        return SecurityCheck.Run(options, environment) is { Count: > 0 } open
+            ? [$"Other hosts can connect without authentication to {string.Join(", ", open)}."]
+            : [];
     }
 
     private static async Task CheckRemoteStorageAsync(BrokerOptions options, bool testsAccess, CancellationToken stop)

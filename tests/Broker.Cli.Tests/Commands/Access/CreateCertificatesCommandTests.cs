@@ -23,4 +23,22 @@ public sealed class CreateCertificatesCommandTests(CliFixture cli) : IDisposable
         Assert.All([elsewhere, removed], result => Assert.Contains("has no CA", result.Error));
         Assert.Equal([$"{_folder}/broker-1.pem"], Directory.GetFileSystemEntries(_folder));
     }
+
+    [Fact]
+    public async Task Create_ca_starts_a_missing_ca_and_keeps_an_existing_one()
+    {
+        string[] renew = ["tls", "create", $"{_folder}/new", "--renew", "--broker=a"];
+        CliResult refused = await cli.RunAsync(renew);
+        Assert.Equal(2, refused.Code);
+        Assert.Contains("--create-ca", refused.Error);
+
+        Assert.Contains("new CA", (await cli.RunAsync([.. renew, "--create-ca"])).Success());
+        string authority = File.ReadAllText($"{_folder}/new/ca.crt");
+        (await cli.RunAsync([.. renew, "--create-ca"])).Success();
+        Assert.Equal(authority, File.ReadAllText($"{_folder}/new/ca.crt"));
+
+        Array.ForEach(Directory.GetFiles($"{_folder}/new", "ca.*"), File.Delete);
+        CliResult beside = await cli.RunAsync("tls", "create", $"{_folder}/new", "--broker=2=b", "--create-ca");
+        Assert.Contains("new CA", beside.Success());
+    }
 }

@@ -109,6 +109,58 @@ public sealed class ClusterCommandTests(CliFixture cli)
 
         Assert.Equal(0, await CliFixture.WaitForExitAsync(watch));
         Assert.StartsWith("waiting for the cluster", line);
+        Assert.Contains("--fail-fast", line);
+    }
+
+    [Fact]
+    public async Task With_fail_fast_an_outage_ends_a_running_watch_and_a_new_one()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        string[] flags = ["--watch", "--fail-fast", "-b", cluster.BootstrapServers];
+
+        // The only broker can never be stopped, so only the outage ends this watch.
+        using Process running = cli.Start(["cluster", "can-stop", "1", .. flags]);
+        string? line = await running.StandardOutput.ReadLineAsync(Token);
+        await cluster[1].KillAsync();
+        Assert.Equal(1, await CliFixture.WaitForExitAsync(running));
+        Assert.Contains("cannot be stopped", line);
+
+        CliResult health = await cli.RunAsync(["cluster", "health", .. flags]);
+        Assert.Equal(1, health.Code);
+        Assert.StartsWith("broker: ", health.Error);
+    }
+
+    [Fact]
+    public async Task A_rebalance_moves_reassigned_partitions_only_with_include_pinned()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(2, Token);
+        await cluster.CreateTopicAsync("t", new TopicSettings { Partitions = 4, ReplicationFactor = 2 }, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        for (int partition = 0; partition < 4; partition++)
+            await client.Admin.ReassignAsync("t", partition, [new(1), new(2)], Token);
+        await UntilSecondIsPreferredAsync(0);
+
+        string skipped = await RebalanceAsync("--plan");
+        Assert.Contains("nothing to do", skipped);
+        Assert.Matches("4 partition.* placed manually .* add --include-pinned", skipped);
+
+        await RebalanceAsync("--include-pinned");
+        await UntilSecondIsPreferredAsync(2);
+        Assert.Equal(4, (await ClusterLayout.ReadAsync(client, Token)).Pinned.Count);
+
+        async Task<string> RebalanceAsync(string flag) =>
+            (await cli.RunAsync("cluster", "rebalance", flag, "-b", cluster.BootstrapServers)).Success();
+
+        async Task UntilSecondIsPreferredAsync(int partitions)
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
+            limit.CancelAfter(TimeSpan.FromSeconds(60));
+            while (await ClusterLayout.ReadAsync(client, limit.Token) is var layout && (layout.Moves.Count > 0
+                || layout.Topics.Single().Partitions.Count(each => each.Replicas[0].Value == 2) != partitions))
+            {
+                await Task.Delay(10, limit.Token);
+            }
+        }
     }
 
     [Fact]

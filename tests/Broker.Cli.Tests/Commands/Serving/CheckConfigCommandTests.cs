@@ -39,6 +39,31 @@ public sealed class CheckConfigCommandTests(CliFixture cli) : IDisposable
             $"sasl.oauthbearer.jwks.endpoint.url=file:{_folder}/missing.json"),
         "belongs to broker 1", "set peer.secret", "missing.json");
 
+    [Fact]
+    public async Task Without_startup_checks_the_machine_and_certificate_validity_do_not_matter()
+    {
+        // Root can write to any directory, but not below a file. The running broker has the addresses.
+        await File.WriteAllTextAsync($"{_folder}/file", "", TestContext.Current.CancellationToken);
+        string[] settings = [$"data.dir={_folder}/file/data", .. PeerTls("other.test", "foreign", 3)];
+
+        AssertFinds(await CheckAsync(settings), "data.dir: ", "add --skip-startup-checks");
+        CliResult skipped = await CheckAsync(["--skip-startup-checks"], settings);
+
+        Assert.Equal((0, ""), (skipped.Code, skipped.Error));
+    }
+
+    [Theory]
+    [InlineData("peer.bind=0.0.0.0:0", "without authentication to the peer port")]
+    [InlineData("num.partitions=many", "num.partitions")]
+    public async Task Without_startup_checks_the_settings_still_matter(string setting, string problem)
+    {
+        CliResult result =
+            await CheckAsync(["--skip-startup-checks"], [setting, $"peer.advertised={Running.PeerAdvertised}"]);
+
+        AssertFinds(result, problem);
+        Assert.DoesNotContain("--skip-startup-checks", result.Error);
+    }
+
     private static void AssertFinds(CliResult result, params string[] problems)
     {
         Assert.Equal(2, result.Code);
@@ -54,9 +79,11 @@ public sealed class CheckConfigCommandTests(CliFixture cli) : IDisposable
 
     private CertificateAuthority Authority(string name) => new(Path.Combine(_folder, name), TimeProvider.System);
 
-    private Task<CliResult> CheckAsync(params string[] settings) => cli.RunAsync(
+    private Task<CliResult> CheckAsync(params string[] settings) => CheckAsync([], settings);
+
+    private Task<CliResult> CheckAsync(string[] flags, string[] settings) => cli.RunAsync(
     [
-        "config", "check", "--strict",
+        "config", "check", "--strict", .. flags,
         .. Running.Given.Select(each => $"{each.Key}={each.Value}").Concat(settings).Select(each => "--set=" + each),
     ]);
 }
