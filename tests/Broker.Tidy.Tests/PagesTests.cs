@@ -30,6 +30,23 @@ public sealed partial class PagesTests
         "a page that readers cannot find");
 
     [Fact]
+    public void Only_the_changelog_names_commits() => Report.None(
+        from page in Pages().Concat(
+            ((string[])["tests", "scripts", "cluster-configs"]).SelectMany(each => Repository.FilesBelow(each, "*.md")))
+        where page != "CHANGELOG.md"
+        from Match hash in CommitHash().Matches(Repository.Read(page))
+        select $"{page}: {hash}",
+        "name a release by its version, as in the changelog's table of releases, and not by a commit");
+
+    [Theory]
+    [InlineData("release d5cf74f.", true)]
+    [InlineData("`0.1.0+82d827a342ee2769a2b449ec8d105dd7cb8e3c11`", true)]
+    [InlineData("1073741824 bytes, defaced, 0x18000abc, #16086140622e74657374", false)]
+    [InlineData("123e4567-e89b-12d3-a456-42661417400a", false)]
+    public void Commit_hashes_differ_from_numbers_words_and_ids(string text, bool isHash) =>
+        Assert.Equal(isHash, CommitHash().IsMatch(text));
+
+    [Fact]
     public void Every_script_is_named_on_a_page()
     {
         string pages = string.Concat(Pages().Select(Repository.Read));
@@ -64,4 +81,8 @@ public sealed partial class PagesTests
 
     [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)")]
     private static partial Regex Link();
+
+    // Requires a digit and a letter, which numbers and words lack. '#' starts a hex value, and '-' joins a UUID.
+    [GeneratedRegex(@"(?<![\w#-])(?=[a-f]*[0-9])(?=[0-9]*[a-f])[0-9a-f]{7,40}(?![\w-])")]
+    private static partial Regex CommitHash();
 }
