@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Broker.Interop.Tests.Clients;
 using Broker.Interop.Tests.Cluster;
+using Broker.Interop.Tests.Upgrades;
 using Xunit;
 
 namespace Broker.Interop.Tests;
@@ -11,6 +12,7 @@ namespace Broker.Interop.Tests;
 /// </summary>
 public sealed class UpgradeTests
 {
+    private const string LastRelease = "1.0.0";
     private const string Topic = "upgraded";
     private const string Jobs = "jobs";
     private const int QueueLevel = 8;
@@ -21,22 +23,30 @@ public sealed class UpgradeTests
     private static readonly string[] GroupReader = ["consume", Jobs, "-g", "readers"];
     private static readonly string[] QueueReader = ["queue", "consume", Jobs, "-g", "workers", "--from", "earliest"];
 
-    [Theory]
-    [InlineData("82d827a3")]
-    public Task A_release_and_this_version_are_one_cluster_until_the_level_is_raised(string release) =>
-        UpgradeAsync(release, configure: null);
+    [Fact]
+    public async Task The_last_release_is_upgraded_with_queues_subscriptions_schemas_tiering_and_a_backup_in_use()
+    {
+        using var rounds = new FeatureRounds(LastRelease, Topic);
+        await UpgradeAsync(LastRelease, rounds.Configure, rounds);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task The_release_before_1_0_and_this_version_are_one_cluster_until_the_level_is_raised() =>
+        UpgradeAsync("0.1.0-level8", configure: null);
 
     [Fact]
     [Trait("Tier", "Full")]
     public Task The_oldest_release_and_this_version_are_one_cluster_until_the_level_is_raised() =>
-        UpgradeAsync("d5cf74f", configure: null);
+        UpgradeAsync("0.1.0-level6", configure: null);
 
     [Fact]
     [Trait("Tier", "Full")]
     public Task A_cluster_at_the_oldest_feature_level_is_upgraded() =>
-        UpgradeAsync("d5cf74f", configuration => configuration[FoundingLevel] = OldestLevel);
+        UpgradeAsync("0.1.0-level6", configuration => configuration[FoundingLevel] = OldestLevel);
 
-    private static async Task UpgradeAsync(string release, Action<JsonObject>? configure)
+    /// <param name="rounds">Null for a release that lacks their features.</param>
+    private static async Task UpgradeAsync(string release, Action<JsonObject>? configure, FeatureRounds? rounds = null)
     {
         string before = (await ChildProcess.RunAsync(
             Path.Combine(Tree.Scripts, "previous-release"), [release], "", BuildLimit)).Trim();
@@ -56,16 +66,20 @@ public sealed class UpgradeTests
         await client.ProduceAsync(Jobs, [Job("waiting")], new ProduceSettings());
         var writer = new SteadyWriter(client, Topic, Partitions);
         Task writing = writer.RunAsync();
+        await UseFeaturesAsync(leader: 1, oldBrokers: [1, 2, 3]);
 
         // Until the level is raised there is a way back.
         await RestartAsync(cluster, 1, Tree.Executable);
+        await UseFeaturesAsync(leader: 1, oldBrokers: [2, 3]);
         await RestartAsync(cluster, 1, old);
+        await UseFeaturesAsync(leader: 1, oldBrokers: [1, 2, 3]);
         await RestartAsync(cluster, 1, Tree.Executable);
         await CheckMixedAsync(cluster);
         await RestartAsync(cluster, 2, Tree.Executable);
         await cluster.Broker(1).KillAsync();
         await StartAsync(cluster, 1, Tree.Executable);
         await CheckMixedAsync(cluster);
+        await UseFeaturesAsync(leader: 3, oldBrokers: [3]);
         await RestartAsync(cluster, 3, Tree.Executable);
 
         await FinalizeAsync(cluster);
@@ -74,7 +88,13 @@ public sealed class UpgradeTests
         await writing;
         await writer.FindAllAsync();
         await AllReadAsync(cluster, readers, "waiting");
+        await UseFeaturesAsync(leader: 3, oldBrokers: []);
         await Verdict.IsCleanAsync(cluster, Partitions);
+        if (rounds is not null)
+            await rounds.RestoreAsync(Configure, copy => writer.FindAllAsync(new ConfluentClient(copy.Bootstrap)));
+
+        Task UseFeaturesAsync(int leader, int[] oldBrokers) =>
+            rounds?.RunAsync(cluster, leader, oldBrokers) ?? Task.CompletedTask;
 
         void Configure(JsonObject configuration)
         {

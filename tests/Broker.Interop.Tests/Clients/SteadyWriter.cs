@@ -24,7 +24,8 @@ internal sealed class SteadyWriter(IStockClient client, string topic, int partit
     public void End() => Volatile.Write(ref _ends, 1);
 
     /// <summary>To be called after the end: all that was acknowledged is read where it was said to be.</summary>
-    public async Task FindAllAsync()
+    /// <param name="reader">The client of another cluster that must have the same records.</param>
+    public async Task FindAllAsync(IStockClient? reader = null)
     {
         Assert.NotEmpty(_acknowledged);
         for (int partition = 0; partition < partitions; partition++)
@@ -32,8 +33,8 @@ internal sealed class SteadyWriter(IStockClient client, string topic, int partit
             PlacedRecord[] expected =
                 [.. _acknowledged.Where(each => each.Record.Partition == partition).OrderBy(each => each.Offset)];
             IReadOnlyList<PlacedRecord> found =
-                await client.ConsumeAsync(topic, partition, 0, (int)expected[^1].Offset + 1);
-            Assert.Equal(expected, found.Where(each => expected.Contains(each)));
+                await (reader ?? client).ConsumeAsync(topic, partition, 0, (int)expected[^1].Offset + 1);
+            Assert.Equal(expected, found.Where(expected.ToHashSet().Contains));
         }
     }
 
