@@ -2,6 +2,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Programs;
 using Broker.Client;
+using Broker.Client.Features;
 
 namespace Broker.Chaos.Harness.Soak;
 
@@ -14,10 +15,10 @@ internal sealed class RollingUpgrade(NodeCluster cluster, IRecorder recorder, st
     /// <summary>The load runs for this long on the old release, and on each mix of versions.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(5);
 
-    /// <exception cref="ClusterException">The cluster did not recover, or its feature level did not rise.</exception>
+    /// <exception cref="ClusterException">The cluster did not recover, or did not reach the newest level.</exception>
     public async Task RunAsync(CancellationToken token)
     {
-        int? before = await LevelAsync(token);
+        int? before = (await FeaturesAsync(token)).Level;
         foreach (Node node in cluster.Nodes)
         {
             await Task.Delay(Step, token);
@@ -39,15 +40,19 @@ internal sealed class RollingUpgrade(NodeCluster cluster, IRecorder recorder, st
         Record(Functions.Start, $"finalize from feature level {before}");
         await Tool.RunAsync(
             cluster.Executable[0], [.. cluster.Executable.Skip(1), "cluster", "finalize", "--command-config", profile]);
-        await Deadline.UntilAsync(
-            "a higher feature level", cluster.HealTimeout, async () => await LevelAsync(token) > before, token);
+        await Deadline.UntilAsync("the newest feature level", cluster.HealTimeout, IsFinalizedAsync, token);
         Record(Functions.Stop, "");
+
+        // The old release may have the newest level already.
+        async Task<bool> IsFinalizedAsync() =>
+            await FeaturesAsync(token) is { Level: { } level } features
+            && features.Brokers.All(broker => broker.Newest == level);
     }
 
-    private async Task<int?> LevelAsync(CancellationToken token)
+    private async Task<FeatureDescription> FeaturesAsync(CancellationToken token)
     {
         await using BrokerClient client = await BrokerClient.ConnectAsync(cluster.Connection, token);
-        return (await client.Features.DescribeAsync(token)).Level;
+        return await client.Features.DescribeAsync(token);
     }
 
     private void Record(string prefix, string text) =>

@@ -20,7 +20,7 @@ internal static class SoakCluster
     public static ImmutableArray<string> Faults { get; } =
         ["kill", "restart", "wipe", "pause", "isolate", "halves", "one-way", "store-outage", "client-kill"];
 
-    /// <summary>The settings that release 82d827a3 has too.</summary>
+    /// <summary>The settings that release 0.1.0-level8 has too.</summary>
     public static IReadOnlyDictionary<string, string> Settings { get; } = new Dictionary<string, string>
     {
         // At this load, a journal or cache of the default size would still be filling at the end, like a leak.
@@ -33,7 +33,7 @@ internal static class SoakCluster
     /// <summary>Sets the heap limit that a broker has in a container of <see cref="MemoryLimit"/>.</summary>
     public static void LimitMemory(Node node) => node.Wrap(["env", $"DOTNET_GCHeapHardLimit={MemoryLimit / 4 * 3:X}"]);
 
-    /// <summary>Adds the settings that release 82d827a3 would refuse. They apply from the next start.</summary>
+    /// <summary>Adds the settings that release 0.1.0-level8 would refuse. They apply from the next start.</summary>
     public static void AddNewSettings(NodeCluster cluster, TieredStore store)
     {
         foreach (Node node in cluster.Nodes)

@@ -11,7 +11,7 @@ using Microsoft.Azure.Amqp;
 
 namespace Broker.Chaos.Harness.Soak;
 
-/// <summary>Turns on the features that release 82d827a3 lacks, and creates the guards.</summary>
+/// <summary>Turns on the features that release 0.1.0-level8 lacks, and creates the guards.</summary>
 internal sealed class SoakFeatures(NodeCluster cluster, SoakWorkloads workloads)
 {
     /// <summary>A user who can log in, and has no ACL.</summary>

@@ -10,7 +10,7 @@ using Broker.Client;
 namespace Broker.Chaos.Harness.Soak;
 
 /// <summary>
-/// A run with all features and several workloads at once. The workloads that release 82d827a3 supports start first.
+/// A run with all features and several workloads at once. The workloads that 0.1.0-level8 supports start first.
 /// After the upgrade, if there is one, the other features and workloads follow, and then the faults.
 /// </summary>
 /// <param name="release">The executable to start on; null for no upgrade.</param>

@@ -9,7 +9,7 @@ public sealed class SoakRunTests
     [Trait("Tier", "Full")]
     public async Task All_features_work_together_after_an_upgrade_under_load()
     {
-        using var chaos = new ChaosScript("soak", "--upgrade-from", "82d827a3", "--time", "45s", "--seed", "1");
+        using var chaos = new ChaosScript("soak", "--upgrade-from", "0.1.0-level8", "--time", "45s", "--seed", "1");
 
         (int code, string printed) = await chaos.EndAsync();
 
