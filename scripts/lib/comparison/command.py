@@ -107,6 +107,10 @@ def commit() -> str:
     return (git("rev-parse", "--short=8", "HEAD").strip() or "unknown") + ("-dirty" * bool(git("status", "-s", "src")))
 
 
+def version() -> str:
+    return Path(ROOT, "Directory.Build.props").read_text(encoding="utf-8").split("<Version>")[1].split("<")[0]
+
+
 def machine() -> str:
     gibibytes = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") >> 30
     return f"{os.cpu_count()} cores, {gibibytes} GiB, Linux {platform.release().split('-')[0]}"
@@ -170,7 +174,7 @@ def compare(options: argparse.Namespace) -> int:
         return 1 if results.failures else 0
     earlier = Results.read(options.output) if options.output.exists() and options.output.stat().st_size else Results()
     when = datetime.datetime.now(datetime.UTC).isoformat(timespec="seconds")
-    results = Results(when, commit(), machine(), recorded_command(options), options.note)
+    results = Results(when, commit(), machine(), recorded_command(options), options.note, version=version())
     try:
         save()
     except OSError as error:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from brokers import ROOT, ClusterError
 
-BASELINE = "82d827a3"
+BASELINE = "fbe9be32"  # Release 1.0.0.
 RABBITMQ = "rabbitmq-server=4.2.5"
 
 

@@ -61,10 +61,11 @@ def page_table(results: Results) -> str:
 
 
 def provenance(results: Results) -> str:
-    """One line for each combination of command, commit and machine; each but the largest names its workloads."""
+    """One line for each combination of command, version and machine; each but the largest names its workloads."""
     groups: dict[str, set[str]] = {}
     for key, run in results.runs.items():
-        about = f"`{run['command']}` at commit {run['commit']}, on {run['machine']}. {run['note']}".strip()
+        version = run.get("version") or "unknown"
+        about = f"`{run['command']}` with version {version}, on {run['machine']}. {run['note']}".strip()
         groups.setdefault(about, set()).add(key.split("/")[0])
     ordered = sorted(groups, key=lambda about: -len(groups[about]))
     return "\n".join(f"- {', '.join(f'`{name}`' for name in sorted(groups[about]))}: {about}" if index else f"- {about}"

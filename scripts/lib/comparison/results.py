@@ -10,7 +10,7 @@ from brokers import ClusterError
 from .figures import ROWS, SYSTEMS, UNITS, Row, rows_of
 from .rig import Figures
 
-RUN_FIELDS = ("when", "commit", "machine", "command", "note")
+RUN_FIELDS = ("when", "commit", "machine", "command", "note", "version")
 
 
 @dataclass
@@ -27,6 +27,8 @@ class Results:
     failures: list[dict[str, str]] = field(default_factory=list)
     # By "workload/system", the run that measured it.
     runs: dict[str, dict[str, str]] = field(default_factory=dict)
+    # The checkout's version in the latest run.
+    version: str = ""
 
     @staticmethod
     def read(path: Path) -> "Results":
@@ -68,7 +70,7 @@ class Results:
             | self.samples,
             [each for each in earlier.failures if f"{each['workload']}/{each['system']}" not in self.runs]
             + self.failures,
-            earlier.runs | self.runs)
+            earlier.runs | self.runs, self.version)
 
     def for_users(self) -> "Results":
         """Without the baseline, and without error messages, which name paths and hosts."""
@@ -76,7 +78,7 @@ class Results:
             self.when, self.commit, self.machine, self.command, self.note, self.rounds,
             {key: values for key, values in self.samples.items() if key.split("/")[1] != "baseline"},
             [each | {"error": ""} for each in self.failures if each["system"] != "baseline"],
-            {key: run for key, run in self.runs.items() if key.split("/")[1] != "baseline"})
+            {key: run for key, run in self.runs.items() if key.split("/")[1] != "baseline"}, self.version)
 
     def values(self, row: Row, system: str = "current") -> list[float]:
         return self.samples.get(f"{row.workload}/{system}/{row.metric}", [])
