@@ -15,7 +15,8 @@ internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp
 
     public ReadOnlyMemory<byte> HeaderBytes { get; init; }
 
-    public RecordHeaderEnumerator Headers =>
+    // Not public: the generated ToString prints public properties, and cannot box a ref struct.
+    internal RecordHeaderEnumerator Headers =>
         new RecordView { HeaderBytes = HeaderBytes.Span, HeaderCount = HeaderCount }.Headers;
 
     /// <summary>1 when it is first received. A browse reports the failed deliveries so far, and a read 0.</summary>
