@@ -40,15 +40,30 @@ need_packages() {
         || unavailable "${missing[*]} (apt-get install failed)"
 }
 
-# need_server PACKAGE UNIT...: Debian would start and enable the service. The tests need only its programs.
-need_server() {
-    local package=$1
+# unpack_packages FOLDER APT-ARGUMENT...: unpacks into FOLDER the Debian packages that apt-get fetches with these
+# arguments. It needs no root and runs no package script, so it enables no service and changes nothing on the machine.
+unpack_packages() {
+    local folder=$1 name="Debian's packages for ${1#"$ROOT/"}" archive
     shift
-    may_install "$package"
-    if [ -d /run/systemd/system ] && command -v dpkg-query >/dev/null && can_be_root; then
-        as_root systemctl mask "$@" >&2
-    fi
-    need_packages "$package"
+    local state=$folder.new/apt
+    local apt=(apt-get -qq -o Dir::State::Lists="$state/lists" -o Dir::Cache="$state" -o Debug::NoLocking=1
+        -o APT::Sandbox::User="$(id -un)" "${apt_options[@]}")
+    command -v dpkg-deb >/dev/null || unavailable "the equivalent of $name (this is not a Debian system)"
+    may_install "$name"
+    echo "downloading $name" >&2
+    rm -rf "$folder" "$folder.new"
+    mkdir -p "$state"/{lists,archives}/partial
+    (cd "$state/archives" && "${apt[@]}" update && "${apt[@]}" "$@") >&2 || unavailable "$name (apt-get failed)"
+    for archive in "$state"/archives/*.deb; do
+        dpkg-deb -x "$archive" "$folder.new" || unavailable "$name (${archive##*/} could not be unpacked)"
+    done
+    rm -rf "$state"
+    mv "$folder.new" "$folder"
+}
+
+# unpack_server FOLDER PACKAGE...: the packages, and those of their dependencies that this machine lacks.
+unpack_server() {
+    [ -d "$1" ] || unpack_packages "$1" install -y --download-only --reinstall --no-install-recommends "${@:2}"
 }
 
 need_node() {
@@ -71,13 +86,13 @@ need_chromium() {
 }
 
 need_prometheus() {
-    command -v prometheus >/dev/null || need_server prometheus prometheus.service
-    command -v promtool >/dev/null || need_packages promtool
+    hash prometheus promtool 2>/dev/null && return
+    unpack_server "$STATE/prometheus" '^(prometheus|promtool)$' # Since Debian 13, promtool is a package of its own.
 }
 
 need_postgresql() {
     command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null \
-        || need_server postgresql postgresql.service postgresql@.service
+        || unpack_server "$STATE/postgresql" postgresql
 }
 
 need_minio() {
@@ -133,23 +148,9 @@ need_wine() {
 # qemu-user, and the libraries that .NET needs in .build/arm64. They are unpacked there, because installing a second
 # architecture would upgrade this machine's own libc and OpenSSL to the same versions.
 need_arm64_emulation() {
-    local root=$STATE/arm64 name="Debian's arm64 libraries" archive
-    local state=$root.new/apt
-    local apt=(apt-get -q -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o Dir::State="$state"
-        -o Dir::State::status=/dev/null -o Dir::Cache="$state" -o APT::Sandbox::User="$(id -un)")
+    local apt_options=(-o APT::Architecture=arm64 -o APT::Architectures=arm64 -o Dir::State::status=/dev/null)
     command -v qemu-aarch64 >/dev/null || need_packages qemu-user
-    [ ! -d "$root" ] || return 0
-    may_install "$name"
-    echo "downloading $name" >&2
-    rm -rf "$root.new"
-    mkdir -p "$state/lists/partial"
-    (cd "$state" && "${apt[@]}" update && "${apt[@]}" download libc6 libgcc-s1 libstdc++6 libssl3) >&2 \
-        || unavailable "$name (apt-get failed)"
-    for archive in "$state"/*.deb; do
-        dpkg-deb -x "$archive" "$root.new"
-    done
-    rm -rf "$state"
-    mv "$root.new" "$root"
+    [ -d "$STATE/arm64" ] || unpack_packages "$STATE/arm64" download libc6 libgcc-s1 libstdc++6 libssl3
 }
 
 # optional FUNCTION [ARGUMENT]...: outside CI, what cannot be installed is left out, and its tests are skipped.

@@ -5,19 +5,34 @@ using Xunit;
 namespace Broker.Client.EntityFrameworkCore.Tests;
 
 /// <summary>A private PostgreSQL server that listens only on a Unix socket in its temporary directory.</summary>
-internal sealed class Postgres(string programs) : IAsyncDisposable
+internal sealed class Postgres : IAsyncDisposable
 {
     private readonly string _data = Path.Combine(Path.GetTempPath(), $"postgres-{Guid.NewGuid():N}");
+    private readonly string _programs;
+    private readonly string _libraries = Environment.GetEnvironmentVariable("LD_LIBRARY_PATH") ?? "";
+    private readonly string? _copy;
     private Process? _server;
 
-    /// <summary>The directory of initdb: on the PATH, or where Debian installs it.</summary>
-    public static string? Find()
+    private Postgres(string programs) => _programs = programs;
+
+    private Postgres(DirectoryInfo unpacked)
     {
-        const string Debian = "/usr/lib/postgresql";
-        string[] versions = Directory.Exists(Debian) ? Directory.GetDirectories(Debian) : [];
-        return $"{Environment.GetEnvironmentVariable("PATH")}".Split(Path.PathSeparator)
-            .Concat(versions.OrderDescending().Select(version => Path.Combine(version, "bin")))
-            .FirstOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")));
+        // Under root the server runs as "nobody", who may not be able to enter the checkout.
+        string root = Environment.IsPrivilegedProcess ? _copy = $"{_data}-programs" : unpacked.FullName;
+        if (_copy is not null)
+            Assert.True(Requires.Succeeds("cp", "-R", unpacked.FullName, _copy), $"cannot copy {unpacked} to {_copy}");
+        _programs = DebianFolders(root).First();
+        _libraries = string.Join(':', Directory.GetDirectories($"{root}/usr/lib", "*-linux-*"));
+    }
+
+    /// <summary>The server that scripts/test unpacked, or one on the PATH, or Debian's, or null.</summary>
+    public static Postgres? Find()
+    {
+        if (Requires.InRepository(".build/postgresql") is { } unpacked)
+            return new Postgres(new DirectoryInfo(unpacked));
+        string? programs = $"{Environment.GetEnvironmentVariable("PATH")}".Split(Path.PathSeparator)
+            .Concat(DebianFolders("")).FirstOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")));
+        return programs is null ? null : new Postgres(programs);
     }
 
     public string ConnectionString(string database) => $"Host={_data};Username=test;Database={database}";
@@ -43,7 +58,14 @@ internal sealed class Postgres(string programs) : IAsyncDisposable
         _server?.Dispose();
         if (Directory.Exists(_data))
             Directory.Delete(_data, recursive: true);
+        if (_copy is not null)
+            Directory.Delete(_copy, recursive: true);
     }
+
+    private static IEnumerable<string> DebianFolders(string root) =>
+        $"{root}/usr/lib/postgresql" is var folder && Directory.Exists(folder)
+            ? Directory.GetDirectories(folder).OrderDescending().Select(version => Path.Combine(version, "bin"))
+            : [];
 
     private async Task RunAsync(string program, params string[] arguments)
     {
@@ -54,10 +76,11 @@ internal sealed class Postgres(string programs) : IAsyncDisposable
     }
 
     private Process Start(string program, params string[] arguments) => Process.Start(
-        new ProcessStartInfo(Path.Combine(programs, program), [.. arguments, "-D", _data])
+        new ProcessStartInfo(Path.Combine(_programs, program), [.. arguments, "-D", _data])
         {
             UserName = Environment.IsPrivilegedProcess ? "nobody" : "", // PostgreSQL refuses to run as root.
             WorkingDirectory = Path.GetTempPath(),
             RedirectStandardOutput = true,
+            Environment = { ["LD_LIBRARY_PATH"] = _libraries },
         })!;
 }

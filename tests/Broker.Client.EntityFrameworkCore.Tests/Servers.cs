@@ -9,7 +9,7 @@ namespace Broker.Client.EntityFrameworkCore.Tests;
 /// <summary>One broker and one PostgreSQL server for all tests, which use their own topics and databases.</summary>
 public sealed class Servers : IAsyncLifetime
 {
-    private readonly Postgres? _postgres = Postgres.Find() is { } programs ? new(programs) : null;
+    private readonly Postgres? _postgres = Postgres.Find();
 
     public TestCluster Cluster { get; private set; } = null!;
 
@@ -23,7 +23,7 @@ public sealed class Servers : IAsyncLifetime
 
     public string PostgresDatabase(string name)
     {
-        Requires.That(_postgres is not null, "PostgreSQL: initdb on the PATH or in /usr/lib/postgresql");
+        Requires.That(_postgres is not null, "initdb on the PATH, or apt for scripts/test to download PostgreSQL");
         return _postgres.ConnectionString(name);
     }
 

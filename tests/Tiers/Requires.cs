@@ -40,6 +40,10 @@ internal static class Requires
         .Split(Path.PathSeparator).Concat(["/usr/sbin", "/sbin"])
         .Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
+    /// <summary>The full path of a file or folder that scripts/test installs into the checkout, or null.</summary>
+    public static string? InRepository(string path) =>
+        Path.Combine(Root(), path) is var full && Path.Exists(full) ? full : null;
+
     public static void Namespaces() => Success(
         "root or unprivileged user namespaces", "unshare", "--map-root-user", "--mount", "--net", "true");
 
@@ -65,13 +69,17 @@ internal static class Requires
             mkdir -p "$STATE"; (flock 9; "$2" 9>&-) 9>"$STATE/install.lock"
             """;
         Linux();
+        (int code, string errors) = RunOnce("bash", ["-c", Script, function, Root(), function]);
+        That(code != Unavailable, errors.Split(": needs ")[^1].Trim());
+        Assert.True(code == 0, errors);
+    }
+
+    private static string Root()
+    {
         var root = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(root.FullName, "Broker.sln")))
             root = root.Parent!;
-
-        (int code, string errors) = RunOnce("bash", ["-c", Script, function, root.FullName, function]);
-        That(code != Unavailable, errors.Split(": needs ")[^1].Trim());
-        Assert.True(code == 0, errors);
+        return root.FullName;
     }
 
     private static (int Code, string Errors) RunOnce(string program, string[] arguments) =>

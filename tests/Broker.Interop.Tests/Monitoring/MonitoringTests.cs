@@ -25,7 +25,8 @@ public sealed class MonitoringTests : IDisposable
     [Fact]
     public async Task Every_query_has_data_and_alerts_fire_when_brokers_are_killed()
     {
-        await ChildProcess.RunAsync("promtool", ["check", "config", Prometheus.Shipped("prometheus.yml")]);
+        await ChildProcess.RunAsync(
+            Prometheus.Program("promtool"), ["check", "config", Prometheus.Shipped("prometheus.yml")]);
         CreateCertificate();
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(configure: config =>
         {

@@ -18,16 +18,24 @@ internal sealed class Prometheus : IDisposable
 
     public Prometheus(IEnumerable<string> targets)
     {
-        Requires.Programs("prometheus");
+        string program = Program("prometheus");
         _folder = Directory.CreateTempSubdirectory("prometheus-");
         Copy("alerts.yml", text => Regex.Replace(text, @"for: \w+", "for: 1s"));
         Copy("prometheus.yml", text => Regex.Replace(
             text.Replace("15s", "1s"), "targets: .*", $"targets: {JsonSerializer.Serialize(targets)}"));
         string address = $"127.0.0.1:{FreePorts.Take(1)[0]}";
         _api = new HttpClient { BaseAddress = new Uri($"http://{address}/api/v1/") };
-        _process = Process.Start("prometheus", [
+        _process = Process.Start(program, [
             $"--config.file={_folder}/prometheus.yml", $"--storage.tsdb.path={_folder}/data",
             $"--web.listen-address={address}", "--log.level=error"]);
+    }
+
+    /// <summary>The path of prometheus or promtool. Skips the test if it is missing.</summary>
+    public static string Program(string name)
+    {
+        string? path = Requires.InRepository($".build/prometheus/usr/bin/{name}") ?? Requires.Find(name);
+        Requires.That(path is not null, $"{name} on the PATH, or apt for scripts/test to download it");
+        return path;
     }
 
     public static string Shipped(string file) => Path.Combine(Tree.Root, "cluster-configs", "monitoring", file);

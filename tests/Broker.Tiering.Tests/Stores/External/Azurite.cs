@@ -30,8 +30,8 @@ public sealed class Azurite : StoreServer
 
     protected override ProcessStartInfo? Command()
     {
-        if (InRepository("tests/azurite/node_modules/azurite/dist/src/blob/main.js") is not { } script
-            || (InRepository(".build/node/bin/node") ?? Requires.Find("node")) is not { } node)
+        if (Requires.InRepository("tests/azurite/node_modules/azurite/dist/src/blob/main.js") is not { } script
+            || (Requires.InRepository(".build/node/bin/node") ?? Requires.Find("node")) is not { } node)
         {
             return null;
         }

@@ -13,7 +13,7 @@ public sealed class Minio : StoreServer
 
     protected override string Missing => "minio on the PATH, or micromamba for scripts/test to install it";
 
-    private static string? Program => InRepository(".build/minio/bin/minio") ?? Requires.Find("minio");
+    private static string? Program => Requires.InRepository(".build/minio/bin/minio") ?? Requires.Find("minio");
 
     private string Endpoint => $"http://127.0.0.1:{Port}";
 

@@ -67,13 +67,4 @@ public abstract class StoreServer : IAsyncLifetime
 
     /// <summary>Called until it succeeds.</summary>
     protected abstract Task CreateBucketAsync();
-
-    /// <summary>A file of this repository, or null.</summary>
-    protected static string? InRepository(string path)
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Broker.sln")))
-            folder = folder.Parent;
-        return folder is not null && Path.Combine(folder.FullName, path) is var file && File.Exists(file) ? file : null;
-    }
 }
