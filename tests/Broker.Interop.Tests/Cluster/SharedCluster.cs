@@ -9,13 +9,15 @@ using Xunit.v3;
 
 namespace Broker.Interop.Tests.Cluster;
 
-/// <summary>The cluster of all tests that break nothing. They share it, and each has topics of its own.</summary>
-public sealed class SharedCluster : IAsyncLifetime
+/// <summary>
+/// The cluster of all tests that break nothing. They share it, and each has topics of its own. It starts on first use.
+/// </summary>
+public sealed class SharedCluster : IAsyncDisposable
 {
-    private ProcessCluster? _cluster;
+    private readonly Lazy<Task<ProcessCluster>> _cluster = new(() => Task.Run(StartAsync));
     private int _topics;
 
-    internal ProcessCluster Running => _cluster ?? throw new InvalidOperationException("the cluster was not started");
+    internal ProcessCluster Running => _cluster.Value.GetAwaiter().GetResult();
 
     public string Bootstrap => Running.Bootstrap;
 
@@ -25,8 +27,15 @@ public sealed class SharedCluster : IAsyncLifetime
     /// <summary>Each broker stands in a rack of its own, and consumers that name one read there.</summary>
     internal static string RackOf(int broker) => $"rack-{broker}";
 
+    public async ValueTask DisposeAsync()
+    {
+        ScriptProcesses.EndAll();
+        if (_cluster is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
+            await Running.DisposeAsync();
+    }
+
     // Many groups are made here, and none of them waits for others that might come.
-    public async ValueTask InitializeAsync() => _cluster = await ProcessCluster.StartAsync(configure: broker =>
+    private static Task<ProcessCluster> StartAsync() => ProcessCluster.StartAsync(configure: broker =>
     {
         broker["group.initial.rebalance.delay.ms"] = 300;
         broker["broker.rack"] = RackOf((int)broker["broker.id"]!);
@@ -37,13 +46,4 @@ public sealed class SharedCluster : IAsyncLifetime
         broker["raft.election.max.ms"] = 4000;
         broker["leader.rebalance.delay.ms"] = 3_600_000;
     });
-
-    public async ValueTask DisposeAsync()
-    {
-        ScriptProcesses.EndAll();
-        if (_cluster is not null)
-        {
-            await _cluster.DisposeAsync();
-        }
-    }
 }
