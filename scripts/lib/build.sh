@@ -23,17 +23,27 @@ changed_since() {
     find "$@" \( -name bin -o -name obj -o -name node_modules \) -prune -o -newer "$stamp" -print -quit
 }
 
-# dotnet_shared VERB TARGET [OPTION]...: the compiler server keeps running for the next build.
+# dotnet_shared VERB TARGET [OPTION]...: the compiler server keeps running for the next build. Analyzers run only with
+# BROKER_ANALYZERS=true.
 dotnet_shared() {
-    DOTNET_TieredPGO=0 dotnet "$@" -c "$CONFIGURATION" -m:2 -v q -nologo --tl:off
+    DOTNET_TieredPGO=0 dotnet "$1" "$2" -c "$CONFIGURATION" -m:2 -v m -nologo --tl:off \
+        -p:RunAnalyzers="${BROKER_ANALYZERS:-false}" "${@:3}"
+}
+
+# compiler_server PIPE [-shutdown]
+compiler_server() {
+    local sdk
+    sdk=$(cd "$ROOT" && DOTNET_CLI_UI_LANGUAGE=en dotnet --info | sed -n 's/^ *Base Path: *//p')
+    DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_EnableWriteXorExecute=0 \
+        dotnet exec "$sdk/Roslyn/bincore/VBCSCompiler.dll" -pipename:"$1" "${@:2}"
 }
 
 # Like dotnet_shared, but leaves no process behind: the projects share a private compiler server, stopped at the end.
+# A caller that starts several builds saves the compiler's warm-up by naming its own server in BROKER_COMPILER.
 dotnet_isolated() {
-    local pipe="broker-build-$BASHPID-$RANDOM" code=0 sdk
+    local pipe=${BROKER_COMPILER:-broker-build-$BASHPID-$RANDOM} code=0
     dotnet_shared "$@" -nodeReuse:false -p:SharedCompilationId="$pipe" || code=$?
-    sdk=$(DOTNET_CLI_UI_LANGUAGE=en dotnet --info | sed -n 's/^ *Base Path: *//p')
-    dotnet exec "$sdk/Roslyn/bincore/VBCSCompiler.dll" -pipename:"$pipe" -shutdown || true
+    [ -n "${BROKER_COMPILER:-}" ] || compiler_server "$pipe" -shutdown || true
     return $code
 }
 
@@ -48,6 +58,9 @@ build_once() {
     shift 2
     local stamp="$STATE/$name.built"
     local inputs=("$@" Directory.Build.props Directory.Build.targets Directory.Packages.props global.json Broker.sln)
+    # A build without analyzers must not stand in for one with them.
+    [ -z "${BROKER_ANALYZERS:-}" ] \
+        || stamp="$STATE/$name.analyzed" inputs+=(.editorconfig BannedSymbols{,.Simulated}.txt)
     mkdir -p "$STATE"
     (
         cd "$ROOT"
@@ -67,6 +80,7 @@ build_once() {
             die "the build of $target failed"
         fi
         mv "$stamp.new" "$stamp"
+        touch -r "$stamp" "$STATE/$name.built"
     ) 9>"$STATE/build.lock"
 }
 

@@ -1,66 +1,143 @@
-# Sourced by scripts/test: runs xunit executables side by side and adds up their results.
-# A job is named SUITE, or SUITE-N for one shard of a suite. Each runs in its own session.
+# Sourced by scripts/test: runs test executables, builds and checks side by side, each in its own session.
+# A test job is named SUITE, or SUITE-PART for a part of a suite. Jobs start in the order in which they were added.
 
-. "$ROOT/scripts/lib/test-skips.sh"
+. "$ROOT/scripts/lib/test-results.sh"
 
 LOGS="$STATE/tests"
-declare -A job_names=() job_starts=() builds=()
-passed=0 failed=0 skipped=0 problems=() finished=()
+PROGRESS_SECONDS=30
+queue=() next_progress=$PROGRESS_SECONDS done_count=0 compiler=''
+declare -A kinds=() lanes=() needs=() commands=() starts=() results=() running=() slots=() may_be_empty=()
 
-# begin_jobs CONCURRENCY SECONDS FILTER: with a filter, a job may run no test.
+# begin_jobs: also starts the compiler server that the builds share.
 begin_jobs() {
-    max_jobs=$1 job_limit=$2 job_filter=$3
     mkdir -p "$LOGS"
     trap stop_jobs EXIT
     trap 'exit 130' INT
     trap 'exit 143' TERM HUP
+    pipe=broker-build-$$-$RANDOM
+    # shellcheck disable=SC2016
+    setsid bash -c '. "$0"; compiler_server "$1"' "$ROOT/scripts/lib/build.sh" "$pipe" >/dev/null 2>&1 </dev/null &
+    compiler=$!
+    disown
 }
 
-# limit_jobs CONCURRENCY: applies to the jobs that start from now on.
-limit_jobs() {
-    max_jobs=$1
+# add_job KIND LANE NAME NEEDS COMMAND...
+#   KIND   test, or step for a build or a check
+#   LANE   foreground; alone, which fills the foreground; or background, which gets only CPU time that is left over
+#   NEEDS  names of jobs that must succeed first; a name that was not added is ignored
+add_job() {
+    local name=$3
+    kinds[$name]=$1 lanes[$name]=$2 needs[$name]=$4
+    printf -v "commands[$name]" '%q ' "${@:5}"
+    queue+=("$name")
+    rm -f "$LOGS/$name.xml" "$LOGS/${name%%-*}.log"
 }
 
-# start_job NAME COMMAND...: blocks while the maximum number of jobs is running.
+# Runs in the job's session. Linux shares CPU time between sessions first, so a session has a priority of its own.
+job_main() {
+    local lane=$1 times=$2 code=0
+    shift 2
+    if [ "$lane" = background ]; then
+        { echo 19 >/proc/self/autogroup; } 2>/dev/null
+        set -- nice -n 19 "$@"
+    fi
+    "$@" || code=$?
+    LC_ALL=C times >"$times"
+    return $code
+}
+
 start_job() {
-    local name=$1
-    shift
-    wait_for_jobs $((max_jobs - 1))
-    rm -f "$LOGS/$name.xml" "$LOGS/${name%-*}.log"
-    setsid timeout -k 10 "$job_limit" "$@" -longRunning 60 -result-xml "$LOGS/$name.xml" \
-        >"$LOGS/$name.log" 2>&1 </dev/null &
-    job_names[$!]=$name job_starts[$!]=$SECONDS
+    local name=$1 command
+    eval "command=(${commands[$name]})"
+    # A test that builds something must not depend on this server, which may have exited when it was idle.
+    [ "${kinds[$name]}" = test ] || command=(env BROKER_COMPILER="$pipe" "${command[@]}")
+    setsid bash -c "$(declare -f job_main); job_main \"\$@\"" "$name" "${lanes[$name]}" "$LOGS/$name.times" \
+        "${command[@]}" >"$LOGS/$name.log" 2>&1 </dev/null &
+    running[$!]=$name starts[$name]=$SECONDS
 }
 
-# start_build NAME COMMAND...: a job that builds what later suites need. Its failure ends the run.
-start_build() {
-    local name=$1
-    shift
-    wait_for_jobs $((max_jobs - 1))
-    setsid "$@" >"$LOGS/$name.log" 2>&1 </dev/null &
-    job_names[$!]=$name job_starts[$!]=$SECONDS builds[$!]=1
-    echo "== building the $name (see $LOGS/$name.log)"
-}
-
-# wait_for_jobs N: collects jobs until at most N are running.
-wait_for_jobs() {
-    while [ ${#job_names[@]} -gt "$1" ]; do
-        collect_ended
+# Sets $readiness to ready, to waiting, or to impossible if a job that this one needs has failed.
+check_needs() {
+    local need
+    readiness=ready
+    for need in ${needs[$1]}; do
+        case ${kinds[$need]:+${results[$need]:-pending}} in
+            pending) readiness=waiting ;;
+            failed) readiness=impossible; return ;;
+        esac
     done
 }
 
-wait_for_builds() {
-    while [ ${#builds[@]} -gt 0 ]; do
-        collect_ended
+start_ready_jobs() {
+    local name lane size readiness waiting=()
+    local -A free=([foreground]=${slots[foreground]} [background]=${slots[background]})
+    for name in "${running[@]}"; do
+        lane=${lanes[$name]/alone/foreground} size=1
+        [ "${lanes[$name]}" != alone ] || size=${slots[foreground]}
+        free[$lane]=$((free[$lane] - size))
     done
+    for name in "${queue[@]}"; do
+        check_needs "$name"
+        if [ "$readiness" = impossible ]; then
+            results[$name]=failed
+            echo "   $name: not run, because a job that it needs failed"
+            continue
+        fi
+        lane=${lanes[$name]/alone/foreground} size=1
+        [ "${lanes[$name]}" != alone ] || size=${slots[foreground]}
+        # A job that does not fit yet keeps its place, so that later ones cannot starve it.
+        [ "$readiness" = waiting ] || free[$lane]=$((free[$lane] - size))
+        if [[ "$readiness" == ready && ${free[$lane]} -ge 0 ]]; then start_job "$name"; else waiting+=("$name"); fi
+    done
+    queue=("${waiting[@]}")
 }
 
-collect_ended() {
-    local session
-    sleep 0.1
-    for session in "${!job_names[@]}"; do
-        kill -0 "$session" 2>/dev/null && continue
-        if [ -n "${builds[$session]:-}" ]; then collect_build "$session"; else collect_job "$session"; fi
+collect_job() {
+    local session=$1 name=${running[$1]} code=0 failed_before=$failed times
+    wait "$session" || code=$?
+    times="$((SECONDS - starts[$name])) s$(awk -F '[ms ]' '
+        END { printf " (%.0f s of CPU)", ($1 + $4) * 60 + $2 + $5 }' "$LOGS/$name.times" 2>/dev/null || true)"
+    rm -f "$LOGS/$name.times"
+    if [ "${kinds[$name]}" = test ]; then
+        check_leftovers "$name" "$session"
+        count_tests "$name" "$code" "$times" "${may_be_empty[$name]:-}"
+    else
+        kill_session "$session"
+        count_step "$name" "$code" "$times"
+    fi
+    unset "running[$session]"
+    done_count=$((done_count + 1))
+    if [ "$failed" -eq "$failed_before" ]; then results[$name]=passed; else results[$name]=failed; fi
+}
+
+show_progress() {
+    local name list=''
+    for name in "${running[@]}"; do
+        list+=", $name ($((SECONDS - starts[$name])) s)"
+    done
+    printf '   %d:%02d  %d jobs done, %d waiting; running%s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$done_count" \
+        ${#queue[@]} "${list#,}"
+    next_progress=$((SECONDS + PROGRESS_SECONDS))
+}
+
+# run_jobs [NAME]...: runs the queue until these jobs have ended, or all. Fails as soon as one of the named jobs fails.
+run_jobs() {
+    local session name pending
+    start_ready_jobs
+    while [ ${#running[@]} -gt 0 ]; do
+        sleep 0.1
+        for session in "${!running[@]}"; do
+            kill -0 "$session" 2>/dev/null && continue
+            collect_job "$session"
+            start_ready_jobs
+        done
+        pending=''
+        for name in "$@"; do
+            [ "${results[$name]:-}" != failed ] || return 1
+            [ -n "${results[$name]:-}" ] || pending=1
+        done
+        [[ $# -eq 0 || -n $pending ]] || return 0
+        [ $SECONDS -lt $next_progress ] || show_progress
     done
 }
 
@@ -75,16 +152,9 @@ kill_session() {
 
 stop_jobs() {
     local session
-    for session in "${!job_names[@]}"; do
+    for session in "${!running[@]}" $compiler; do
         kill_session "$session"
     done
-}
-
-# Counts a failure that no test reported.
-fail_job() {
-    failed=$((failed + 1))
-    problems+=("$1: $2")
-    echo "   $1: $2"
 }
 
 check_leftovers() {
@@ -99,84 +169,4 @@ check_leftovers() {
         fi
         sleep 0.1
     done
-}
-
-collect_build() {
-    local session=$1 name=${job_names[$1]}
-    if ! wait "$session"; then
-        tail -60 "$LOGS/$name.log" >&2
-        die "the build of the $name failed"
-    fi
-    kill_session "$session"
-    unset "job_names[$session]" "builds[$session]"
-    echo "== the build of the $name ended after $((SECONDS - job_starts[$session])) s"
-}
-
-collect_job() {
-    local session=$1 name=${job_names[$1]} code=0 summary
-    local suite=${name%-*} log="$LOGS/$name.log"
-    wait "$session" || code=$?
-    check_leftovers "$name" "$session"
-    unset "job_names[$session]"
-    finished+=("$name")
-
-    summary=$(grep -a "^ *$suite  Total: " "$log" | tail -1 || true)
-    if [ -n "$summary" ]; then
-        count_job "$name" "$summary" $((SECONDS - job_starts[$session])) "$code"
-        return
-    fi
-    tail -60 "$log"
-    case $code in
-        124 | 137) fail_job "$name" "timed out after $job_limit s" ;;
-        *) fail_job "$name" "crashed with exit code $code (see $log)" ;;
-    esac
-}
-
-count_job() {
-    local name=$1 seconds=$3 code=$4 total errors failures skips not_run
-    # "Total: N, Errors: N, Failed: N, Skipped: N, Not Run: N, Time: ...", or only "Total: 0".
-    read -r total errors failures skips not_run _ <<<"$(tr -c '0-9' ' ' <<<"${2#*Total:}")"
-    local bad=$((errors + failures)) good=$((total - failures - skips - not_run))
-    if [ $bad -gt 0 ]; then
-        # Lines that start with % are librdkafka's log.
-        grep -avE '^ *(Discover|Starting:|Finished:|=== TEST|%[0-7]\|)' "$LOGS/$name.log"
-        problems+=("$name: $bad failed")
-    fi
-    echo "== $name: $good passed, $bad failed, $((skips + not_run)) skipped in $seconds s"
-    passed=$((passed + good)) failed=$((failed + bad)) skipped=$((skipped + skips + not_run))
-    if [ "$total" -eq 0 ] && [ -z "$job_filter" ]; then
-        fail_job "$name" "ran no test"
-    elif [ "$code" != 0 ] && [ $bad -eq 0 ] && [ "$total" -gt 0 ]; then
-        fail_job "$name" "exited with code $code"
-    fi
-}
-
-# Seconds and name of each test, slowest first.
-write_durations() {
-    local name
-    for name in "${finished[@]}"; do
-        grep -aos '<test [^>]*' "$LOGS/$name.xml" || true
-    done | sed -nE 's/.* name="([^"]*)".* time="([^"]*)".*/\2\t\1/; s/\\?&quot;/"/g; p' \
-        | LC_ALL=C sort -gr >"$LOGS/durations.tsv"
-}
-
-# Waits for all jobs, repeats their failures, and prints the totals. Fails if anything failed.
-finish_jobs() {
-    local name
-    wait_for_jobs 0
-    write_durations
-    for name in "${finished[@]}"; do
-        [ "$name" = "${name%-*}" ] || cat "$LOGS/$name.log" >>"$LOGS/${name%-*}.log"
-        grep -a -A 8 ' \[FAIL\]$' "$LOGS/$name.log" | cut -c 1-300 || true
-    done
-    if [ $((passed + failed + skipped)) -eq 0 ]; then
-        echo "no test's name contains: $job_filter (tests of the full tier need --full)"
-        failed=1
-    fi
-    local results=("${finished[@]/#/$LOGS/}")
-    report_skips "${results[@]/%/.xml}"
-    [ ${#problems[@]} -eq 0 ] || printf 'failed: %s\n' "${problems[@]}"
-    echo "== finished in $SECONDS s"
-    echo "$passed passed, $failed failed, $skipped skipped"
-    [ $failed -eq 0 ]
 }
