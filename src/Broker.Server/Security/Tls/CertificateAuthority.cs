@@ -28,7 +28,18 @@ public sealed class CertificateAuthority
         using X509Certificate2 authority =
             Request(subject, key, isAuthority: true).CreateSelfSigned(NotBefore, NotBefore.AddYears(20));
         WriteSecret(KeyFile, key.ExportPkcs8PrivateKeyPem());
-        File.WriteAllText(CertificateFile, authority.ExportCertificatePem() + "\n");
+        try
+        {
+            File.WriteAllText(CertificateFile, authority.ExportCertificatePem() + "\n");
+        }
+        catch
+        {
+            // Half a CA would block the next attempt, for example after disk space was freed.
+            File.Delete(KeyFile);
+            if (File.Exists(CertificateFile))
+                File.Delete(CertificateFile);
+            throw;
+        }
     }
 
     /// <summary>The CA's certificate, which brokers and clients trust.</summary>

@@ -1,3 +1,4 @@
+using Broker.Server.Security.Tls;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Access;
@@ -40,5 +41,15 @@ public sealed class CreateCertificatesCommandTests(CliFixture cli) : IDisposable
         Array.ForEach(Directory.GetFiles($"{_folder}/new", "ca.*"), File.Delete);
         CliResult beside = await cli.RunAsync("tls", "create", $"{_folder}/new", "--broker=2=b", "--create-ca");
         Assert.Contains("new CA", beside.Success());
+    }
+
+    [Fact]
+    public void A_ca_that_cannot_be_written_leaves_no_half_behind()
+    {
+        DirectoryInfo obstacle = Directory.CreateDirectory($"{_folder}/ca.crt");
+        Assert.Throws<UnauthorizedAccessException>(() => new CertificateAuthority(_folder, TimeProvider.System));
+        obstacle.Delete();
+
+        Assert.Empty(Directory.GetFileSystemEntries(_folder));
     }
 }
