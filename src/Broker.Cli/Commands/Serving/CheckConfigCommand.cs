@@ -45,11 +45,7 @@ internal sealed class CheckConfigCommand : Command
             parsed.GetValue(_skipStartupChecks) ? OpenPortWarnings(options) : StartupWarnings.Of(options);
         warnings = [.. warnings, .. found];
         if (warnings.Count > 0 && parsed.GetValue(_strict))
-        {
-            if (found.Count > OpenPortWarnings(options).Count)
-                warnings = [.. warnings, "If the broker will run on another machine, add --skip-startup-checks."];
             throw new ConfigurationException(warnings);
-        }
 
         foreach (string warning in warnings)
             Console.Error.WriteLine($"warning: {warning}");

@@ -27,7 +27,10 @@ internal sealed class StartupWarnings : ILoggerFactory, ILogger
         if (HostPlatform.UsesPortableIo)
             BrokerService.LogPortableIo(log);
         if (Unwritable(Path.GetFullPath(options.DataDirectory)) is { } problem)
-            log._warnings.Add($"data.dir: {problem}.");
+        {
+            log._warnings.Add(
+                $"data.dir: {problem}. If the broker will run on another machine, add --skip-startup-checks.");
+        }
 
         return [.. GcVariables.Warnings(), .. log._warnings, .. StartupCheck.Run(options, environment)];
     }
