@@ -16,11 +16,13 @@ require_dotnet() {
     command -v dotnet >/dev/null || die "the .NET 10 SDK is needed (dotnet is not on the path)"
 }
 
-# Files that a build depends on and that changed after the stamp. Folders count too, so that a deleted file is seen.
+# Files that a build depends on and that changed after the stamp. Folders count too, so that a deleted file is seen,
+# except those in which npm creates node_modules.
 changed_since() {
     local stamp=$1
     shift
-    find "$@" \( -name bin -o -name obj -o -name node_modules \) -prune -o -newer "$stamp" -print -quit
+    find "$@" \( -name bin -o -name obj -o -name node_modules \) -prune \
+        -o -newer "$stamp" ! -exec test -f {}/package.json \; -print -quit
 }
 
 # dotnet_shared VERB TARGET [OPTION]...: the compiler server keeps running for the next build. Analyzers run only with
@@ -34,7 +36,7 @@ dotnet_shared() {
 compiler_server() {
     local sdk
     sdk=$(cd "$ROOT" && DOTNET_CLI_UI_LANGUAGE=en dotnet --info | sed -n 's/^ *Base Path: *//p')
-    DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_EnableWriteXorExecute=0 \
+    DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=400 \
         dotnet exec "$sdk/Roslyn/bincore/VBCSCompiler.dll" -pipename:"$1" "${@:2}"
 }
 
@@ -59,7 +61,7 @@ build_once() {
     local stamp="$STATE/$name.built"
     local inputs=("$@" Directory.Build.props Directory.Build.targets Directory.Packages.props global.json Broker.sln)
     # A build without analyzers must not stand in for one with them.
-    [ -z "${BROKER_ANALYZERS:-}" ] \
+    [ "${BROKER_ANALYZERS:-}" != true ] \
         || stamp="$STATE/$name.analyzed" inputs+=(.editorconfig BannedSymbols{,.Simulated}.txt)
     mkdir -p "$STATE"
     (

@@ -160,16 +160,20 @@ optional() {
     no_password=1 is_incomplete=1
 }
 
-# What the default tier needs. Tests of the full tier install the rest themselves.
+# What the default tier needs from Debian. Tests of the full tier install the rest themselves.
 install_test_tools() {
     optional need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
         python3-qpid-proton librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
     optional need_chromium
     optional need_chaos_tools
-    optional need_prometheus
     optional need_postgresql
+    [ -z "${is_incomplete:-}" ] || echo "The tests that need these will be skipped." >&2
+}
+
+# What the stock clients and the object store tests need. None of it needs root.
+download_test_tools() {
+    optional need_prometheus
     optional need_node_clients
     optional need_azurite
     optional need_minio
-    [ -z "${is_incomplete:-}" ] || echo "The tests that need these will be skipped." >&2
 }

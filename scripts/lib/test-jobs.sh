@@ -27,6 +27,7 @@ begin_jobs() {
 #   NEEDS  names of jobs that must succeed first; a name that was not added is ignored
 add_job() {
     local name=$3
+    [ -z "${kinds[$name]:-}" ] || die "two jobs are named $name; give each check and scenario a name of its own"
     kinds[$name]=$1 lanes[$name]=$2 needs[$name]=$4
     printf -v "commands[$name]" '%q ' "${@:5}"
     queue+=("$name")
@@ -38,7 +39,12 @@ job_main() {
     local lane=$1 times=$2 code=0
     shift 2
     if [ "$lane" = background ]; then
-        { echo 19 >/proc/self/autogroup; } 2>/dev/null
+        # Without root, the kernel accepts one such change in 100 ms.
+        for _ in {1..10}; do
+            [ -w /proc/self/autogroup ] || break
+            { echo 19 >/proc/self/autogroup; } 2>/dev/null && break
+            sleep 0.1
+        done
         set -- nice -n 19 "$@"
     fi
     "$@" || code=$?
@@ -80,7 +86,7 @@ start_ready_jobs() {
         check_needs "$name"
         if [ "$readiness" = impossible ]; then
             results[$name]=failed
-            echo "   $name: not run, because a job that it needs failed"
+            problems+=("$name: not run, because a job that it needs failed")
             continue
         fi
         lane=${lanes[$name]/alone/foreground} size=1
@@ -95,16 +101,18 @@ start_ready_jobs() {
 collect_job() {
     local session=$1 name=${running[$1]} code=0 failed_before=$failed times
     wait "$session" || code=$?
-    times="$((SECONDS - starts[$name])) s$(awk -F '[ms ]' '
-        END { printf " (%.0f s of CPU)", ($1 + $4) * 60 + $2 + $5 }' "$LOGS/$name.times" 2>/dev/null || true)"
-    rm -f "$LOGS/$name.times"
+    times="$((SECONDS - starts[$name])) s"
     if [ "${kinds[$name]}" = test ]; then
+        # Only here is the CPU time complete: a build uses compilers that are not its children.
+        times+=$(awk -F '[ms ]' 'END { printf " (%.0f s of CPU)", ($1 + $4) * 60 + $2 + $5 }' \
+            "$LOGS/$name.times" 2>/dev/null || true)
         check_leftovers "$name" "$session"
         count_tests "$name" "$code" "$times" "${may_be_empty[$name]:-}"
     else
         kill_session "$session"
         count_step "$name" "$code" "$times"
     fi
+    rm -f "$LOGS/$name.times"
     unset "running[$session]"
     done_count=$((done_count + 1))
     if [ "$failed" -eq "$failed_before" ]; then results[$name]=passed; else results[$name]=failed; fi

@@ -23,10 +23,10 @@ is_in() {
     [[ " ${*:2} " == *" $1 "* ]]
 }
 
-# add_script LANE NAME NEEDS SCRIPT: a step that can call the functions of build.sh and precompile.sh.
+# add_script LANE NAME NEEDS SCRIPT: a step that can call the functions of the libraries below.
 add_script() {
     add_job step "$1" "$2" "$3" bash -c "set -euo pipefail; cd ${ROOT@Q}
-        . scripts/lib/build.sh; . scripts/lib/precompile.sh; $4" "$2"
+        . scripts/lib/build.sh; . scripts/lib/install.sh; . scripts/lib/precompile.sh; $4" "$2"
 }
 
 add_build() {
@@ -35,7 +35,7 @@ add_build() {
     [ -z "$analyzers" ] || script="BROKER_ANALYZERS=true $script"
     ! is_in "$INTEROP" "${suites[@]}" || script+='; build_broker'
     ! is_in Broker.Chaos.Tests "${suites[@]}" || script+='; build_broker; build_chaos'
-    echo "== building, which takes about three minutes the first time"
+    echo "== building; the first build takes a few minutes"
     add_script alone build '' "$script"
 }
 
@@ -70,13 +70,14 @@ add_shards() {
     for class in "${@:5}"; do others+=(-class- "$class"); done
     if [[ $count -gt 1 || $# -gt 4 ]]; then
         mapfile -t classes < <("${command[@]}" "${others[@]}" -list classes | grep -o 'Broker\.[[:alnum:]_.+]*')
-        [[ ${#classes[@]} -gt 0 || $# -eq 4 ]] || return 0
+        # Only a filter can leave no class. Otherwise the listing failed, and one process runs them all.
+        [[ ${#classes[@]} -gt 0 || $# -eq 4 || -z $filter ]] || return 0
     fi
     if [[ ${#classes[@]} -le $count && $# -eq 4 ]]; then
         add_test "$lane" "$suite" "$after"
         return
     fi
-    [ ${#classes[@]} -ge "$count" ] || count=${#classes[@]}
+    [ ${#classes[@]} -ge "$count" ] || count=$((${#classes[@]} > 0 ? ${#classes[@]} : 1))
     for ((shard = 1; shard < count; shard++)); do
         local share=()
         for ((index = shard - 1; index < ${#classes[@]}; index += count)); do
@@ -147,13 +148,15 @@ add_scenarios() {
     done
 }
 
+# The compiler has many threads. Unless the kernel shares CPU time by session, they would starve the tests.
 add_native() {
     if [[ $tier == full && ${suites[*]} =~ Broker\.(Interop|Chaos)\.Tests && -z ${BROKER_EXECUTABLE:-} ]]; then
         export BROKER_DIST="$STATE/dist" BROKER_EXECUTABLE="$STATE/dist/broker"
-        add_job step foreground native '' nice scripts/package --output "$BROKER_DIST"
-    elif [ -n "$native" ]; then
+        add_job step foreground native '' nice -n 19 scripts/package --output "$BROKER_DIST"
+    elif [[ -n $native && ${suites[*]} =~ Broker\.(Interop|Chaos|Browser)\.Tests ]]; then
         export BROKER_EXECUTABLE="$STATE/native/broker"
-        add_job step foreground native '' nice scripts/package --only native --no-symbols --output "$STATE/native"
+        add_job step foreground native '' nice -n 19 scripts/package --only native --no-symbols \
+            --output "$STATE/native"
     fi
 }
 
@@ -174,7 +177,7 @@ add_unit_tests() {
         command_for "$name" "$tier" "$filter"
         if [ "$tier" != quick ] && grep -rqF --include='*.cs' '"Tier", "Default"' "${projects[$name]%/*}"; then
             later+=("$name")
-            add_test foreground "$name-unit" '' -trait- Tier=Default
+            add_test foreground "$name-unit" '' -trait- Tier=Default -trait- Tier=Full
             may_be_empty["$name-unit"]=1
         else
             add_test foreground "$name" ''
@@ -188,19 +191,24 @@ add_tests() {
     [ -z "$fail_fast" ] || add_unit_tests
     add_native
     add_precompile
+    if [[ -n $install && ${suites[*]} =~ Broker\.(Interop|Tiering)\.Tests && $tier != quick ]]; then
+        add_script foreground downloads '' download_test_tools
+    fi
     for name in "${suites[@]}"; do
         if [ "$name" = Broker.Cli.Tests ]; then
             add_suite "$name" precompile # It always starts the JIT build.
         elif is_in "$name" "${with_processes[@]}"; then
-            add_suite "$name" 'native precompile'
+            add_suite "$name" 'native precompile downloads'
         elif is_in "$name" "${later[@]}"; then
             command_for "$name" "$tier" "$filter"
-            add_test foreground "$name-slow" '' -trait Tier=Default
+            add_test foreground "$name-slow" downloads -trait Tier=Default -trait Tier=Full
+        elif [[ $name == Broker.Tiering.Tests && -z $fail_fast ]]; then
+            add_suite "$name" downloads
         elif [ -z "$fail_fast" ] || is_in "$name" "${slow[@]}"; then
             add_suite "$name" ''
         fi
     done
-    add_scenarios 'native precompile'
+    add_scenarios 'native precompile downloads'
     if [[ -n $native && -z $filter ]] && is_in "$INTEROP" "${suites[@]}"; then
         # The .NET tool is the JIT build, so one cluster runs on that.
         command_for "$INTEROP" "$tier" PortableIoTests

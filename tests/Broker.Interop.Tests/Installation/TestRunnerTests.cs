@@ -1,0 +1,52 @@
+using Broker.Interop.Tests.Clients;
+using Xunit;
+
+namespace Broker.Interop.Tests.Installation;
+
+/// <summary>The job queue of <c>scripts/test</c>, whose exit code decides whether a change lands.</summary>
+public sealed class TestRunnerTests : IDisposable
+{
+    private const string Passing = "echo '  Suite  Total: 3, Errors: 0, Failed: 0, Skipped: 1, Not Run: 0'";
+    private const string Failing = "echo '  Suite  Total: 3, Errors: 0, Failed: 1, Skipped: 0, Not Run: 0'";
+
+    private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("runner-");
+
+    public void Dispose() => _state.Delete(recursive: true);
+
+    [Theory]
+    [InlineData($"add_job test background Suite '' {Passing}", "2 passed, 0 failed, 1 skipped\nexit 0")]
+    [InlineData($"add_job test foreground Suite-1 '' {Failing}", "2 passed, 1 failed, 0 skipped\nexit 1")]
+    [InlineData("add_job test foreground Suite '' true", "0 passed, 1 failed, 0 skipped\nexit 1")]
+    [InlineData("add_job test alone Suite '' echo '  Suite  Total: 0'", "0 passed, 1 failed, 0 skipped\nexit 1")]
+    [InlineData(
+        $"add_job step background lint '' false; add_job test foreground Suite absent {Passing}",
+        "2 passed, 1 failed, 1 skipped\nexit 1")]
+    [InlineData(
+        $"add_job test foreground Suite native {Passing}; add_job step foreground native '' false",
+        "0 passed, 1 failed, 0 skipped\nexit 1")]
+    [InlineData("add_job step background a '' false; add_job step background a '' true", "of its own\nexit 1")]
+    public async Task Only_a_run_whose_jobs_all_succeed_passes(string jobs, string ending) =>
+        Assert.EndsWith(ending, await RunAsync($"{jobs}; run_jobs; report_totals ''"));
+
+    [Fact]
+    public async Task A_failed_job_that_is_waited_for_ends_the_wait_while_others_run() => Assert.EndsWith(
+        "failed while 1 running\nexit 0",
+        await RunAsync($$"""
+            add_job step background long '' sleep 600; add_job test foreground Suite '' {{Failing}}
+            run_jobs Suite long || echo "failed while ${#running[@]} running"
+            stop_jobs
+            """));
+
+    private async Task<string> RunAsync(string jobs) => (await ChildProcess.RunAsync("bash", [
+        "-c",
+        $"""
+        (
+            set -euo pipefail
+            . "$1/lib/build.sh"; STATE=$2; . "$1/lib/test-jobs.sh"
+            mkdir -p "$LOGS"; pipe=none slots=([foreground]=2 [background]=1)
+            {jobs}
+        ) 2>&1
+        echo "exit $?"
+        """,
+        "test", Tree.Scripts, _state.FullName])).Trim();
+}
