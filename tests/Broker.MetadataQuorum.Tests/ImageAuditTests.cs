@@ -56,6 +56,10 @@ public sealed class ImageAuditTests
     }
 
     [Fact]
+    public void The_layout_is_that_of_release_1_0_so_a_mixed_cluster_is_audited() =>
+        Assert.Equal(6013495634626025547UL, ImageHash.Layout);
+
+    [Fact]
     public void The_hash_depends_on_the_content_and_not_on_the_order_of_a_map()
     {
         var descending = Comparer<string>.Create((left, right) => string.CompareOrdinal(right, left));

@@ -9,9 +9,12 @@ namespace Broker.Metadata;
 /// <summary>Hashes an image through its snapshot encoding, so every field that a snapshot stores is covered.</summary>
 public static class ImageHash
 {
+    /// <summary>The last feature level that changed what a snapshot stores. Raise it only with such a change.</summary>
+    private const int LayoutLevel = 9;
+
     /// <summary>
     /// Identifies this build's snapshot layout; hashes are comparable only between equal layouts. It is the hash of a
-    /// sample image, so it changes when a field or a feature level is added.
+    /// sample image, so it changes when a field is added.
     /// </summary>
     public static ulong Layout { get; } = Of(Sample());
 
@@ -68,7 +71,7 @@ public static class ImageHash
         var broker = new BrokerRegistered(first, default, default, address, [new("sample", address)], null, 1, 1);
         return ClusterImage.Empty.WithTopics([topic]) with
         {
-            Level = FeatureLevel.Newest,
+            Level = LayoutLevel,
             Brokers = ClusterImage.Empty.Brokers.Add(first, new BrokerRegistration(broker, 1, false)),
             DeletedTopics = ClusterImage.Empty.DeletedTopics.Add(default, 1),
         };

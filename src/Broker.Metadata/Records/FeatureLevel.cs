@@ -12,7 +12,7 @@ public static class FeatureLevel
     public const int AccessControl = 7;
 
     /// <summary>The newest level that this build reads and writes.</summary>
-    public const int Newest = 9;
+    public const int Newest = 10;
 
     /// <summary>From here on replicas can be moved.</summary>
     public const int Reassignments = 2;
@@ -110,4 +110,10 @@ public static class FeatureLevel
 
     /// <summary>Brokers report full state budgets to each other, and old ids of deleted topics are dropped.</summary>
     public const int StateBudgets = 9;
+
+    /// <summary>Budget sizes and expiry times are dynamic configs, and brokers report who fills a budget.</summary>
+    public const int DynamicBudgets = 10;
+
+    /// <summary>A checkpoint may omit the aborted transactions whose records compaction has removed.</summary>
+    public const int CompactedAborts = 10;
 }
