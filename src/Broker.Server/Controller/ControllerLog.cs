@@ -23,6 +23,10 @@ internal static partial class ControllerLog
         + "starting with {First}.")]
     public static partial void Rebuilds(ILogger logger, string brokers, TimeSpan delay, int count, string first);
 
+    [LoggerMessage(2030, LogLevel.Warning,
+        "{Partition}: the reassignment no longer waits for offline broker {Brokers}; its target is now {Replicas}.")]
+    public static partial void MoveReverted(ILogger logger, string partition, string brokers, string replicas);
+
     [LoggerMessage(2006, LogLevel.Warning,
         "Cannot re-replicate {Count} partitions (such as {First}) of offline broker {Brokers}: every live broker "
         + "already has a replica. Restart it or add a broker.")]

@@ -53,7 +53,9 @@ internal sealed class ReplicaRebuilder(
         IReadOnlySet<BrokerId> overdue = _absence.Overdue(image, Now)
             .Where(broker => !image.IsInMaintenance(broker)).ToImmutableSortedSet();
         Rebuild found = PlanOn(image, overdue, DiskSurvey.Nothing);
-        if (!found.Targets.IsEmpty)
+
+        // The brokers' reports also show which of the running rebuilds are blocked, and so take no slot.
+        if (!found.Targets.IsEmpty || found.HasQueued)
         {
             await LookAtDisksAsync(image, cancellation);
             found = PlanOn(log.Image, overdue, _disks);
@@ -68,9 +70,14 @@ internal sealed class ReplicaRebuilder(
             now => Decision.Of(
                 (decided = PlanOn(now, overdue, _disks)).Plan, new ControllerReply(ControllerStatus.Done)),
             cancellation);
-        if (reply.Status == ControllerStatus.Done && !decided.Targets.IsEmpty)
-            ControllerLog.Rebuilds(
-                logger, string.Join(", ", overdue), options().Delay, decided.Targets.Length, FirstOf(decided));
+        if (reply.Status != ControllerStatus.Done)
+            return;
+
+        string brokers = string.Join(", ", overdue);
+        if (decided.Targets.Except(decided.Reverted).ToList() is [var first, ..] rebuilt)
+            ControllerLog.Rebuilds(logger, brokers, options().Delay, rebuilt.Count, NameOf(first));
+        foreach (PartitionTarget target in decided.Reverted)
+            ControllerLog.MoveReverted(logger, NameOf(target), brokers, string.Join(',', target.Replicas));
     }
 
     private void Follow(long term)
@@ -131,9 +138,5 @@ internal sealed class ReplicaRebuilder(
         say(logger, brokers, held.Length, first);
     }
 
-    private string FirstOf(Rebuild decided)
-    {
-        PartitionTarget first = decided.Targets[0];
-        return $"{log.Image.FindTopic(first.Topic)?.Name}/{first.Partition}";
-    }
+    private string NameOf(PartitionTarget target) => $"{log.Image.FindTopic(target.Topic)?.Name}/{target.Partition}";
 }

@@ -3,13 +3,15 @@ using Broker.Model.Balancing;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Balancing;
 using Broker.Server.Health;
+using Broker.Server.Reconciliation;
 
 namespace Broker.Server.Monitoring;
 
 /// <summary>The balancer's metrics and health conditions. Its gauges are 0 except on the metadata leader.</summary>
 internal static class BalancerMonitor
 {
-    public static void Register(Balancer balancer, IClusterView cluster, BrokerMeter meter, HealthConditions health)
+    public static void Register(
+        Balancer balancer, BlockedMoves blocked, IClusterView cluster, BrokerMeter meter, HealthConditions health)
     {
         meter.Gauges("broker.balancer.state", null, "1 for the balancer's current state.", () => meter.By(
             "state",
@@ -37,6 +39,8 @@ internal static class BalancerMonitor
             balancer.Current is { State: BalancerActivity.Stuck } stuck
                 ? $"the balancer is stuck. {stuck.Message}"
                 : null);
+
+        health.Add("reassignment_blocked", Severity.Warning, blocked.Describe);
 
         // The metadata leader reports it, because a broker in maintenance may be down.
         health.Add("maintenance", Severity.Warning, () => balancer.Current is null ? null : Maintenance(cluster.Image));

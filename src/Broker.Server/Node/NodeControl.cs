@@ -10,6 +10,7 @@ using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
+using Broker.Server.Reconciliation;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
@@ -80,7 +81,7 @@ internal sealed class NodeControl
             DiskPercent = () =>
                 parts.Storage.Resources.Reserve.IsShort ? 100 : (int)(100 * parts.Storage.Usage.Fullest.Used),
         };
-        BalancerMonitor.Register(_balancer, View, parts.Metrics.Meter, parts.Health);
+        BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
         MeshControllerTransport.Serve(peers.Mesh, _service);
         sight.Serve();
         peers.Gone.Went += _service.PeerGone;
@@ -90,6 +91,8 @@ internal sealed class NodeControl
     public LiveOptions LiveOptions { get; }
 
     public StateBudgets Budgets { get; }
+
+    public BlockedMoves BlockedMoves { get; } = new();
 
     public MetadataWatch Watch { get; }
 
@@ -136,7 +139,7 @@ internal sealed class NodeControl
             work.Add(_voterRepair.RunAsync);
     }
 
-    private static RoomReport DiskOf(NodeParts parts, HostedPartitions? hosted)
+    private RoomReport DiskOf(NodeParts parts, HostedPartitions? hosted)
     {
         IReadOnlyList<Partition> partitions = hosted?.All() ?? [];
         return new RoomReport(
@@ -145,6 +148,7 @@ internal sealed class NodeControl
         {
             Capacity = parts.Storage.Usage.LogCapacity,
             Traffic = partitions.ToDictionary(partition => partition.Id, partition => partition.ClientBytes),
+            BlockedMoves = BlockedMoves.Partitions,
         };
     }
 }

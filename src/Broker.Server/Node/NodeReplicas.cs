@@ -78,6 +78,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
             control.Watch,
             control.Route,
             options.Moves.ConcurrentPartitions,
+            options.Raft,
+            control.BlockedMoves,
             environment.Time,
             logger);
         Retention = new RetentionKeeper(_host, Partitions, _diskReads, options.Topics, Expire, _time, logger)

@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
 using Broker.Replication;
+using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Microsoft.Extensions.Logging;
@@ -12,7 +13,7 @@ namespace Broker.Server.Reconciliation;
 
 /// <summary>
 /// Leads the groups that this broker leads to where the image wants them, step by step, and says when one is there.
-/// Nothing is remembered from one look to the next: what the group's own log and the image say is enough, so that any
+/// No step depends on an earlier look: what the group's own log and the image say is enough, so that any
 /// leader can go on after any other. Each look begins with a barrier, and what was a leader before it and in the same
 /// term after it acts on a target that nobody has finished or replaced behind its back.
 /// </summary>
@@ -22,11 +23,16 @@ internal sealed class ReassignmentKeeper(
     MetadataWatch watch,
     ControllerRoute route,
     int mostFilling,
+    RaftTimings timings,
+    BlockedMoves blocked,
     TimeProvider time,
     ILogger logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    /// <summary>When each moving partition was first seen without a leader.</summary>
+    private Dictionary<PartitionId, long> _leaderlessSince = [];
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -45,23 +51,32 @@ internal sealed class ReassignmentKeeper(
     {
         PartitionId[] moving = [.. Moving(watch.Image)];
         Led[] led = [.. LedOf(moving)];
+        Dictionary<PartitionId, MoveObstacle> obstacles = FindLeaderless(moving, watch.Image);
+        if (led.Length == 0)
+            blocked.Set(obstacles);
         if (led.Length == 0 || !await watch.BarrierAsync(Patience, cancellation))
             return moving.Length > 0;
 
         ClusterImage image = watch.Image;
-        int room = mostFilling - led.Count(group => IsFilling(group, image));
+        Dictionary<PartitionId, MoveFollowers> followers = await ReadFollowersAsync(led, image, cancellation);
+        int room = mostFilling - followers.Values.Count(each => each.IsCopying);
         var reached = ImmutableArray.CreateBuilder<FinishedMove>();
         foreach (Led group in led)
         {
             PartitionId id = group.Replica.Id;
             if (image.FindPartition(id) is not { Reassignment: { } move } partition)
                 continue;
+
+            MoveFollowers? seen = followers.GetValueOrDefault(id);
+            if (seen?.Obstacle is { } obstacle)
+                obstacles[id] = obstacle;
             if (!MoveStep.IsReached(group.Replica.Status, partition))
-                room -= await StepAsync(group, partition, image, room, cancellation);
+                room -= await StepAsync(group, partition, image, seen, room, cancellation);
             else if (await IsStillLedAsync(group, cancellation))
                 reached.Add(new FinishedMove(id.Topic, id.Index, move.At));
         }
 
+        blocked.Set(obstacles);
         if (reached.Count > 0)
             await TellAsync(reached.ToImmutable(), image, cancellation);
         return true;
@@ -88,19 +103,58 @@ internal sealed class ReassignmentKeeper(
         }
     }
 
-    private static bool IsFilling(Led group, ClusterImage image) =>
-        group.Replica.Status.Configuration is { } now && MoveStep.IsFilling(now, image);
+    // One replica reports each partition: its last leader, or the first live replica if that one is down.
+    private Dictionary<PartitionId, MoveObstacle> FindLeaderless(PartitionId[] moving, ClusterImage image)
+    {
+        Dictionary<PartitionId, long> since = [];
+        Dictionary<PartitionId, MoveObstacle> obstacles = [];
+        foreach (PartitionId id in moving)
+        {
+            if (host.Find(id)?.Status.Leader != BrokerId.None || image.FindPartition(id) is not { } partition
+                || partition.Replicas.Prepend(partition.Leader).FirstOrDefault(image.IsAlive, self) != self)
+                continue;
+
+            since[id] = _leaderlessSince.GetValueOrDefault(id, time.GetTimestamp());
+            BrokerId down = partition.Replicas.FirstOrDefault(replica => !image.IsAlive(replica), BrokerId.None);
+            if (time.GetElapsedTime(since[id]) >= timings.BrokerSession)
+                obstacles[id] = new MoveObstacle(MoveObstacleKind.NoQuorum, down);
+        }
+
+        _leaderlessSince = since;
+        return obstacles;
+    }
+
+    // Skips the groups that have yet to add their learners, of which thousands may be queued.
+    private async Task<Dictionary<PartitionId, MoveFollowers>> ReadFollowersAsync(
+        Led[] led, ClusterImage image, CancellationToken cancellation)
+    {
+        Dictionary<PartitionId, MoveFollowers> followers = [];
+        foreach ((Replica replica, _) in led)
+        {
+            if (image.FindPartition(replica.Id) is { } partition && replica.Status.Configuration is { } members
+                && (!members.Learners.IsEmpty || partition.Target.All(members.IsVoter))
+                && await replica.ViewAsync(cancellation) is { Status: { IsLeader: true, Configuration: { } now } } view)
+            {
+                followers[replica.Id] = new MoveFollowers(
+                    now, partition, image, view.Followers, timings.ElectionMin, timings.BrokerSession);
+            }
+        }
+
+        return followers;
+    }
 
     /// <summary>How much of the room it took: 1 where replicas begin to be filled.</summary>
     private async Task<int> StepAsync(
-        Led group, PartitionImage partition, ClusterImage image, int room, CancellationToken cancellation)
+        Led group, PartitionImage partition, ClusterImage image, MoveFollowers? followers, int room,
+        CancellationToken cancellation)
     {
         if (group.Replica.Status.Configuration is not { } now)
             return 0;
 
         Members next = MoveStep.Next(now, partition);
-        bool begins = MoveStep.IsFilling(next, image) && !MoveStep.IsFilling(now, image);
-        if (begins && room <= 0)
+        bool begins = MoveStep.IsFilling(next, image) && followers is not { IsCopying: true };
+        bool switches = !next.Voters.Equals(now.Voters);
+        if ((begins && room <= 0) || (switches && followers is not { WouldLoseQuorum: false }))
             return 0;
 
         ChangeAnswer answer = await group.Replica.ChangeConfigurationAsync(next, group.Term, cancellation);

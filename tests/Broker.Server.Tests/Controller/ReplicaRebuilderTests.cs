@@ -118,6 +118,22 @@ public sealed class ReplicaRebuilderTests
     });
 
     [Fact]
+    public void Rebuilds_that_become_blocked_let_the_next_one_start() => Run(async () =>
+    {
+        await StartAsync(Four);
+        Bench.Group.Commit(Fenced(Three));
+        await PassAsync(8);
+        Assert.Equal(2, Rebuilt);
+
+        Bench.Disks[One] = new RoomReport(1000, new Dictionary<PartitionId, long>())
+        {
+            BlockedMoves = new SortedSet<PartitionId> { new(Bench.Group.Image.FindTopic("orders")!.Id, 0) },
+        };
+        await PassAsync(6);
+        Assert.Equal(3, Rebuilt);
+    });
+
+    [Fact]
     public void Switched_off_it_rebuilds_nothing() => Run(async () =>
     {
         await StartAsync(ControllerBench.Rebuilds with { IsOn = false }, Four);

@@ -4,13 +4,13 @@ using Broker.Model.Balancing;
 
 namespace Broker.Metadata;
 
-// A replica on a broker that is overdue goes to one that lives when
-//   no move takes it away already. A move to a broker that is overdue may wait for it for ever, and gets another
-//     target, also where that one had a replica before: the group may have left it, and be asked to come back
-//   a majority of those who vote lives, and of those who are to vote: the group can go there, and has all it had
-//   fewer than so many partitions are being rebuilt; those that miss the most replicas come first
-//   there is one whose disk has room for it, and for all that is on its way there already
-// It takes the place in the list of the one that is gone, so that preferred leaders stay as even as they were.
+// A partition whose target has a replica on an overdue broker gets a new target, if its group may have a quorum:
+//   - If a move's target has lost its majority, the replicas that the move would remove stay instead. This copies
+//     nothing, so it waits for no slot.
+//   - Otherwise a live broker with enough disk space takes the dead one's position in the list, which keeps preferred
+//     leaders even. The number of such rebuilds is limited, and the most vulnerable partitions come first.
+//   - If there is no such broker, a move does without its dead destination, so that it can end.
+// No target can lose records: replicas are deleted only after the group has committed a configuration without them.
 
 /// <summary>Which replicas of brokers that are gone are rebuilt elsewhere now, and where. Pure.</summary>
 public static class RebuildPlanner
@@ -31,7 +31,7 @@ public static class RebuildPlanner
             return Rebuild.Nothing;
         }
 
-        (List<Loss> losses, int underWay) = Find(image, overdue);
+        (List<Loss> losses, int underWay) = Find(image, overdue, disks);
         if (losses.Count == 0)
         {
             return Rebuild.Nothing;
@@ -40,29 +40,44 @@ public static class RebuildPlanner
         ReplicaLayout layout = new ImageLayout(image, disks).Build(broker => overdue.Contains(broker.Id));
         Dictionary<TopicPartition, PlannedPartition> planned = layout.Partitions.ToDictionary(each => each.Spec.Name);
         PlannedBroker[] reachable = [.. layout.Active.Where(broker => !doubted.Contains(broker.Id))];
-        var targets = ImmutableArray.CreateBuilder<PartitionTarget>();
-        var stuck = ImmutableArray.CreateBuilder<StuckPartition>();
+        List<PartitionTarget> rebuilt = [], reverted = [];
+        List<StuckPartition> stuck = [];
+        bool hasQueued = false;
         foreach (Loss loss in losses.OrderBy(each => each.Spare))
         {
             PlannedPartition partition = planned[new TopicPartition(loss.Topic.Name, loss.Index)];
-            if (ObstacleTo(loss, image, layout, partition) is { } obstacle)
+            RebuildObstacle? obstacle = ObstacleTo(loss, image, layout, partition);
+            if (Revert(image, loss.Partition, overdue, obstacle) is { } remaining)
             {
-                stuck.Add(new StuckPartition(loss.Topic.Name, loss.Index, obstacle));
+                reverted.Add(new PartitionTarget(loss.Topic.Id, loss.Index, remaining));
             }
-            else if (underWay < most && Replace(layout, partition, reachable) is { } target)
+            else if (obstacle is not null)
             {
-                targets.Add(new PartitionTarget(loss.Topic.Id, loss.Index, target));
+                stuck.Add(new StuckPartition(loss.Topic.Name, loss.Index, obstacle.Value));
+            }
+            else if (underWay >= most)
+            {
+                hasQueued = true;
+            }
+            else if (Replace(layout, partition, reachable) is { } target)
+            {
+                rebuilt.Add(new PartitionTarget(loss.Topic.Id, loss.Index, target));
                 underWay++;
             }
         }
 
         return new Rebuild(
-            targets.ToImmutable(),
-            [.. stuck.OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition)]);
+            [.. rebuilt, .. reverted],
+            [.. stuck.OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition)])
+        {
+            Reverted = [.. reverted],
+            HasQueued = hasQueued,
+        };
     }
 
     // In the order of topics and indexes, and how many partitions are being rebuilt that nothing holds up.
-    private static (List<Loss> Losses, int UnderWay) Find(ClusterImage image, IReadOnlySet<BrokerId> overdue)
+    private static (List<Loss> Losses, int UnderWay) Find(
+        ClusterImage image, IReadOnlySet<BrokerId> overdue, IReadOnlyDictionary<BrokerId, RoomReport> disks)
     {
         List<Loss> losses = [];
         int underWay = 0;
@@ -76,11 +91,9 @@ public static class RebuildPlanner
                     int spare = partition.Original.Count(image.IsAlive) - (partition.Original.Length / 2);
                     losses.Add(new Loss(topic, i, partition, spare));
                 }
-                else if (partition.Reassignment is not null && image.IsAlive(partition.Leader)
-                    && HasMajority(image, partition.Original))
+                else if (partition.Reassignment is not null && !partition.Adding.IsEmpty
+                    && !MoveOutlook.IsBlocked(image, new PartitionId(topic.Id, i), disks))
                 {
-                    // Its leader is who moves it: one that is gone too may never have a successor, and one without a
-                    // majority of those who voted before leads no more, though nobody has said so.
                     underWay += partition.Removing.Any(overdue.Contains) ? 1 : 0;
                 }
             }
@@ -90,21 +103,44 @@ public static class RebuildPlanner
     }
 
     private static RebuildObstacle? ObstacleTo(
-        Loss loss, ClusterImage image, ReplicaLayout layout, PlannedPartition partition)
+        Loss loss, ClusterImage image, ReplicaLayout layout, PlannedPartition partition) =>
+        !MoveOutlook.MayHaveQuorum(image, loss.Partition) ? RebuildObstacle.NoMajority
+        : Evacuation.IsEverywhere(layout, partition) ? RebuildObstacle.NoRoom
+        : layout.Active.Any(broker => !partition.IsOn(broker) && partition.Fits(broker)) ? null
+        : RebuildObstacle.DisksFull;
+
+    // A move's target with replicas that the partition already has in place of the overdue ones. Null if a rebuild is
+    // the better remedy, or if that would not help.
+    private static ImmutableArray<BrokerId>? Revert(
+        ClusterImage image, PartitionImage partition, IReadOnlySet<BrokerId> overdue, RebuildObstacle? obstacle)
     {
-        // While replicas move, the group may be on either side.
-        if (!HasMajority(image, loss.Partition.Original) || !HasMajority(image, loss.Partition.Target))
+        if (partition.Reassignment is null || obstacle == RebuildObstacle.NoMajority
+            || (obstacle is null && MoveOutlook.HasMajority(image, partition.Target)))
         {
-            return RebuildObstacle.NoMajority;
+            return null;
         }
 
-        return Evacuation.IsEverywhere(layout, partition) ? RebuildObstacle.NoRoom
-            : layout.Active.Any(broker => !partition.IsOn(broker) && partition.Fits(broker)) ? null
-            : RebuildObstacle.DisksFull;
-    }
+        // A dead original replica comes last. It keeps the replication factor, so that a later rebuild restores it.
+        var spares = new Queue<BrokerId>(partition.Removing
+            .Where(broker => image.IsAlive(broker) || partition.Original.Contains(broker))
+            .OrderBy(broker => (!image.IsAlive(broker), !partition.Original.Contains(broker))));
+        List<BrokerId> target = [];
+        foreach (BrokerId replica in partition.Target)
+        {
+            // The replicas that a recovery restores are not new: the partition must get them back however late.
+            bool isNew = partition.Adding.Contains(replica) && partition.PlacedAt(replica) != partition.CreatedAt;
+            if (!overdue.Contains(replica))
+                target.Add(replica);
+            else if (spares.TryPeek(out BrokerId spare) && (isNew || image.IsAlive(spare)))
+                target.Add(spares.Dequeue());
+            else if (!isNew || obstacle is null)
+                target.Add(replica);
+        }
 
-    private static bool HasMajority(ClusterImage image, ImmutableArray<BrokerId> voters) =>
-        voters.Count(image.IsAlive) > voters.Length / 2;
+        return !target.SequenceEqual(partition.Target) && MoveOutlook.HasMajority(image, [.. target])
+            ? [.. target]
+            : null;
+    }
 
     // As many of those who are gone as there are brokers to take their place; null where there is none just now.
     private static ImmutableArray<BrokerId>? Replace(

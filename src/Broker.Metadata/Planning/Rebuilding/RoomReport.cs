@@ -13,6 +13,9 @@ public sealed record RoomReport(long Room, IReadOnlyDictionary<PartitionId, long
     /// <summary>The bytes that clients have written to and read from each replica since it was opened.</summary>
     internal IReadOnlyDictionary<PartitionId, long>? Traffic { get; init; }
 
+    /// <summary>The reassignments that the broker cannot advance; null from an older release.</summary>
+    internal IReadOnlySet<PartitionId>? BlockedMoves { get; init; }
+
     /// <summary>The fraction of the disk that records cannot use; 0 if unknown.</summary>
     internal double Usage => Capacity > 0 ? Math.Max(0, 1 - ((double)Room / Capacity)) : 0;
 }

@@ -55,7 +55,7 @@ internal sealed class BalancerRound
         (BrokerId, ProcessIncarnation, bool, bool, bool)[] members = [.. image.Brokers.Values.Select(
             each => (each.Id, each.Process, each.IsAlive, each.IsDraining, image.IsInMaintenance(each.Id)))];
         bool isRegrouped = !members.SequenceEqual(_members);
-        bool isFinished = Queue is { IsStarted: true, Count: 0 } && !Moves.HasOwn;
+        bool isFinished = Queue is { IsStarted: true, Count: 0 } && !Moves.IsCopyingOwn(image);
         bool isOutdated = isRegrouped || !crowded.IsSubsetOf(_crowded) || now - Queue.MadeAt >= MaxPlanAge;
         if (isRegrouped || isFinished)
             _unevenSince = null;

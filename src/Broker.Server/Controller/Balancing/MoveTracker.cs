@@ -21,8 +21,6 @@ internal sealed class MoveTracker(LoadSurvey survey)
 
     public int Count => _running.Count;
 
-    public bool HasOwn => _running.Values.Any(entry => entry.IsOwn);
-
     public IEnumerable<MoveReport> Running => _running.Values.Select(entry => entry.Move);
 
     public IEnumerable<MoveReport> Recent => _recent.Reverse();
@@ -33,8 +31,11 @@ internal sealed class MoveTracker(LoadSurvey survey)
         move.Partition.Topic, move.Partition.Partition, [.. move.From], [.. move.To], move.Bytes, NameOf(move.Reason),
         move.Explanation);
 
-    /// <summary>A move to a broker that is down copies nothing, and must not hold up the others.</summary>
-    public int CountCopying(ClusterImage image) => _running.Values.Count(entry => entry.Adding.All(image.IsAlive));
+    /// <summary>A blocked move copies nothing, and must not hold up the others.</summary>
+    public int CountCopying(ClusterImage image) => Copying(image).Count();
+
+    /// <summary>Whether a move that the balancer started is running and not blocked.</summary>
+    public bool IsCopyingOwn(ClusterImage image) => Copying(image).Any(entry => entry.IsOwn);
 
     /// <summary>The way back for the balancer's own moves whose destination has run out of disk space.</summary>
     public IEnumerable<PartitionTarget> Doomed(ClusterImage image) =>
@@ -81,6 +82,9 @@ internal sealed class MoveTracker(LoadSurvey survey)
             ? ("manual", "An operator requested it.")
             : ("planned", "A command or an earlier metadata leader planned it.");
     }
+
+    private IEnumerable<Entry> Copying(ClusterImage image) =>
+        _running.Where(each => !MoveOutlook.IsBlocked(image, each.Key, survey.Disks)).Select(each => each.Value);
 
     private void Follow(ClusterImage image, TimeSpan now)
     {

@@ -20,7 +20,8 @@ internal sealed partial class RoomReportJson : JsonSerializerContext
                         [.. topic.Select(replica => replica.Value)],
                         [.. topic.Select(replica => report.Traffic?.GetValueOrDefault(replica.Key) ?? 0)])),
             ],
-            report.Capacity),
+            report.Capacity,
+            report.BlockedMoves?.Order().Select(id => new RoomMessagePartition(id.Topic.Value, id.Index)).ToArray()),
         Default.RoomMessage);
 
     /// <exception cref="JsonException">The bytes are no report.</exception>
@@ -44,6 +45,12 @@ internal sealed partial class RoomReportJson : JsonSerializerContext
             }
         }
 
-        return new RoomReport(told.Room, replicas) { Capacity = told.Capacity, Traffic = traffic };
+        return new RoomReport(told.Room, replicas)
+        {
+            Capacity = told.Capacity,
+            Traffic = traffic,
+            BlockedMoves = told.BlockedMoves?.Select(id => new PartitionId(new TopicId(id.Topic), id.Index))
+                .ToHashSet(),
+        };
     }
 }

@@ -137,6 +137,87 @@ public sealed class RebuildPlannerTests
         Assert.Equal(Cluster.Ids(4, 2, 3), Targets(Make(Without(image, 1), 1, 1)).Single().Replicas);
     }
 
+    [Theory]
+    [InlineData(new[] { 1 }, new[] { 4 }, new[] { 1 })]
+    [InlineData(new[] { 1, 2 }, new[] { 4, 2 }, new[] { 1, 2 })]
+    [InlineData(new[] { 1, 2, 4 }, new[] { 4 }, new[] { 1 })]
+    [InlineData(new[] { 1 }, new[] { 1, 2, 3, 4 }, new[] { 1, 2, 3 })]
+    public void A_move_gives_up_its_dead_destination_without_waiting_for_a_slot(int[] from, int[] to, int[] expected)
+    {
+        ClusterImage image = Without(Moving(With(Cluster.OfSize(4), from), to), 4);
+        Assert.Empty(Make(image, Many).Targets);
+        Rebuild rebuild = Make(image, 0, 4);
+        Assert.Equal(Cluster.Ids(expected), Assert.Single(rebuild.Reverted).Replicas);
+        Assert.Equal(rebuild.Reverted, rebuild.Targets);
+        Assert.Empty(rebuild.Stuck);
+    }
+
+    [Fact]
+    public void A_move_that_adds_a_replica_keeps_its_replication_factor_if_another_broker_can_take_it()
+    {
+        ClusterImage image = Without(Moving(With(Cluster.OfSize(3), [1]), 1, 3), 3);
+        Assert.Equal(Cluster.Ids(1, 2), Assert.Single(Make(image, 1, 3).Targets).Replicas);
+    }
+
+    [Fact]
+    public void A_draining_broker_keeps_its_replica_if_the_only_destination_is_dead()
+    {
+        ClusterImage image = With(Cluster.OfSize(4), [1, 2, 3]).Then(new BrokerDraining(new BrokerId(3), true));
+        image = Without(Moving(image, 1, 2, 4), 4);
+        Assert.Equal(Cluster.Ids(1, 2, 3), Assert.Single(Make(image, 1, 4).Targets).Replicas);
+    }
+
+    [Fact]
+    public void A_rebuild_whose_only_destination_is_dead_ends_and_keeps_its_replication_factor()
+    {
+        ClusterImage image = Without(Moving(With(Cluster.OfSize(4), [1, 2, 3]), 1, 2, 4), 3, 4);
+        Rebuild rebuild = Make(image, 1, 3, 4);
+        Assert.Equal(Cluster.Ids(1, 2, 3), Assert.Single(rebuild.Targets).Replicas);
+
+        rebuild = Make(image.Then(rebuild.Plan), 1, 3, 4);
+        Assert.Empty(rebuild.Targets);
+        Assert.Equal(RebuildObstacle.NoRoom, Assert.Single(rebuild.Stuck).Obstacle);
+    }
+
+    [Fact]
+    public void A_move_is_redirected_when_the_group_has_already_left_its_dead_original_replica()
+    {
+        ClusterImage image = Without(Moving(Moving(With(Cluster.OfSize(4), [1]), 2), 4), 1, 4);
+        Assert.Equal(RebuildObstacle.NoMajority, Assert.Single(Make(image, 1, 1, 4).Stuck).Obstacle);
+        image = image.Then(new LeadershipReported([Cluster.Report(1, 0, 4, 2, 2)]));
+        Assert.Equal(Cluster.Ids(2), Assert.Single(Make(image, 1, 1, 4).Targets).Replicas);
+    }
+
+    [Fact]
+    public void A_recovered_partition_keeps_waiting_for_its_lost_replicas()
+    {
+        ClusterImage image = Without(With(Cluster.OfSize(3), [1, 2, 3]), 3);
+        TopicImage topic = image.FindTopic("t")!;
+        PartitionImage recovered = topic.Partitions[0] with
+        {
+            Reassignment = new Reassignment(Cluster.Ids(1, 2, 3), Cluster.Ids(1, 2), image.Index),
+        };
+        topic = topic.With(topic.Partitions.With([new(0, recovered)]));
+        Rebuild rebuild = Make(image with { Topics = image.Topics.SetItem("t", topic) }, 1, 3);
+        Assert.Empty(rebuild.Targets);
+        Assert.Equal(RebuildObstacle.NoRoom, Assert.Single(rebuild.Stuck).Obstacle);
+    }
+
+    [Fact]
+    public void A_rebuild_that_its_leader_reports_as_blocked_keeps_no_other_partition_waiting()
+    {
+        ClusterImage image = Without(Moving(With(Cluster.OfSize(5), [1, 2, 3], [1, 2, 3]), 1, 2, 4), 3);
+        image = image.Then(new LeadershipReported([Cluster.Report(1, 0, 4, 1, 1, 2)]));
+        Assert.True(Make(image, 1, 3).HasQueued);
+
+        ImmutableSortedDictionary<BrokerId, RoomReport> disks = Reports((1, 0, 0));
+        disks = disks.SetItem(new BrokerId(1), disks[new BrokerId(1)] with
+        {
+            BlockedMoves = new SortedSet<PartitionId> { new(Cluster.Topic(1), 0) },
+        });
+        Assert.Equal(1, Assert.Single(RebuildPlanner.Make(image, Set(3), Cluster.NoDoubt, disks, 1).Targets).Partition);
+    }
+
     [Fact]
     public void Partitions_that_are_closest_to_standing_still_come_first()
     {
@@ -160,25 +241,43 @@ public sealed class RebuildPlannerTests
             .Where(broker => broker.Fenced && (choice >> (broker.Id.Value % 8) & 1) == 0).Select(broker => broker.Id)];
         int most = 1 + (bound % 20);
         Rebuild rebuild = RebuildPlanner.Make(image, overdue, Cluster.NoDoubt, Cluster.NoReports, most);
-        Assert.True(rebuild.Targets.Length <= most);
+        Assert.True(rebuild.Targets.Length - rebuild.Reverted.Length <= most);
         foreach (PartitionTarget target in rebuild.Targets)
         {
-            AssertSound(image, image.FindPartition(new PartitionId(target.Topic, target.Partition))!, target, overdue);
+            PartitionImage partition = image.FindPartition(new PartitionId(target.Topic, target.Partition))!;
+            if (rebuild.Reverted.Contains(target))
+                AssertReverted(image, partition, target, overdue);
+            else
+                AssertSound(image, partition, target, overdue);
         }
 
         Assert.Equal(rebuild.Targets.Length, rebuild.Targets.DistinctBy(each => (each.Topic, each.Partition)).Count());
-        ClusterImage next = image.Then(rebuild.Plan);
-        Assert.Empty(RebuildPlanner.Make(next, overdue, Cluster.NoDoubt, Cluster.NoReports, most).Targets
-            .Select(each => (each.Topic, each.Partition))
-            .Intersect(rebuild.Targets.Select(each => (each.Topic, each.Partition))));
+
+        // A partition is at most reverted, rebuilt on the brokers that are left, and reverted for the rest.
+        for (int round = 0; round < 3; round++)
+            image = image.Then(RebuildPlanner.Make(image, overdue, Cluster.NoDoubt, Cluster.NoReports, Many).Plan);
+        Assert.Empty(RebuildPlanner.Make(image, overdue, Cluster.NoDoubt, Cluster.NoReports, Many).Targets);
+    }
+
+    private static void AssertReverted(
+        ClusterImage image, PartitionImage partition, PartitionTarget target, SortedSet<BrokerId> overdue)
+    {
+        Assert.NotNull(partition.Reassignment);
+        Assert.Distinct(target.Replicas);
+        Assert.Empty(target.Replicas.Except(partition.Replicas));
+        Assert.Empty(partition.Target.Except(overdue).Except(target.Replicas));
+        Assert.True(target.Replicas.Length >= Math.Min(partition.Original.Length, partition.Target.Length));
+        Assert.True(target.Replicas.Count(image.IsAlive) > target.Replicas.Length / 2);
     }
 
     private static void AssertSound(
         ClusterImage image, PartitionImage partition, PartitionTarget target, SortedSet<BrokerId> overdue)
     {
         Assert.Equal(partition.Target.Length, target.Replicas.Distinct().Count());
-        Assert.True(partition.Original.Count(image.IsAlive) > partition.Original.Length / 2);
-        Assert.True(target.Replicas.Count(image.IsAlive) > target.Replicas.Length / 2);
+        Assert.True(
+            partition.Original.Count(image.IsAlive) > partition.Original.Length / 2
+            || (image.IsAlive(partition.Leader) && partition.InSync.Except(partition.Original).Any()));
+        Assert.True(target.Replicas.Count(image.IsAlive) > partition.Target.Count(image.IsAlive));
         for (int i = 0; i < target.Replicas.Length; i++)
         {
             BrokerId now = target.Replicas[i];
@@ -194,6 +293,9 @@ public sealed class RebuildPlannerTests
         "t",
         [.. partitions.Select(replicas => Cluster.Ids(replicas))],
         ImmutableSortedDictionary<string, string>.Empty));
+
+    private static ClusterImage Moving(ClusterImage image, params int[] target) =>
+        image.Then(new PartitionsReassigned([new PartitionTarget(Cluster.Topic(1), 0, Cluster.Ids(target))]));
 
     private static ClusterImage Without(ClusterImage image, params int[] brokers) => brokers.Aggregate(
         image, (at, id) => at.Then(new BrokerFenced(new BrokerId(id), at.Brokers[new BrokerId(id)].Process)));

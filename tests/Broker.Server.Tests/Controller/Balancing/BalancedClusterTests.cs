@@ -86,6 +86,55 @@ public sealed class BalancedClusterTests
     }
 
     [Fact]
+    [Trait("Tier", "Default")]
+    public async Task Moves_to_a_dead_broker_are_reported_and_end_so_that_it_can_be_unregistered()
+    {
+        await using TestCluster cluster = await StartWithoutRebuildsAsync();
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await cluster.CreateTopicAsync("t", 4, Token);
+        await client.Quorum.RemoveVoterAsync(Four, Token);
+        await ReassignAsync(client, [1], [1, 2], [1, 2, 3], [1, 2, 4]);
+        await UntilAsync(async () => (await client.Admin.ListReassignmentsAsync(Token)).Count == 0
+            && (await PartitionsAsync(client)).All(each => each.Leader == One));
+
+        // The hung disk keeps the moves from finishing before the broker dies.
+        using IDisposable hang = cluster[4].HangDisk();
+        await using Producer producer = client.CreateProducer();
+        await WriteAsync(producer, 0);
+        await UntilAsync(async () => !(await PartitionsAsync(client))[3].InSync.Contains(Four));
+        await ReassignAsync(client, [4], [1, 4], [1, 2, 3, 4], [4]);
+        await cluster[4].KillAsync();
+        await UntilWarnedAsync(client, "reassignment_blocked", "for broker 4, which is down");
+        await WriteAsync(producer, 1);
+
+        await client.BrokerConfigs.AlterAsync(
+            null, new Dictionary<string, string?> { ["auto.replica.rebuild.enable"] = "true" }, [], Token);
+        await UntilAsync(async () => (await PartitionsAsync(client)).All(each => !each.Replicas.Contains(Four)));
+        Assert.Equal([1, 2, 3, 1], (await PartitionsAsync(client)).Select(each => each.Replicas.Count));
+        await WriteAsync(producer, 2);
+        await client.Admin.UnregisterBrokerAsync(Four, Token);
+        await UntilAsync(async () => (await ClusterHealthCheck.RunAsync(client, Token)).Warnings
+            .All(warning => warning.Condition != "reassignment_blocked"));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_move_without_a_quorum_names_the_dead_broker_and_ends_when_it_returns()
+    {
+        await using TestCluster cluster = await StartWithoutRebuildsAsync();
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await cluster.CreateTopicAsync("t", 1, Token);
+        await ReassignAsync(client, [4]);
+        await UntilAsync(async () => (await client.Admin.ListReassignmentsAsync(Token)).Count == 0);
+
+        await cluster[4].KillAsync();
+        await ReassignAsync(client, [1]);
+        await UntilWarnedAsync(client, "reassignment_blocked", "no partition leader while broker 4 is down");
+        cluster[4].Start();
+        await UntilAsync(async () => (await PartitionsAsync(client))[0].Replicas.SequenceEqual([One]));
+    }
+
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task A_dead_voter_is_replaced_once_its_maintenance_ends_and_an_observer_exists()
     {
@@ -187,6 +236,26 @@ public sealed class BalancedClusterTests
         return options;
     }
 
+    private static Task<TestCluster> StartWithoutRebuildsAsync() => TestCluster.StartAsync(
+        Options(
+            4, ("balancer.enable", "false"), ("auto.replica.rebuild.enable", "false"),
+            ("broker.replica.rebuild.delay.ms", "1000"), ("replica.lag.time.max.ms", "1000"),
+            ("min.insync.replicas", "1"), ("disk.stall.timeout.ms", "60000")),
+        Token);
+
+    private static Task ReassignAsync(BrokerClient client, params int[][] targets) => Task.WhenAll(targets.Select(
+        (target, i) => client.Admin.ReassignAsync("t", i, [.. target.Select(id => new BrokerId(id))], Token)));
+
+    /// <summary>Writes a record to each of four partitions, and requires it to get this offset.</summary>
+    private static async Task WriteAsync(Producer producer, long offset)
+    {
+        for (int i = 0; i < 4; i++)
+        {
+            var record = new ProducerRecord { Topic = "t", Partition = i, Value = new byte[1] };
+            Assert.Equal(offset, (await producer.SendAsync(record, Token)).Offset.Value);
+        }
+    }
+
     private static async Task<IReadOnlyList<PartitionDescription>> PartitionsAsync(BrokerClient client) =>
         (await client.Admin.DescribeTopicAsync("t", Token)).Partitions;
 
@@ -199,8 +268,9 @@ public sealed class BalancedClusterTests
     private static async Task RefusedAsync(ErrorCode code, Func<Task> request) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<RequestException>(request)).Code);
 
-    private static Task UntilWarnedAsync(BrokerClient client, string condition) => UntilAsync(async () =>
-        (await ClusterHealthCheck.RunAsync(client, Token)).Warnings.Any(warning => warning.Condition == condition));
+    private static Task UntilWarnedAsync(BrokerClient client, string condition, string cause = "") =>
+        UntilAsync(async () => (await ClusterHealthCheck.RunAsync(client, Token)).Warnings.Any(
+            warning => warning.Condition == condition && warning.Cause.Contains(cause, StringComparison.Ordinal)));
 
     private static async Task UntilAsync(Func<Task<bool>> holds)
     {

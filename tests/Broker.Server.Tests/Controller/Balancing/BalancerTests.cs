@@ -110,6 +110,18 @@ public sealed class BalancerTests
     });
 
     [Fact]
+    public void Moves_that_their_leader_reports_as_blocked_take_no_slot() => Run(async () =>
+    {
+        await PassAsync(65);
+        Assert.Equal(2, Moving);
+        SortedSet<PartitionId> blocked = [.. Enumerable.Range(0, Partitions.Count)
+            .Where(i => Partitions[i].Reassignment is not null).Select(i => new PartitionId(Topic, i))];
+        Bench.Disks[One] = Bench.Disks[One] with { BlockedMoves = blocked };
+        await PassAsync(15);
+        Assert.Equal(4, Moving);
+    });
+
+    [Fact]
     public void Only_the_metadata_leader_balances() => Run(async () =>
     {
         Bench.Group.Lead(Three);

@@ -30,6 +30,15 @@ public sealed class RoomReportJsonTests
         })).Replicas);
     }
 
+    [Fact]
+    public void Blocked_moves_are_sent_and_an_older_release_reports_none()
+    {
+        SortedSet<PartitionId> blocked = [new(TopicId.New(new Random(1)), 7)];
+        var report = new RoomReport(1, new Dictionary<PartitionId, long>()) { BlockedMoves = blocked };
+        Assert.Equal(blocked.Single(), RoomReportJson.Decode(RoomReportJson.Encode(report)).BlockedMoves!.Single());
+        Assert.Null(RoomReportJson.Decode("""{ "Room": 1, "Topics": [] }"""u8).BlockedMoves);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("null")]
