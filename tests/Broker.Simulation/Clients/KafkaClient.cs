@@ -66,6 +66,8 @@ internal sealed class KafkaClient
 
     public BrokerId AnyBroker() => _brokers[Random.Next(_brokers.Count)];
 
+    public bool IsConnected(BrokerId broker) => _links.GetValueOrDefault(broker) is { IsLost: false };
+
     /// <summary>A connection that is up; several callers may use it side by side.</summary>
     /// <exception cref="LinkLostException">There is none to be had.</exception>
     public async Task<KafkaLink> LinkAsync(BrokerId broker)

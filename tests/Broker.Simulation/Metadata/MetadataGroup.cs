@@ -24,7 +24,7 @@ internal sealed class MetadataGroup
     private readonly List<MetadataProposal> _open = [];
     private long _leaderlessSince;
 
-    /// <param name="reaches">Whether what one broker sends to another arrives at this moment.</param>
+    /// <param name="reaches">Whether one broker can open a connection to another at this moment.</param>
     public MetadataGroup(
         EventQueue queue, IReadOnlyList<BrokerId> voters, Func<BrokerId, BrokerId, bool> reaches)
     {
@@ -88,11 +88,23 @@ internal sealed class MetadataGroup
     public void Join(MetadataMember member) => _members[member.Broker] = member;
 
     public bool Reaches(BrokerId from, BrokerId to) =>
-        from == to || (!_cutOff.Contains(from) && !_cutOff.Contains(to) && _reaches(from, to) && _reaches(to, from));
+        from == to || (!_cutOff.Contains(from) && !_cutOff.Contains(to) && _reaches(from, to));
 
-    /// <summary>Whether an answer of the leader, confirmed by a quorum, gets to this broker.</summary>
-    public bool IsHeardBy(BrokerId broker) =>
-        Leadership.Leader is var leader && leader != BrokerId.None && CanLead(leader) && Reaches(leader, broker);
+    /// <summary>
+    /// Whether the broker learns what the leader commits. The leader dials the voters, and any broker can follow the
+    /// log through the brokers that it can dial.
+    /// </summary>
+    public bool IsHeardBy(BrokerId broker)
+    {
+        BrokerId leader = Leadership.Leader;
+        if (leader == BrokerId.None || !CanLead(leader))
+            return false;
+
+        List<BrokerId> informed = [leader, .. _voters.Where(voter => voter != leader && Reaches(leader, voter))];
+        for (int i = 0; i < informed.Count && !informed.Contains(broker); i++)
+            informed.AddRange([.. _members.Keys.Except(informed).Where(each => Reaches(each, informed[i]))]);
+        return informed.Contains(broker);
+    }
 
     public void Offer(MetadataProposal proposal)
     {

@@ -34,7 +34,7 @@ internal sealed class Direction(SimulatedNetwork network, SimulatedConnection fr
 
     public void Schedule()
     {
-        if (_isScheduled || _underway.Count == 0 || network.IsCut(from.Local, to.Local))
+        if (_isScheduled || _underway.Count == 0 || network.HoldsBack(from, to.Local))
             return;
 
         _isScheduled = true;
@@ -45,7 +45,7 @@ internal sealed class Direction(SimulatedNetwork network, SimulatedConnection fr
     private void Deliver()
     {
         _isScheduled = false;
-        if (_underway.Count == 0 || network.IsCut(from.Local, to.Local))
+        if (_underway.Count == 0 || network.HoldsBack(from, to.Local))
             return;
 
         Packet packet = _underway.Dequeue();

@@ -23,6 +23,9 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, Life life, B
 
     public BrokerId Local => local;
 
+    /// <summary>Which broker dialled which.</summary>
+    public required (BrokerId From, BrokerId To) Dial { get; init; }
+
     public Life Life => life;
 
     public bool IsDisposed => _isDisposed;

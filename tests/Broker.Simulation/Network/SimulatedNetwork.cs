@@ -12,6 +12,7 @@ public sealed class SimulatedNetwork(EventQueue queue)
 {
     private readonly SortedDictionary<BrokerId, SimulatedListener> _listeners = [];
     private readonly SortedSet<(BrokerId From, BrokerId To)> _cut = [];
+    private readonly SortedDictionary<(BrokerId From, BrokerId To), bool> _blocked = [];
     private readonly SortedSet<BrokerId> _off = [];
     private readonly List<SimulatedConnection> _ends = [];
 
@@ -19,6 +20,12 @@ public sealed class SimulatedNetwork(EventQueue queue)
 
     /// <summary>The usual delay in ticks; now and then ten times as much.</summary>
     public long Delay { get; set; } = 3000;
+
+    /// <summary>Added to every delay, in each direction.</summary>
+    public TimeSpan Distance { get; set; }
+
+    /// <summary>How long a name lookup takes before each connection.</summary>
+    public TimeSpan LookupTime { get; set; }
 
     /// <summary>Hears of every frame as it leaves a broker.</summary>
     public Action<BrokerId, BrokerId, byte[]>? FrameSent { get; set; }
@@ -31,6 +38,23 @@ public sealed class SimulatedNetwork(EventQueue queue)
     public bool IsCut(BrokerId from, BrokerId to) => _cut.Contains((from, to));
 
     public void Cut(BrokerId from, BrokerId to) => _cut.Add((from, to));
+
+    public bool CanDial(BrokerId from, BrokerId to) =>
+        !IsCut(from, to) && !IsCut(to, from) && !_blocked.ContainsKey((from, to));
+
+    /// <summary>
+    /// A firewall rule for the connections that one broker dials to another, until <see cref="MendAll"/>. They become
+    /// silent or, if the rule rejects, are reset and refused.
+    /// </summary>
+    public void Block(BrokerId from, BrokerId to, bool rejects)
+    {
+        _blocked[(from, to)] = rejects;
+        foreach (SimulatedConnection end in _ends.Where(end => rejects && end.Dial == (from, to)).ToList())
+        {
+            end.Out.Lose();
+            end.Break();
+        }
+    }
 
     public void Mend(BrokerId from, BrokerId to)
     {
@@ -48,6 +72,12 @@ public sealed class SimulatedNetwork(EventQueue queue)
     {
         foreach ((BrokerId from, BrokerId to) in _cut.ToList())
             Mend(from, to);
+        if (_blocked.Count == 0)
+            return;
+
+        _blocked.Clear();
+        foreach (SimulatedConnection end in _ends.ToList())
+            end.Out.Schedule();
     }
 
     /// <summary>Every connection of a broker breaks; what is under way on them is lost.</summary>
@@ -83,10 +113,13 @@ public sealed class SimulatedNetwork(EventQueue queue)
         _ends.RemoveAll(end => end.Local == broker);
     }
 
+    internal bool HoldsBack(SimulatedConnection sender, BrokerId to) =>
+        IsCut(sender.Local, to) || _blocked.ContainsKey(sender.Dial);
+
     internal long DrawDelay(BrokerId from, BrokerId to)
     {
         long delay = queue.Draw(Delay / 4, Delay * 2);
-        return queue.Chance(0.02) ? delay * 10 : delay;
+        return Distance.Ticks + (queue.Chance(0.02) ? delay * 10 : delay);
     }
 
     internal void Sends(BrokerId from, BrokerId to, byte[] frame)
@@ -127,25 +160,33 @@ public sealed class SimulatedNetwork(EventQueue queue)
         var to = new BrokerId(address.Port - 9000);
         var answer = new TaskCompletionSource<IPeerConnection>();
         long roundTrip = DrawDelay(from, to) + DrawDelay(to, from);
-        queue.After(roundTrip, queue.World, "connect", () => Answer(from, life, to, answer));
+        queue.After(LookupTime.Ticks + roundTrip, queue.World, "connect", () => Answer(from, life, to, answer, token));
         return await answer.Task.WaitAsync(token);
     }
 
-    // Nobody answers where a link is cut or the machine is off: the caller gives up in its own time.
-    private void Answer(BrokerId from, Life life, BrokerId to, TaskCompletionSource<IPeerConnection> answer)
+    // Where a link is cut or the machine is off, the SYN is repeated every second until the caller gives up.
+    private void Answer(
+        BrokerId from, Life life, BrokerId to, TaskCompletionSource<IPeerConnection> answer, CancellationToken token)
     {
-        if (IsCut(from, to) || IsCut(to, from) || _off.Contains(to) || !life.IsAlive)
+        if (!life.IsAlive || token.IsCancellationRequested)
             return;
 
-        if (!_listeners.TryGetValue(to, out SimulatedListener? listener))
+        bool isRejected = _blocked.GetValueOrDefault((from, to)) && !IsCut(from, to) && !IsCut(to, from);
+        if (!isRejected && (!CanDial(from, to) || _off.Contains(to)))
+        {
+            queue.After(TimeSpan.TicksPerSecond, queue.World, "connect", () => Answer(from, life, to, answer, token));
+            return;
+        }
+
+        if (isRejected || !_listeners.TryGetValue(to, out SimulatedListener? listener))
         {
             answer.TrySetException(
                 new PeerConnectionException(PeerConnectionError.Refused, $"{AddressOf(to)}: refused"));
             return;
         }
 
-        var near = new SimulatedConnection(this, life, from, to);
-        var far = new SimulatedConnection(this, listener.Life, to, from);
+        var near = new SimulatedConnection(this, life, from, to) { Dial = (from, to) };
+        var far = new SimulatedConnection(this, listener.Life, to, from) { Dial = (from, to) };
         near.Out = new Direction(this, near, far);
         far.Out = new Direction(this, far, near);
         _ends.RemoveAll(end => end.IsBroken && end.Out.BytesUnderway == 0);

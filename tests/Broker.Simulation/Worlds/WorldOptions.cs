@@ -51,6 +51,21 @@ public sealed record WorldOptions
     public static readonly WorldOptions Stalling =
         new() { HasStalls = true, MonitorsDisks = true, HasGroups = true, HasTransactions = true, HasLosses = false };
 
+    /// <summary>After the random faults, some become permanent and only a healthy majority remains.</summary>
+    public static readonly WorldOptions Liveness = new()
+    {
+        ChecksLiveness = true,
+        MonitorsDisks = true,
+        HasGroups = true,
+        HasTransactions = true,
+        HasLosses = false,
+        Torment = TimeSpan.FromSeconds(3),
+    };
+
+    public static readonly WorldOptions LivenessOfFive = Liveness with { Brokers = 5 };
+
+    public static readonly WorldOptions Distant = Liveness with { IsDistant = true, HasNemesis = false };
+
     /// <summary>Every other group promises by what is written.</summary>
     public static readonly WorldOptions Relaxed = new() { HasRelaxedGroups = true };
 
@@ -106,6 +121,15 @@ public sealed record WorldOptions
 
     /// <summary>Disks hang, and every topic has three replicas.</summary>
     public bool HasStalls { get; init; }
+
+    /// <summary>A <see cref="Clusters.LivenessTrial"/> follows, and every topic has three replicas.</summary>
+    public bool ChecksLiveness { get; init; }
+
+    /// <summary>The faults of that trial, given the metadata leader; null draws them.</summary>
+    public Func<int, Clusters.PermanentFaults>? PermanentFaults { get; init; }
+
+    /// <summary>Brokers are 150 ms of round trip apart, and take two seconds to connect.</summary>
+    public bool IsDistant { get; init; }
 
     /// <summary>Brokers run the disk monitor and its probe.</summary>
     public bool MonitorsDisks { get; init; }

@@ -40,6 +40,8 @@ internal sealed class AdminClient
     /// <summary>More than one where disks lose what they had.</summary>
     public int FewestReplicas { get; init; } = 1;
 
+    public string Prefix { get; init; } = "topic";
+
     private IReadOnlyList<TopicLedger> Present => [.. _topics.Where(topic => !topic.IsGoing)];
 
     public async Task RunAsync()
@@ -87,10 +89,10 @@ internal sealed class AdminClient
             return again;
         }
 
-        return string.Create(CultureInfo.InvariantCulture, $"topic-{++_names}");
+        return string.Create(CultureInfo.InvariantCulture, $"{Prefix}-{++_names}");
     }
 
-    private async Task CreateAsync()
+    public async Task CreateAsync()
     {
         string name = TakeName();
         int partitions = _client.Random.Next(1, 4);

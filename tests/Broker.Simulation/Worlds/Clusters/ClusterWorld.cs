@@ -36,6 +36,8 @@ public sealed class ClusterWorld : World
     {
         BrokerId[] brokers = [.. Enumerable.Range(1, options.Brokers).Select(id => new BrokerId(id))];
         ClientNetwork = new ClientNetwork(Queue) { Delay = Queue.Draw(500, 20_000) };
+        if (options.IsDistant)
+            (Network.Distance, Network.LookupTime) = (TimeSpan.FromMilliseconds(75), TimeSpan.FromMilliseconds(1850));
         var drained = new DrainedGetsNothing(Findings);
         Metadata = new MetadataGroup(Queue, [.. brokers.Take(Voters)], Reaches)
         {
@@ -155,7 +157,8 @@ public sealed class ClusterWorld : World
         Workload.Stop();
         Faults.Heal();
         return Findings.First ?? DoWithout() ?? Drain() ?? Converge("after the faults")
-            ?? (Options.HasStalls ? new StallTrial(this).Run() : null) ?? SurvivePowerCut() ?? Agree();
+            ?? (Options.HasStalls ? new StallTrial(this).Run() : null) ?? CheckLiveness()
+            ?? SurvivePowerCut() ?? Agree();
     }
 
     public void StartAll()
@@ -234,6 +237,23 @@ public sealed class ClusterWorld : World
             ? Findings.First
             : Findings.First ?? $"Liveness: broker {leaving}, which is to leave, after {Options.Recovery.TotalSeconds} "
                 + $"s still has {string.Join(", ", left)}; {Describe()}";
+    }
+
+    private string? CheckLiveness()
+    {
+        if (!Options.ChecksLiveness)
+            return null;
+
+        // The verification has created the coordinators' topics, but the faults may have left no other.
+        if (Workload.Live().Count == 0)
+        {
+            Task created = Workload.CreateTopic();
+            if (!RunUntil(Options.Recovery, () => created.IsCompleted))
+                return Findings.First ?? $"Liveness: no topic can be created, {Describe()}";
+        }
+
+        PermanentFaults faults = Options.PermanentFaults?.Invoke(MetadataLeader.Value) ?? PermanentFaults.Draw(this);
+        return new LivenessTrial(this, faults).Run();
     }
 
     private List<PartitionLedger> StillOn(BrokerId broker) =>
@@ -317,7 +337,7 @@ public sealed class ClusterWorld : World
     }
 
     private bool Reaches(BrokerId from, BrokerId to) =>
-        Seat(from).IsThere && Seat(to).IsThere && !Network.IsCut(from, to);
+        Seat(from).IsThere && Seat(to).IsThere && Network.CanDial(from, to);
 
     private List<string> Moving() =>
     [

@@ -157,10 +157,32 @@ internal sealed class Workload
     /// <summary>
     /// Every partition of every topic takes a record of an idempotent producer and shows all that it ever promised.
     /// </summary>
-    public Task Verify()
+    /// <param name="withFaults">Skips the views of the brokers, which may be down or have stale metadata.</param>
+    public Task Verify(bool withFaults = false)
     {
         KafkaClient client = Add($"verifier-{++_verifiers}");
-        return client.Begin(() => VerifyAsync(client));
+        return client.Begin(() => VerifyAsync(client, withFaults ? [] : _world.Seats));
+    }
+
+    public Task CreateTopic()
+    {
+        KafkaClient client = Add("creator");
+        var admin = new AdminClient(client, _topics, () => false, () => false) { FewestReplicas = 3, Prefix = "late" };
+        return client.Begin(admin.CreateAsync);
+    }
+
+    /// <summary>Includes a topic that a scenario created in later verifications.</summary>
+    public void Adopt(TopicLedger topic) => _topics.Add(topic);
+
+    public KafkaClient Add(string name)
+    {
+        var client = new KafkaClient(
+            name, _world.ClientNetwork, [.. _world.Seats.Select(seat => seat.Id)], _world.Findings)
+        {
+            MayReadRemotely = _world.Options.HasTiering,
+        };
+        _clients.Add(client);
+        return client;
     }
 
     public string Describe() => $"{_topics.Count(topic => !topic.IsGoing)} topics, {_running.Count(
@@ -245,14 +267,13 @@ internal sealed class Workload
         _running.Add(client.Begin(() => member(false)));
     }
 
-    private async Task VerifyAsync(KafkaClient client)
+    private async Task VerifyAsync(KafkaClient client, IReadOnlyList<BrokerSeat> seats)
     {
         Doing = "every broker's view of the topics";
-        await NewAdmin(client, () => false, () => false).LookAroundAsync(
-            [.. _world.Seats.Select(seat => seat.Id)]);
+        await NewAdmin(client, () => false, () => false).LookAroundAsync([.. seats.Select(seat => seat.Id)]);
         Doing = "every broker's view of the configs";
         var configurer = new ConfigurerClient(client, ChooseTopic, () => false);
-        foreach (BrokerSeat seat in _world.Options.AltersConfigs ? _world.Seats : [])
+        foreach (BrokerSeat seat in _world.Options.AltersConfigs ? seats : [])
         {
             foreach (TopicLedger topic in _topics.Where(topic => !topic.IsGoing))
                 await configurer.InsistAsync(topic, seat.Id);
@@ -311,22 +332,11 @@ internal sealed class Workload
         _isSharing = false;
     }
 
-    private KafkaClient Add(string name)
-    {
-        var client = new KafkaClient(
-            name, _world.ClientNetwork, [.. _world.Seats.Select(seat => seat.Id)], _world.Findings)
-        {
-            MayReadRemotely = _world.Options.HasTiering,
-        };
-        _clients.Add(client);
-        return client;
-    }
-
     private AdminClient NewAdmin(KafkaClient client, Func<bool> namesAreFree, Func<bool> isOver) =>
         new(client, _topics, namesAreFree, isOver)
         {
             MakesShortLogs = _world.HasShortLogs,
-            FewestReplicas = _world.HasLosses || _world.Options.HasStalls ? 3 : 1,
+            FewestReplicas = _world.HasLosses || _world.Options.HasStalls || _world.Options.ChecksLiveness ? 3 : 1,
         };
 
     private DrainerClient NewDrainer(KafkaClient client)

@@ -1,0 +1,167 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Broker.Simulation.Invariants.Clients;
+
+namespace Broker.Simulation.Clients;
+
+/// <summary>
+/// Routes as librdkafka does on old API versions: it knows one bootstrap broker, gets no leader hints, sends Metadata
+/// only to brokers that it is already connected to, and stays with a leader until that one returns an error.
+/// </summary>
+internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, ClientInvariantSet invariants)
+{
+    private const int BackoffMs = 100;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    private readonly SortedSet<BrokerId> _connected = [];
+    private readonly SortedSet<BrokerId> _known = [bootstrap];
+    private readonly SortedDictionary<PartitionId, BrokerId> _leaders = [];
+    private readonly SortedDictionary<PartitionId, long> _positions = [];
+    private BrokerId _controller = BrokerId.None;
+
+    public KafkaClient Client => client;
+
+    /// <summary>Retries until a batch is acknowledged, and returns its offset.</summary>
+    public async Task<long> WriteAsync(PartitionLedger partition)
+    {
+        while (true)
+        {
+            BrokerId leader = await FindLeaderAsync(partition);
+            var batch = new ClientBatch(partition.Id, null, -1, acks: -1, client.Random) { MayBeWritten = true };
+            invariants.Offered(batch);
+            var request = new ProduceRequest { Acks = -1, TimeoutMs = 1500 };
+            ProduceRequest.TopicProduceData topic = request.TopicData.Add();
+            topic.Name = partition.Topic.Name;
+            ProduceRequest.PartitionProduceData data = topic.PartitionData.Add();
+            (data.Index, data.Records) = (partition.Id.Index, batch.Bytes);
+            if ((await SendAsync(leader, request, 7))?.Responses[0].PartitionResponses[0]
+                is { ErrorCode: ErrorCode.None } result)
+            {
+                invariants.Acknowledged(partition, batch, new Offset(result.BaseOffset));
+                return result.BaseOffset;
+            }
+
+            await BackOffAsync(partition);
+        }
+    }
+
+    /// <summary>Fetches until a response shows that the offset is committed; at least once.</summary>
+    public async Task ReadPastAsync(PartitionLedger partition, long offset)
+    {
+        while (true)
+        {
+            BrokerId leader = await FindLeaderAsync(partition);
+            var request = new FetchRequest { MaxWaitMs = 500, MinBytes = 1, MaxBytes = 1000 };
+            FetchRequest.FetchTopic topic = request.Topics.Add();
+            topic.Topic = partition.Topic.Name;
+            FetchRequest.FetchPartition wanted = topic.Partitions.Add();
+            (wanted.Partition, wanted.FetchOffset) = (partition.Id.Index, _positions.GetValueOrDefault(partition.Id));
+            wanted.PartitionMaxBytes = 1000;
+            FetchResponse.PartitionData? result = (await SendAsync(leader, request, 11))?.Responses[0].Partitions[0];
+            if (result is { ErrorCode: ErrorCode.OffsetOutOfRange })
+                _positions[partition.Id] = result.LogStartOffset;
+            else if (result is not { ErrorCode: ErrorCode.None })
+                await BackOffAsync(partition);
+            else if ((_positions[partition.Id] = result.HighWatermark) > offset)
+                return;
+        }
+    }
+
+    /// <summary>Retries until the group's coordinator has stored an offset.</summary>
+    public async Task CommitAsync(string group, PartitionLedger partition)
+    {
+        while (true)
+        {
+            if (await SendAsync(AnyBroker(), new FindCoordinatorRequest { Key = group }, 2)
+                is { ErrorCode: ErrorCode.None } found)
+            {
+                var request = new OffsetCommitRequest { GroupId = group };
+                OffsetCommitRequest.OffsetCommitRequestTopic topic = request.Topics.Add();
+                topic.Name = partition.Topic.Name;
+                topic.Partitions.Add().PartitionIndex = partition.Id.Index;
+
+                // librdkafka sends no other requests on its connection to the coordinator.
+                OffsetCommitResponse? response = await client.TryAskAsync(found.NodeId, request, 7, Timeout);
+                if (response?.Topics[0].Partitions[0].ErrorCode == ErrorCode.None)
+                    return;
+            }
+
+            await client.PauseAsync(BackoffMs);
+        }
+    }
+
+    /// <summary>Retries on the broker that Metadata names as the controller, until the topic exists.</summary>
+    public async Task CreateTopicAsync(string name, int partitions)
+    {
+        var request = new CreateTopicsRequest { TimeoutMs = 1500 };
+        CreateTopicsRequest.CreatableTopic topic = request.Topics.Add();
+        (topic.Name, topic.NumPartitions, topic.ReplicationFactor) = (name, partitions, 3);
+        while (await RefreshAsync(name) is not { } metadata || metadata.Topics[0].ErrorCode != ErrorCode.None)
+        {
+            if (_controller != BrokerId.None)
+                await SendAsync(_controller, request, 4);
+            await client.PauseAsync(BackoffMs);
+        }
+    }
+
+    private async Task<BrokerId> FindLeaderAsync(PartitionLedger partition)
+    {
+        while (!_leaders.ContainsKey(partition.Id))
+        {
+            if (await RefreshAsync(partition.Topic.Name) is { } metadata)
+            {
+                foreach (MetadataResponse.MetadataResponsePartition each in metadata.Topics[0].Partitions)
+                {
+                    var id = new PartitionId(partition.Id.Topic, each.PartitionIndex);
+                    if (metadata.Brokers.Any(broker => broker.NodeId == each.LeaderId))
+                        _leaders[id] = each.LeaderId;
+                    else
+                        _leaders.Remove(id);
+                }
+            }
+
+            if (!_leaders.ContainsKey(partition.Id))
+                await client.PauseAsync(BackoffMs);
+        }
+
+        return _leaders[partition.Id];
+    }
+
+    private async Task<MetadataResponse?> RefreshAsync(string topic)
+    {
+        var request = new MetadataRequest { Topics = new(), AllowAutoTopicCreation = false };
+        request.Topics.Add().Name = topic;
+        MetadataResponse? response = await SendAsync(AnyBroker(), request, 4);
+        if (response is not null)
+        {
+            _known.UnionWith(response.Brokers.Select(broker => broker.NodeId));
+            _controller = response.ControllerId;
+        }
+
+        return response;
+    }
+
+    private BrokerId AnyBroker()
+    {
+        SortedSet<BrokerId> brokers = _connected.Count > 0 ? _connected : _known;
+        return brokers.ElementAt(client.Random.Next(brokers.Count));
+    }
+
+    private Task BackOffAsync(PartitionLedger partition)
+    {
+        _leaders.Remove(partition.Id);
+        return client.PauseAsync(BackoffMs);
+    }
+
+    private async Task<TResponse?> SendAsync<TResponse>(BrokerId broker, IRequestFor<TResponse> request, short version)
+        where TResponse : class, IResponse, new()
+    {
+        TResponse? response = await client.TryAskAsync(broker, request, version, Timeout);
+        client.Note($"{request.ApiKey} to broker {broker}{(response is null ? " fails" : "")}");
+        _connected.RemoveWhere(each => !client.IsConnected(each));
+        if (client.IsConnected(broker))
+            _connected.Add(broker);
+        return response;
+    }
+}

@@ -1,0 +1,121 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Simulation.Network;
+using Broker.Simulation.Time;
+
+namespace Broker.Simulation.Worlds.Clusters;
+
+/// <summary>The fault of one directed link between brokers.</summary>
+public enum LinkFault
+{
+    /// <summary>Packets in this direction are lost, which also stops connections dialled in the other.</summary>
+    Cut,
+
+    /// <summary>Connections dialled in this direction time out, as behind a firewall that drops packets.</summary>
+    Filtered,
+
+    /// <summary>Connections dialled in this direction are reset and refused, as if the process had ended.</summary>
+    Rejected,
+}
+
+public enum BrokerFault
+{
+    None,
+    Killed,
+    PoweredOff,
+    Paused,
+    HungDisk,
+}
+
+/// <summary>Faults that do not heal: broken links, and a fault of at most one broker.</summary>
+public sealed record PermanentFaults(
+    IReadOnlyList<(int From, int To, LinkFault Fault)> Links, int Victim = 0, BrokerFault Fault = BrokerFault.None)
+{
+    public int Brokers { get; init; } = 3;
+
+    /// <summary>Draws faults that leave a healthy majority to the voters and to every partition.</summary>
+    internal static PermanentFaults Draw(ClusterWorld world)
+    {
+        while (true)
+        {
+            PermanentFaults faults = DrawAny(world.Queue, world.Seats.Count);
+            if ((faults.Links.Count > 0 || faults.Fault != BrokerFault.None)
+                && world.Metadata.Image.Topics.Values.SelectMany(topic => topic.Partitions).All(faults.IsAvailable))
+            {
+                return faults;
+            }
+        }
+    }
+
+    public override string ToString() => string.Join(", ", Links
+        .Select(link => $"{link.From}→{link.To} {link.Fault}")
+        .Concat(Fault == BrokerFault.None ? [] : [$"broker {Victim} {Fault}"]));
+
+    /// <summary>Whether the process runs. Its disk may be hung.</summary>
+    internal bool IsRunning(BrokerId broker) =>
+        broker.Value != Victim || Fault is BrokerFault.None or BrokerFault.HungDisk;
+
+    internal bool IsHealthy(BrokerId broker) => broker.Value != Victim || Fault == BrokerFault.None;
+
+    internal bool AreLinked(BrokerId one, BrokerId other) => IsRunning(one) && IsRunning(other) && !Links.Any(
+        link => (link.From, link.To) == (one.Value, other.Value) || (link.To, link.From) == (one.Value, other.Value));
+
+    /// <summary>Whether the broker has a chain of two-way links to a healthy majority of the three voters.</summary>
+    internal bool IsWithQuorum(BrokerId broker)
+    {
+        BrokerId[] voters = [.. Enumerable.Range(1, ClusterWorld.Voters).Select(id => new BrokerId(id))];
+        BrokerId[] all = [.. Enumerable.Range(1, Brokers).Select(id => new BrokerId(id))];
+        List<BrokerId> reached = [.. HealthyPairs(voters)];
+        for (int i = 0; i < reached.Count; i++)
+            reached.AddRange([.. all.Except(reached).Where(each => AreLinked(each, reached[i]))]);
+        return reached.Contains(broker);
+    }
+
+    /// <summary>Whether two of a partition's three replicas are a healthy majority that reaches the quorum.</summary>
+    internal bool IsAvailable(PartitionImage partition) => HealthyPairs(partition.Replicas).Any(IsWithQuorum);
+
+    internal void Apply(ClusterWorld world)
+    {
+        world.Queue.Trace.Note(world.Queue.Now, "world", $"permanent faults: {this}");
+        SimulatedNetwork network = world.Network;
+        foreach ((int from, int to, LinkFault fault) in Links)
+        {
+            if (fault == LinkFault.Cut)
+                network.Cut(new BrokerId(from), new BrokerId(to));
+            else
+                network.Block(new BrokerId(from), new BrokerId(to), rejects: fault == LinkFault.Rejected);
+        }
+
+        BrokerSeat? victim = Victim == 0 ? null : world.Seat(new BrokerId(Victim));
+        if (Fault == BrokerFault.Killed)
+            victim!.Kill();
+        else if (Fault == BrokerFault.PoweredOff)
+            victim!.PowerOff();
+        else if (Fault == BrokerFault.Paused)
+            victim!.Life.PausedUntil = world.Queue.Now + LivenessTrial.LongestPause.Ticks;
+        else if (Fault == BrokerFault.HungDisk)
+            victim!.Pace.HungUntil = long.MaxValue;
+    }
+
+    private static PermanentFaults DrawAny(EventQueue queue, int brokers)
+    {
+        double share = 0.1 * queue.Random.Next(0, 7);
+        int kinds = queue.Random.Next(4);
+        int isolated = queue.Chance(0.25) ? 1 + queue.Random.Next(brokers) : 0;
+        List<(int, int, LinkFault)> links = [];
+        for (int from = 1; from <= brokers; from++)
+        {
+            for (int to = 1; to <= brokers; to++)
+            {
+                if (from != to && (isolated == 0 ? queue.Chance(share) : from == isolated || to == isolated))
+                    links.Add((from, to, (LinkFault)(kinds < 3 ? kinds : queue.Random.Next(3))));
+            }
+        }
+
+        var fault = (BrokerFault)(queue.Chance(0.4) ? 1 + queue.Random.Next(4) : 0);
+        return new(links, 1 + queue.Random.Next(brokers), fault) { Brokers = brokers };
+    }
+
+    private IEnumerable<BrokerId> HealthyPairs(IReadOnlyList<BrokerId> members) => members.Where(
+        one => IsHealthy(one) && members.Any(other => other != one && IsHealthy(other) && AreLinked(one, other)));
+}
