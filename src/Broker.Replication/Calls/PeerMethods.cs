@@ -10,6 +10,9 @@ public static class PeerMethods
     public static readonly PeerMethod GetSegmentPiece = new(2);
     public static readonly PeerMethod GetCleanPoints = new(3);
 
+    internal static readonly PeerMethod Links = new(50);
+    internal static readonly PeerMethod Relay = new(51);
+
     public static readonly PeerMethod Controller = new(100);
     public static readonly PeerMethod MetadataQuorum = new(101);
     public static readonly PeerMethod Presence = new(102);

@@ -152,7 +152,7 @@ internal static class Handshake
             throw new MessagePackSerializationException("Invalid peer handshake.");
     }
 
-    private static void WriteIdentity(ref MessagePackWriter writer, PeerIdentity identity)
+    public static void WriteIdentity(ref MessagePackWriter writer, PeerIdentity identity)
     {
         writer.WriteArrayHeader(4);
         writer.WriteGuid(identity.Cluster.Value);
@@ -161,7 +161,7 @@ internal static class Handshake
         writer.WriteGuid(identity.Process.Value);
     }
 
-    private static PeerIdentity ReadIdentity(ref MessagePackReader reader)
+    public static PeerIdentity ReadIdentity(ref MessagePackReader reader)
     {
         if (reader.ReadArrayHeader() != 4)
             throw new MessagePackSerializationException("Invalid peer identity.");

@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>Takes what peers dial: greets, refuses by name, and serves each connection by its lane.</summary>
-internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory directory) : IPeerChannelReceiver
+internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory directory, LaneRelay relay)
+    : IPeerChannelReceiver
 {
     /// <summary>Slows down guessing, as after a failed SASL login.</summary>
     private static readonly TimeSpan RejectionDelay = TimeSpan.FromMilliseconds(100);
@@ -88,6 +89,8 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
                 handedOver = HandOver(opener, connection, context.IsOfThisCluster(opener) ? directory.Tunnels : null);
             else if (hello is { Lane: PeerLane.Routing })
                 await directory.RoutingLanes!(connection);
+            else if (hello is { Lane: PeerLane.Relay })
+                await relay.ServeAsync(connection, directory.Stopping);
             else if (hello is { } greeted)
                 await RunAsync(connection, greeted);
         }
@@ -190,7 +193,8 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From)
         ?? (hello.Lane == PeerLane.Metadata && directory.Streams is null
             ? "the metadata quorum is not running on this broker"
-            : hello.Lane == PeerLane.Routing && (directory.RoutingLanes is null || !context.IsOfThisCluster(hello.From))
+            : hello.Lane is PeerLane.Routing or PeerLane.Relay
+                && (directory.RoutingLanes is null || !context.IsOfThisCluster(hello.From))
             ? "the broker does not serve clients yet"
             : null);
 

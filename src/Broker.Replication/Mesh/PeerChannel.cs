@@ -23,6 +23,8 @@ internal sealed class PeerChannel(
 
     public PeerActivity Activity { get; } = new(context.Time, connection);
 
+    public RoundTripMeter Pings { get; } = new(context.Time);
+
     public TimeSpan Silence => Activity.Silence;
 
     /// <summary>Takes the frame over, whatever the outcome.</summary>
@@ -32,6 +34,13 @@ internal sealed class PeerChannel(
         if (!queued)
             context.Metrics.CountDropped();
         return queued;
+    }
+
+    public void Ping()
+    {
+        Pings.Sending();
+        if (!TrySend(context.Frames.Begin(PeerFrameKind.Ping).Seal()))
+            Pings.Dropped();
     }
 
     /// <summary>Takes one of the places for calls in hand.</summary>

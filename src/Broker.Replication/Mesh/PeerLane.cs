@@ -17,4 +17,7 @@ public enum PeerLane
 
     /// <summary>The calls of all sessions that one broker routes to another, multiplexed.</summary>
     Routing = 4,
+
+    /// <summary>A tunnel or routing lane to a third broker. Opened only to a broker that offers a route.</summary>
+    Relay = 5,
 }

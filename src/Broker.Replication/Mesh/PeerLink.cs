@@ -20,7 +20,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
     private volatile PeerChannel? _channel;
     private PeerIdentity? _known;
     private Task _running = Task.CompletedTask;
-    private PeerConnectionError? _lastError;
+    private volatile PeerConnectionException? _failure;
 
     public PeerLink(PeerMeshContext context, IPeerObserver observer, PeerAddress peer, PeerLane lane)
     {
@@ -38,6 +38,9 @@ internal sealed class PeerLink : IPeerChannelReceiver
     public PeerChannel? Channel => _channel;
 
     public PeerCalls Calls => _calls;
+
+    /// <summary>Why the last attempt to dial failed; null if it succeeded.</summary>
+    public PeerConnectionException? Failure => _failure;
 
     public void Start() => _running = RunAsync();
 
@@ -66,7 +69,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
         if (!channel.Activity.HasTimedOut(_context.Options.PingInterval, _context.Options.SilenceLimit))
         {
-            channel.TrySend(_context.Frames.Begin(PeerFrameKind.Ping).Seal());
+            channel.Ping();
             return;
         }
 
@@ -95,6 +98,8 @@ internal sealed class PeerLink : IPeerChannelReceiver
     {
         if (frame.Kind == PeerFrameKind.Response)
             _calls.Answered(frame);
+        else if (frame.Kind == PeerFrameKind.Pong)
+            channel.Pings.Received();
 
         frame.Release();
     }
@@ -142,7 +147,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
             ReportGone(before);
 
         _known = remote;
-        _lastError = null;
+        _failure = null;
         var channel = new PeerChannel(connection, remote, _context, this);
         _channel = channel;
         if (_stop.IsCancellationRequested)
@@ -178,9 +183,9 @@ internal sealed class PeerLink : IPeerChannelReceiver
             ReportGone(known);
         }
 
-        if (_lane == PeerLane.Main && _lastError != failure.Error)
+        if (_lane == PeerLane.Main && _failure?.Error != failure.Error)
             _context.Log.Unreachable(Peer.Broker, Peer.Address, failure.Message);
-        _lastError = failure.Error;
+        _failure = failure;
     }
 
     private void ReportGone(PeerIdentity peer)

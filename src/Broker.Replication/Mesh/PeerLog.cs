@@ -35,4 +35,7 @@ internal static partial class PeerLog
 
     [LoggerMessage(3010, LogLevel.Warning, "No response from broker {Broker} for {Silence}; reconnecting")]
     public static partial void Silent(this ILogger log, BrokerId broker, TimeSpan silence);
+
+    [LoggerMessage(3011, LogLevel.Warning, "Cannot connect to broker {Broker}; relaying requests through broker {Via}")]
+    public static partial void Relaying(this ILogger log, BrokerId broker, BrokerId via);
 }

@@ -12,6 +12,8 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     private readonly PeerMeshContext _context;
     private readonly PeerDirectory _directory;
     private readonly PeerAcceptor _acceptor;
+    private readonly CallRelay _callRelay;
+    private readonly LaneRelay _laneRelay;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
     private volatile PeerLinks[] _links = [];
@@ -25,12 +27,19 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     {
         _context = new PeerMeshContext(self, options, environment);
         _directory = new PeerDirectory(HeardOf, SessionWith, _stopping.Token);
-        _acceptor = new PeerAcceptor(_context, _directory);
+        _callRelay = new CallRelay(this, _directory);
+        _laneRelay = new LaneRelay(this);
+        _acceptor = new PeerAcceptor(_context, _directory, _laneRelay);
+        Topology = new PeerTopology(this, _callRelay);
     }
 
     public PeerIdentity Self => _context.Self;
 
+    public PeerTopology Topology { get; }
+
     internal PeerMeshContext Context => _context;
+
+    internal IEnumerable<PeerLinkState> DirectLinks => _links.Select(StateOf);
 
     /// <summary>Listens, and begins to dial. Register handlers and observers before.</summary>
     /// <returns>The address with its real port.</returns>
@@ -102,9 +111,17 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     public bool IsOverdue(BrokerId broker) => _context.Inbound.GetValueOrDefault(broker)?.IsOverdue ?? true;
 
     /// <summary>
-    /// Calls a peer and waits for its answer. How it ended is a value; only the token's cancellation throws.
+    /// Calls a peer, through other brokers if the direct link is down, and waits for its response. The outcome is a
+    /// value; only the token's cancellation throws.
     /// </summary>
     public ValueTask<PeerReply> CallAsync(
+        BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken token) =>
+        Topology.RelayTo(peer) is var via && via != BrokerId.None
+            ? _callRelay.CallAsync(via, peer, method, body, timeout, token)
+            : CallDirectlyAsync(peer, method, body, timeout, token);
+
+    /// <summary>Never relayed: for calls whose order matters, which a change of route would not keep.</summary>
+    public ValueTask<PeerReply> CallDirectlyAsync(
         BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken token) =>
         CallAsync(Find(peer)?.Main, method, body, timeout, token);
 
@@ -137,16 +154,15 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     /// <summary>Opens a connection of the tunnel lane. The caller disposes the stream.</summary>
     /// <exception cref="PeerConnectionException">The broker is unreachable or refused the connection.</exception>
     public async Task<Stream> OpenTunnelAsync(BrokerId broker, HostAndPort address, CancellationToken token) =>
-        (await new PeerDialer(_context).DialAsync(broker, address, PeerLane.Tunnel, token)).Connection.DetachStream();
+        (await _laneRelay.OpenAsync(broker, address, PeerLane.Tunnel, PeerTopology.MaxHops, token)).DetachStream();
 
     /// <summary>Accepts routing lanes from now on. The mesh closes each when its task ends or the mesh stops.</summary>
     public void AcceptRoutingLanes(Func<IPeerConnection, Task> serve) => _directory.RoutingLanes = serve;
 
     /// <summary>Opens a routing lane. The caller disposes the connection.</summary>
     /// <exception cref="PeerConnectionException">The broker is unreachable or refused the connection.</exception>
-    public async Task<IPeerConnection> OpenRoutingLaneAsync(
-        BrokerId broker, HostAndPort address, CancellationToken token) =>
-        (await new PeerDialer(_context).DialAsync(broker, address, PeerLane.Routing, token)).Connection;
+    public Task<IPeerConnection> OpenRoutingLaneAsync(BrokerId broker, HostAndPort address, CancellationToken token) =>
+        _laneRelay.OpenAsync(broker, address, PeerLane.Routing, PeerTopology.MaxHops, token);
 
     public async ValueTask DisposeAsync()
     {
@@ -175,6 +191,10 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
 
     /// <summary>Closes what peers have dialled, as a network does that drops connections; they dial again.</summary>
     internal ValueTask ResetIncomingAsync() => _acceptor.CloseAllAsync();
+
+    internal PeerLinkState? DirectLinkWith(BrokerId peer) => Find(peer) is { } links ? StateOf(links) : null;
+
+    internal bool CanCallDirectly(BrokerId peer) => IsWorking(Find(peer)?.Main.Channel?.Activity);
 
     internal void Deliver(IPeerMessageReceiver receiver) => _directory.Messages = receiver;
 
@@ -227,6 +247,7 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
 
     void IPeerObserver.ProcessGone(BrokerId broker, ProcessIncarnation process)
     {
+        Topology.Forget(broker);
         foreach (IPeerObserver observer in _observers)
             observer.ProcessGone(broker, process);
     }
@@ -248,11 +269,26 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         return null;
     }
 
+    private PeerLinkState StateOf(PeerLinks links)
+    {
+        (BrokerId peer, PeerChannel? channel) = (links.Peer.Broker, links.Main.Channel);
+        return new PeerLinkState(
+            peer, links.Peer.Address, IsWorking(channel?.Activity), IsWorking(_context.Inbound.GetValueOrDefault(peer)))
+        {
+            RoundTrip = channel?.Pings.RoundTrip,
+            Failure = links.Main.Failure,
+        };
+    }
+
+    // Half of the time after which a connection is closed, so that a route exists before the broker session expires.
+    private bool IsWorking(PeerActivity? connection) => connection?.Silence < _context.Options.SilenceLimit / 2;
+
     private void HeardOf(BrokerId broker) => Find(broker)?.Hurry();
 
     private void Ping()
     {
         foreach (PeerLinks links in _links)
             links.Ping();
+        Topology.Tick();
     }
 }

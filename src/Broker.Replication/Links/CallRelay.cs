@@ -1,0 +1,93 @@
+using System.Buffers;
+using Broker.Model;
+using MessagePack;
+
+namespace Broker.Replication;
+
+/// <summary>
+/// Carries a call over other brokers. Each one forwards it by its own routes, and the target handles it as a direct
+/// call of the origin. The response is the target's status in one byte, followed by its body. Thread-safe.
+/// </summary>
+internal sealed class CallRelay
+{
+    private readonly PeerMesh _mesh;
+    private readonly PeerDirectory _directory;
+    private long _calls;
+
+    public CallRelay(PeerMesh mesh, PeerDirectory directory)
+    {
+        (_mesh, _directory) = (mesh, directory);
+        mesh.Handle(PeerMethods.Relay, async (_, request, token) =>
+        {
+            PeerReply reply = await ServeAsync(Envelope.Decode(request), token);
+            return (byte[])[(byte)reply.Status, .. reply.Body.Span];
+        });
+    }
+
+    public long Calls => Interlocked.Read(ref _calls);
+
+    public ValueTask<PeerReply> CallAsync(
+        BrokerId via, BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout,
+        CancellationToken token) =>
+        SendAsync(via, new Envelope(_mesh.Self, peer, method, timeout, PeerTopology.MaxHops, body), token);
+
+    private async ValueTask<PeerReply> ServeAsync(Envelope call, CancellationToken token)
+    {
+        if (call.Target == _mesh.Self.Broker)
+        {
+            return _directory.HandlerOf(call.Method) is { } handler
+                ? new PeerReply(PeerCallStatus.Ok, await handler(call.Origin, call.Body, token))
+                : new PeerReply(PeerCallStatus.UnknownMethod, default);
+        }
+
+        BrokerId via = _mesh.Topology.RelayTo(call.Target);
+        BrokerId next = via == BrokerId.None ? call.Target : via;
+        return call.HopsLeft > 1
+            ? await SendAsync(next, call with { HopsLeft = call.HopsLeft - 1 }, token)
+            : new PeerReply(PeerCallStatus.Unavailable, default);
+    }
+
+    private async ValueTask<PeerReply> SendAsync(BrokerId next, Envelope call, CancellationToken token)
+    {
+        if (call.Method != PeerMethods.Links)
+            Interlocked.Increment(ref _calls);
+        PeerReply reply = await _mesh.CallDirectlyAsync(next, PeerMethods.Relay, call.Encode(), call.Timeout, token);
+        return reply.Status switch
+        {
+            PeerCallStatus.Ok => new PeerReply((PeerCallStatus)reply.Body.Span[0], reply.Body[1..]),
+            PeerCallStatus.UnknownMethod => new PeerReply(PeerCallStatus.Unavailable, default),
+            _ => reply,
+        };
+    }
+
+    private sealed record Envelope(
+        PeerIdentity Origin, BrokerId Target, PeerMethod Method, TimeSpan Timeout, int HopsLeft,
+        ReadOnlyMemory<byte> Body)
+    {
+        public static Envelope Decode(ReadOnlyMemory<byte> bytes)
+        {
+            var reader = new MessagePackReader(bytes);
+            return new Envelope(
+                Handshake.ReadIdentity(ref reader),
+                new BrokerId(reader.ReadInt32()),
+                new PeerMethod(reader.ReadInt32()),
+                TimeSpan.FromMilliseconds(reader.ReadInt64()),
+                reader.ReadInt32(),
+                bytes[(int)reader.Consumed..]);
+        }
+
+        public ReadOnlyMemory<byte> Encode()
+        {
+            var bytes = new ArrayBufferWriter<byte>();
+            var writer = new MessagePackWriter(bytes);
+            Handshake.WriteIdentity(ref writer, Origin);
+            writer.Write(Target.Value);
+            writer.Write(Method.Number);
+            writer.Write((long)Timeout.TotalMilliseconds);
+            writer.Write(HopsLeft);
+            writer.Flush();
+            bytes.Write(Body.Span);
+            return bytes.WrittenMemory;
+        }
+    }
+}

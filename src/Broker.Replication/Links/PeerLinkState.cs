@@ -1,0 +1,23 @@
+using Broker.Model;
+
+namespace Broker.Replication;
+
+/// <summary>
+/// This broker's two connections with a peer. Each broker sends its Raft messages on the connection that it dialled, so
+/// replication needs both. A connection that has been silent for a few pings counts as down.
+/// </summary>
+/// <param name="Outbound">Whether the connection that this broker dialled works.</param>
+/// <param name="Inbound">Whether the connection that the peer dialled works.</param>
+public sealed record PeerLinkState(BrokerId Peer, HostAndPort Address, bool Outbound, bool Inbound)
+{
+    public bool IsTwoWay => Outbound && Inbound;
+
+    /// <summary>The shortest recent round trip on the outbound connection; null if none was measured.</summary>
+    public TimeSpan? RoundTrip { get; init; }
+
+    /// <summary>Why the last attempt to dial the peer failed; null if it succeeded.</summary>
+    public PeerConnectionException? Failure { get; init; }
+
+    /// <summary>The broker through which requests reach the peer while the outbound connection is down.</summary>
+    public BrokerId Relay { get; init; } = BrokerId.None;
+}
