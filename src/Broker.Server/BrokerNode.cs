@@ -233,7 +233,7 @@ public sealed class BrokerNode
     private async Task ServeAsync(NodeParts parts, CancellationToken stop)
     {
         NodeReplicas? replicas = null;
-        var control = new NodeControl(parts, _options, _environment, () => replicas?.Partitions, Disk.IsAvoided);
+        var control = new NodeControl(parts, _options, _environment, () => replicas?.Partitions, Disk);
         control.Watch.Changed += () => parts.Peers.Follow(control.Watch.Image);
         control.Watch.Begin();
         _control = control;
@@ -245,11 +245,13 @@ public sealed class BrokerNode
         await using (replicas = new NodeReplicas(parts, control, _options, _environment, Fail))
         {
             _replicas = replicas;
-            NodeDisk.Join(Disk, parts, replicas, _environment, Fail);
+            NodeDisk.Join(Disk, parts, replicas, control.AvoidedLeaders, _environment, Fail);
             work.Add(control.LeadAsync);
             work.Add(control.RebuildAsync);
             control.StartBalancer(work);
             work.Add(control.Lifecycle.RunAsync);
+            work.Add(control.Reach.RunAsync);
+            work.Add(control.Links.RunAsync);
             Task serving = UntilReadyAsync(parts, control, replicas, work, stop);
             Exception? failure = await work.UntilAsync(serving, _fatal.Task, stop);
             _isReady = false;
@@ -302,6 +304,7 @@ public sealed class BrokerNode
         work.Add(replicas.Queues.Cleaner.RunAsync);
         work.Add(replicas.Moves.RunAsync);
         work.Add(stopping => replicas.Leaders.RunAsync(() => Disk.Latency, stopping));
+        work.Add(replicas.ConnectedLeaders.RunAsync);
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);

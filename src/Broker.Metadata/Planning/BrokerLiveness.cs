@@ -25,7 +25,14 @@ public sealed class BrokerLiveness
     }
 
     public void Heard(BrokerId broker, ProcessIncarnation process, TimeSpan now) =>
-        _contacts[broker] = new Contact(process, now, false);
+        Heard(broker, process, now, isImpaired: false);
+
+    /// <summary>
+    /// An impaired broker runs, but cannot serve as a replica. It is fenced as long as most brokers are not impaired: a
+    /// stall of shared storage leaves no better place for any replica.
+    /// </summary>
+    internal void Heard(BrokerId broker, ProcessIncarnation process, TimeSpan now, bool isImpaired) =>
+        _contacts[broker] = new Contact(process, now, false) { IsImpaired = isImpaired };
 
     /// <summary>The process is known to be gone, or said that it is leaving.</summary>
     public void Gone(BrokerId broker, ProcessIncarnation process)
@@ -40,9 +47,10 @@ public sealed class BrokerLiveness
     public IReadOnlyList<MetadataRecord> Decide(ClusterImage image, TimeSpan now)
     {
         List<MetadataRecord> records = [];
+        bool fencesImpaired = _contacts.Values.Any(contact => contact.IsImpaired) && AreMostSound(image, now);
         foreach (BrokerRegistration broker in image.Brokers.Values)
         {
-            bool alive = IsAlive(broker, now);
+            bool alive = IsAlive(broker, now) && !(fencesImpaired && IsImpaired(broker));
             if (alive && broker.Fenced)
             {
                 records.Add(new BrokerUnfenced(broker.Id, broker.Process));
@@ -55,6 +63,12 @@ public sealed class BrokerLiveness
 
         return records;
     }
+
+    private bool AreMostSound(ClusterImage image, TimeSpan now) =>
+        image.Brokers.Values.Where(broker => IsAlive(broker, now)).Sum(broker => IsImpaired(broker) ? -1 : 1) > 0;
+
+    private bool IsImpaired(BrokerRegistration broker) =>
+        _contacts.GetValueOrDefault(broker.Id) is { IsImpaired: true } contact && contact.Process == broker.Process;
 
     private bool IsAlive(BrokerRegistration broker, TimeSpan now)
     {
@@ -72,5 +86,8 @@ public sealed class BrokerLiveness
         return !contact.Gone && now - contact.Last < _timeout;
     }
 
-    private readonly record struct Contact(ProcessIncarnation Process, TimeSpan Last, bool Gone);
+    private readonly record struct Contact(ProcessIncarnation Process, TimeSpan Last, bool Gone)
+    {
+        public bool IsImpaired { get; init; }
+    }
 }

@@ -27,6 +27,9 @@ public sealed record BrokerOptions
 
     public required HostAndPort PeerAdvertised { get; init; }
 
+    /// <summary>The limit for connecting to another broker, and again for the handshake.</summary>
+    public TimeSpan PeerConnectTimeout { get; init; } = TimeSpan.FromSeconds(4);
+
     /// <summary>Null if no HTTP is served.</summary>
     public HostAndPort? HttpBind { get; init; }
 

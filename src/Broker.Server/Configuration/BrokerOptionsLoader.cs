@@ -93,6 +93,7 @@ public static class BrokerOptionsLoader
             Listeners = Listeners(values, errors),
             PeerBind = peerBind.GetValueOrDefault(),
             PeerAdvertised = (values.Address(Settings.PeerAdvertised) ?? peerBind).GetValueOrDefault(),
+            PeerConnectTimeout = values.Get(Settings.PeerConnectTimeout),
             HttpBind = values.Address(Settings.HttpBind),
             ServesHttpApi = values.Get(HttpApiSettings.Enable),
             SchemaRegistry = SchemaRegistrySettings.Read(values),

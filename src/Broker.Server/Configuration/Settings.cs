@@ -38,6 +38,10 @@ public static class Settings
         "peer.advertised", "",
         "Where other brokers reach this one; empty: as bound, with this broker's host in place of a wildcard.");
 
+    public static readonly Setting<TimeSpan> PeerConnectTimeout = SettingKind.Milliseconds(
+        "peer.connect.timeout.ms", 4_000, 100, 120_000,
+        "How long to wait for a name lookup and a TCP connection to another broker, and again for the handshake.");
+
     public static readonly Setting<HostAndPort?> HttpBind = SettingKind.Address(
         "http.bind", "",
         "The HTTP address for health checks and metrics; empty: disabled.");
@@ -352,7 +356,8 @@ public static class Settings
     /// <summary>All of them, in the order in which the documentation lists them.</summary>
     public static readonly IReadOnlyList<SettingDefinition> All =
     [
-        BrokerId, Rack, ReplicaSelector, DataDirectory, PeerBind, PeerAdvertised, HttpBind, Rehearsal,
+        BrokerId, Rack, ReplicaSelector, DataDirectory, PeerBind, PeerAdvertised, PeerConnectTimeout, HttpBind,
+        Rehearsal,
         Voters, FoundingLevel,
         Partitions, ReplicationFactor, MinInSyncReplicas, AutoCreateTopics, TopicNameLength,
         RetentionTime, RetentionBytes, RetentionCheckInterval, ProducerIdExpiration, ClockStepDelay,

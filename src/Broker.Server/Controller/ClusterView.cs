@@ -15,13 +15,16 @@ internal sealed class ClusterView(
     SilentBrokers silent,
     LeaderSettling settling,
     Func<PartitionId, LeaderView?> ownReplica,
-    Predicate<BrokerId>? hasStalledDisk = null) : IClusterView
+    Predicate<BrokerId>? hasStalledDisk = null,
+    IReachability? reach = null) : IClusterView
 {
     public BrokerId Self => self;
 
     public FormerLeaders FormerLeaders { get; } = new();
 
     public ClusterImage Image => watch.Image;
+
+    public bool IsCutOff => reach is { IsCutOff: true };
 
     public BrokerId Controller
     {
@@ -74,10 +77,23 @@ internal sealed class ClusterView(
     public bool IsOffline(TopicImage topic, int partition) =>
         !CanBeReached(LeaderOf(topic, partition).Leader) || !MayElect(topic.Partitions[partition]);
 
+    public IReadOnlyList<BrokerId> PossibleLeaders(TopicImage topic, int partition)
+    {
+        PartitionImage image = topic.Partitions[partition];
+        if (reach is null || (!reach.IsCutOff && MayElect(image))
+            || (ownReplica(new PartitionId(topic.Id, partition)) is { } own && IsAlive(own.Leader)))
+        {
+            return [];
+        }
+
+        // A firewall can refuse connections too, so a broker that is cut off does not take that for a crash.
+        BrokerId[] others = [.. image.Replicas.Where(each => each != self && (reach.IsCutOff || !reach.Refuses(each)))];
+        return others.Length > image.Replicas.Length / 2 ? [.. others.OrderBy(each => each != image.Leader)] : [];
+    }
+
     public bool IsAlive(BrokerId broker) =>
         Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
-        && found.IsAlive
-        && !gone.Contains(broker, found.Process);
+        && ((found.IsAlive && !IsGone(found)) || reach?.IsImpaired(broker, found.Process) == true);
 
     public bool HasStalledDisk(BrokerId broker) => hasStalledDisk?.Invoke(broker) == true;
 
@@ -93,10 +109,28 @@ internal sealed class ClusterView(
     internal bool HasLostMajority(PartitionId id) =>
         Image.FindPartition(id) is { } partition && !MayElect(partition);
 
+    /// <summary>
+    /// Whether this broker's replica, which follows that leader, may have stopped getting records. It learns little of
+    /// its own lag: the leader reports the commit index only as far as the follower has acknowledged.
+    /// </summary>
+    internal bool MayLag(PartitionId id, LeaderView leader) => HasStalledDisk(self)
+        || (leader.Leader != BrokerId.None && reach?.CanDial(leader.Leader) == false)
+        || (Image.FindPartition(id) is { } partition && partition.Term == leader.Epoch
+            && !partition.InSync.Contains(self));
+
     // While replicas move, the image does not say which of them vote.
     private bool MayElect(PartitionImage partition) =>
         partition.Reassignment is not null
         || partition.Replicas.Count(CanBeReached) > partition.Replicas.Length / 2;
 
-    private bool CanBeReached(BrokerId broker) => broker == self || (IsAlive(broker) && !silent.Contains(broker));
+    private bool CanBeReached(BrokerId broker) =>
+        broker == self || (IsAlive(broker) && (!silent.Contains(broker) || IsRelayed(broker)));
+
+    // A firewall that rejects connections looks like the end of the process.
+    private bool IsGone(BrokerRegistration broker) =>
+        gone.Contains(broker.Id, broker.Process) && reach?.IsHeard(broker.Id, broker.Process) != true;
+
+    private bool IsRelayed(BrokerId broker) =>
+        Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
+        && reach?.IsRelayed(broker, found.Process) == true;
 }

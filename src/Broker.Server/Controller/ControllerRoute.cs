@@ -80,7 +80,8 @@ internal sealed class ControllerRoute(
 
     private async Task<ControllerReply?> CallAsync(
         BrokerId leader, ControllerRequest request, CancellationToken cancellation) =>
-        await transport.CallAsync(leader, request, timings.Call, cancellation);
+        await transport.CallAsync(
+            leader, request, request is BrokerHeartbeat ? timings.HeartbeatCall : timings.Call, cancellation);
 
     private TimeSpan Left(long began, TimeSpan patience) => patience - time.GetElapsedTime(began);
 

@@ -213,7 +213,7 @@ internal sealed class ControllerService
             if (heartbeat.Leaving)
                 _liveness.Gone(heartbeat.Broker, heartbeat.Process);
             else
-                _liveness.Heard(heartbeat.Broker, heartbeat.Process, Now);
+                _liveness.Heard(heartbeat.Broker, heartbeat.Process, Now, heartbeat.IsImpaired);
         }
 
         _reports.Add(heartbeat.Reports);

@@ -26,4 +26,7 @@ internal sealed record ControllerTimings
 
     /// <summary>How long one call to the leader may take.</summary>
     public TimeSpan Call { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The same for a heartbeat: one that is lost on a broken link must leave time for another.</summary>
+    public TimeSpan HeartbeatCall { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -30,7 +30,19 @@ public interface IClusterView
     /// <summary>Whether the partition has no reachable leader, or no reachable majority.</summary>
     bool IsOffline(TopicImage topic, int partition) => LeaderOf(topic, partition).Leader == BrokerId.None;
 
-    /// <summary>Registered, not fenced, and its process not known to be gone.</summary>
+    /// <summary>Whether no metadata leader has responded for a broker session, so the image may be stale.</summary>
+    bool IsCutOff => false;
+
+    /// <summary>
+    /// The other replicas, if one of them may lead the partition on the far side of a network partition, the last known
+    /// leader first. Empty if this broker would learn of a leader.
+    /// </summary>
+    IReadOnlyList<BrokerId> PossibleLeaders(TopicImage topic, int partition) => [];
+
+    /// <summary>
+    /// Registered and running: not fenced, and its process not known to be gone. A broker that was fenced at its own
+    /// request counts too, because it still leads the partitions that no other broker can take.
+    /// </summary>
     bool IsAlive(BrokerId broker);
 
     /// <summary>Whether the broker is known to have a hung or slow disk.</summary>

@@ -66,6 +66,7 @@ internal sealed class FetchHandler(
                 await WaitAsync(round, request, context);
         }
 
+        fetch.RefuseExhausted(round, context.Session.LeaderSearch, TimeSpan.FromMilliseconds(request.MaxWaitMs));
         if (shutdown.IsInProgress && round.Has(ErrorCode.NotLeaderOrFollower) && !await RedirectAsync(round, context))
             return false;
 

@@ -14,11 +14,12 @@ namespace Broker.Server.Handlers;
 /// know of.
 /// Only brokers that live are listed; a partition whose leader is dead or not known has leader -1 and
 /// LEADER_NOT_AVAILABLE, unless so few of its replicas live that it can have none: then one of those is shown, which
-/// serves reads.
+/// serves reads. A client that keeps retrying for such a partition is sent to the other replicas (decision 0004).
 /// A leader lost just now is waited for (decision 0005).
 /// Topics are looked up by id from version 10 on.
 /// </summary>
-internal sealed class MetadataHandler(MetadataService metadata, IClusterView cluster, Authorizer authorizer)
+internal sealed class MetadataHandler(
+    MetadataService metadata, IClusterView cluster, Authorizer authorizer, TimeProvider time)
     : MessageHandler<MetadataRequest, MetadataResponse>(ApiKey.Metadata)
 {
     private const short FirstWithNullNames = 12;
@@ -37,7 +38,8 @@ internal sealed class MetadataHandler(MetadataService metadata, IClusterView clu
         IReadOnlyList<DescribedTopic> topics =
             await metadata.DescribeAsync(call, wanted, request.AllowAutoTopicCreation);
 
-        FillBrokers(response, cluster, context.Listener);
+        LeaderSearch? search = request.ElectedLeadersOnly ? null : context.Session.LeaderSearch;
+        HashSet<BrokerId> leaders = [];
         response.ClusterId = cluster.Image.ClusterId.IsEmpty ? null : cluster.Image.ClusterId.ToString();
         response.ControllerId = cluster.Controller;
         if (request.IncludeClusterAuthorizedOperations)
@@ -50,20 +52,29 @@ internal sealed class MetadataHandler(MetadataService metadata, IClusterView clu
             if (described.Topic is not { } topic)
                 continue;
 
-            FillTopic(entry, topic, request.ElectedLeadersOnly);
+            FillTopic(entry, topic, search, leaders);
             if (request.IncludeTopicAuthorizedOperations)
                 entry.TopicAuthorizedOperations = authorizer.OperationsOn(call, Resource.Topic(topic.Name));
         }
 
+        FillBrokers(response, context.Listener, leaders);
+
+        // The topic may be newer than this broker's metadata. A closed connection makes the client ask another broker.
+        if (cluster.IsCutOff && topics.Any(IsUnknown) && search?.Continue(time) > 0)
+            context.Session.End();
         return true;
     }
 
     private static bool IsById(MetadataRequest.MetadataRequestTopic wish) =>
         wish.Name is null || !wish.TopicId.IsEmpty;
 
-    private static void FillBrokers(MetadataResponse response, IClusterView cluster, string listener)
+    private static bool IsUnknown(DescribedTopic topic) =>
+        topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId;
+
+    private void FillBrokers(MetadataResponse response, string listener, HashSet<BrokerId> leaders)
     {
-        foreach ((BrokerRegistration broker, HostAndPort address) in BrokerAddresses.AliveLately(cluster, listener))
+        foreach ((BrokerRegistration broker, HostAndPort address) in
+            BrokerAddresses.AliveLately(cluster, listener, leaders))
         {
             MetadataResponse.MetadataResponseBroker entry = response.Brokers.Add();
             entry.NodeId = broker.Id;
@@ -73,12 +84,17 @@ internal sealed class MetadataHandler(MetadataService metadata, IClusterView clu
         }
     }
 
-    private void FillTopic(MetadataResponse.MetadataResponseTopic entry, TopicImage topic, bool electedLeadersOnly)
+    /// <param name="search">Null if the client wants elected leaders only.</param>
+    private void FillTopic(
+        MetadataResponse.MetadataResponseTopic entry, TopicImage topic, LeaderSearch? search, HashSet<BrokerId> leaders)
     {
         entry.IsInternal = InternalTopics.IsInternal(topic.Name);
         for (int i = 0; i < topic.Partitions.Count; i++)
         {
-            var shown = PartitionShown.Of(cluster, topic, i, electedLeadersOnly);
+            PartitionShown shown = search is null
+                ? PartitionShown.Of(cluster, topic, i, electedLeadersOnly: true)
+                : PartitionShown.Of(cluster, topic, i, search, time);
+            leaders.Add(shown.Leader.Leader);
             MetadataResponse.MetadataResponsePartition partition = entry.Partitions.Add();
             partition.PartitionIndex = i;
             partition.ErrorCode = shown.Error;

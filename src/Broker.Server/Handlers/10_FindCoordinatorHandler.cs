@@ -29,10 +29,11 @@ internal sealed class FindCoordinatorHandler(CoordinatorService coordinators)
         CoordinatorLocation unsupported = request.KeyType == Share && context.Version >= FirstWithShare
             ? new(ErrorCode.CoordinatorNotAvailable, UnsupportedType)
             : new(ErrorCode.InvalidRequest, UnsupportedType);
+        LeaderSearch search = context.Session.LeaderSearch;
         CoordinatorLocation[] found = request.KeyType switch
         {
-            Group => await coordinators.FindAsync(context.Call, AclResourceType.Group, keys),
-            Transaction => await coordinators.FindAsync(context.Call, AclResourceType.TransactionalId, keys),
+            Group => await coordinators.FindAsync(context.Call, AclResourceType.Group, keys, search),
+            Transaction => await coordinators.FindAsync(context.Call, AclResourceType.TransactionalId, keys, search),
             _ => [.. keys.Select(_ => unsupported)],
         };
         if (context.Version < 4)

@@ -47,7 +47,7 @@ internal sealed class PeerDisks(PeerMesh mesh, Func<IEnumerable<BrokerId>> broke
 
     public void Exchange()
     {
-        foreach (BrokerId peer in brokers().Where(peer => mesh.SessionWith(peer) is not null))
+        foreach (BrokerId peer in brokers().Where(peer => peer != mesh.Self.Broker))
             _ = ExchangeAsync(peer);
     }
 

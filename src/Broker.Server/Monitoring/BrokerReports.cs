@@ -31,7 +31,8 @@ internal sealed partial class BrokerReports(PeerMesh mesh, Func<BrokerUsage> mea
             new(JsonSerializer.SerializeToUtf8Bytes(elections.Latest, ReportJson.Default.MetadataElectionArray)));
     }
 
-    public bool IsConnected(BrokerId broker) => broker == mesh.Self.Broker || mesh.SessionWith(broker) is not null;
+    public bool IsConnected(BrokerId broker) => broker == mesh.Self.Broker || mesh.SessionWith(broker) is not null
+        || mesh.Topology.RelayedProcess(broker) is not null;
 
     public Task<BrokerUsage?> UsageAsync(BrokerId broker, CancellationToken token) =>
         ReadAsync(broker, measure, UsageMethod, ReportJson.Default.BrokerUsage, token);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Broker.Server.Network.Frames;
 using Broker.Server.Security.Sasl;
+using Broker.Server.Services;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -56,6 +57,8 @@ public sealed class ClientSession : IDisposable
     internal string? ClientId { get; set; }
 
     internal ConnectionMute Mute { get; } = new();
+
+    internal LeaderSearch LeaderSearch { get; } = new();
 
     /// <summary>Null on a listener without SASL.</summary>
     internal SaslSession? Sasl { get; set; }

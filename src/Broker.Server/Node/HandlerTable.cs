@@ -85,7 +85,7 @@ internal static class HandlerTable
     private static ApiHandler[] OfTopics(NodeServices services) =>
     [
         new ListOffsetsHandler(services.PartitionService, services.Time),
-        new MetadataHandler(services.MetadataService, services.Cluster, services.Authorizer),
+        new MetadataHandler(services.MetadataService, services.Cluster, services.Authorizer, services.Time),
         new CreateTopicsHandler(services.TopicService, services.ConfigService),
         new DeleteTopicsHandler(services.TopicService),
         new DeleteRecordsHandler(services.PartitionService),

@@ -8,6 +8,7 @@ using Broker.Server.Controller;
 using Broker.Server.Controller.Balancing;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
+using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
 using Broker.Server.Reconciliation;
@@ -31,7 +32,7 @@ internal sealed class NodeControl
         BrokerOptions options,
         BrokerEnvironment environment,
         Func<HostedPartitions?> hosted,
-        Predicate<BrokerId> hasStalledDisk)
+        DiskMonitor disk)
     {
         (NodeIdentity identity, IMetadataLog log, NodePeers peers) = (parts.Identity, parts.Log, parts.Peers);
         ControllerTimings timings = ControllerTimings.Default with { Session = options.Raft.BrokerSession };
@@ -67,9 +68,17 @@ internal sealed class NodeControl
         Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time);
         Watch.Changed += Settling.Changed;
         peers.Gone.Lost += Settling.Lost;
+        Reach = new Reachability(
+            identity.Broker, peers.Mesh.Topology, Watch,
+            () => (log as IMetadataVoters)?.Voters ?? options.MetadataVoters.Select(voter => voter.Id),
+            () => disk.State == DiskState.Hung, timings.Session, time);
+        AvoidedLeaders = new AvoidedLeaders(identity.Broker, log);
+        Reach.AvoidsMetadataLeadership += AvoidedLeaders.SetLacksLinks;
         View = new ClusterView(
             identity.Broker, Watch, peers.Gone, peers.Silent, Settling, id => hosted()?.Find(id)?.Leader,
-            hasStalledDisk);
+            disk.IsAvoided, Reach);
+        Links = new LinkMonitor(peers.Mesh.Topology, View, Reach, options, time, logger);
+        Links.Register(parts.Health, parts.Metrics.Meter);
         Announcer = new FormerLeaderAnnouncer(
             peers.Mesh, Watch, View.FormerLeaders, id => hosted()?.Find(id)?.Leader, time);
         Watch.Changed += Announcer.Changed;
@@ -80,6 +89,8 @@ internal sealed class NodeControl
         {
             DiskPercent = () =>
                 parts.Storage.Resources.Reserve.IsShort ? 100 : (int)(100 * parts.Storage.Usage.Fullest.Used),
+            IsImpaired = () => Reach.AsksForFence,
+            Acknowledged = Reach.MetadataLeaderResponded,
         };
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
         MeshControllerTransport.Serve(peers.Mesh, _service);
@@ -103,6 +114,12 @@ internal sealed class NodeControl
     public ControllerClient Client { get; }
 
     public ClusterView View { get; }
+
+    public Reachability Reach { get; }
+
+    public LinkMonitor Links { get; }
+
+    public AvoidedLeaders AvoidedLeaders { get; }
 
     public LeaderSettling Settling { get; }
 

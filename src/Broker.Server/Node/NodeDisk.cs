@@ -11,6 +11,7 @@ internal static class NodeDisk
         DiskMonitor disk,
         NodeParts parts,
         NodeReplicas replicas,
+        AvoidedLeaders metadata,
         BrokerEnvironment environment,
         Action<Exception> fatal)
     {
@@ -23,7 +24,7 @@ internal static class NodeDisk
         void Avoid(IReadOnlySet<BrokerId> brokers)
         {
             replicas.AvoidLeaders(brokers);
-            parts.Log.AvoidLeaders(brokers);
+            metadata.SetStalledDisks(brokers);
         }
     }
 

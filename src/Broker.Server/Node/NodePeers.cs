@@ -111,6 +111,8 @@ internal sealed class NodePeers : IAsyncDisposable
         MaxFrameBytes = Math.Max(nominal.MaxFrameBytes, options.Requests.MaxRequestBytes + (1 << 20)),
         ControlQueueBytes = options.Resources.Share(64, nominal.ControlQueueBytes),
         DataQueueBytes = options.Resources.Share(16, nominal.DataQueueBytes),
+        ConnectTimeout = options.PeerConnectTimeout,
+        HandshakeTimeout = options.PeerConnectTimeout,
         PendingHandshakes = options.Resources.PeerHandshakes,
     };
 }

@@ -32,6 +32,7 @@ internal sealed class NodeReadiness
 
     /// <summary>Null if the broker is ready. Names no topic, because probes are anonymous. Any thread.</summary>
     public string? Obstacle => _disk.State == DiskState.Hung ? "the disk is not responding"
+        : _control.Reach.Obstacle is { } unreachable ? unreachable
         : !_rejoined.IsCompleted ? "rejoining the metadata quorum, which needs a majority of the other voters"
         : DescribeCatchUp() ?? DescribeQuarantine();
 

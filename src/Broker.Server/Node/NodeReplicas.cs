@@ -93,6 +93,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
         control.Watch.Changed += _budgets.MetadataChanged;
         PaceAs(control);
         EnableFeaturesAtTheirLevels(control);
+        ConnectedLeaders = new ConnectedLeaderKeeper(
+            parts.Identity.Broker, _host, control.Watch, parts.Peers.Mesh.Topology, _time, logger);
         Leaders = NewLeaders(control, logger);
         _host.ChooseSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
         Elections = NewElections(parts.Peers.Mesh, control);
@@ -117,6 +119,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
     public ReassignmentKeeper Moves { get; }
 
     public PreferredLeaderKeeper Leaders { get; }
+
+    public ConnectedLeaderKeeper ConnectedLeaders { get; }
 
     public PreferredElections Elections { get; }
 
@@ -210,6 +214,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Limits = options.Resources,
             Budgets = control.Budgets,
             HasLostMajority = control.View.HasLostMajority,
+            MayLag = control.View.MayLag,
             Verifier = NewVerifier(parts.Peers.Mesh, control.View),
             Time = _time,
         };
@@ -292,6 +297,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _host,
         control.Watch,
         id => control.ReportOf(Partitions.Find(id)),
+        ConnectedLeaders.IsWorseConnected,
         control.LiveOptions,
         _time,
         logger);

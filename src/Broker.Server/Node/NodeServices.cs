@@ -109,7 +109,7 @@ internal sealed class NodeServices
     public ConfigAlteration ConfigAlteration =>
         field ??= new(Cluster, Controller, LiveOptions, LoggerConfigs, Authorizer, Audit);
 
-    public CoordinatorService CoordinatorService => field ??= new(Cluster, Finder, CoordinatorTopics, Authorizer);
+    public CoordinatorService CoordinatorService => field ??= new(Cluster, Finder, CoordinatorTopics, Authorizer, Time);
 
     public MembershipService MembershipService => field ??= new(Cluster, Groups, LiveOptions, Authorizer);
 

@@ -124,17 +124,18 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         && (HasSteppedDown || _resources.HasLostMajority(Id));
 
     /// <summary>
-    /// Whether those are answered who have read here when it led: it hears a leader, or is going to in a moment.
+    /// Whether consumers that fetched here when this replica led are still served: it keeps up with the new leader, or
+    /// is about to learn of one.
     /// </summary>
     internal bool KeepsReaders => HasLedLately && _status is { Abstains: false, MustReopen: false } status
-        && (status.Leader != BrokerId.None || _lastLed.WasJustNow);
+        && (status.Leader != BrokerId.None || _lastLed.WasJustNow) && !_resources.MayLag(Id, Leader);
 
     /// <summary>
-    /// Whether readers who were sent here are answered: it hears a leader, and so learns what is committed. What lies
-    /// below its high watermark is in the log of every later leader.
+    /// Whether consumers of this rack are served: the replica keeps up with a leader, and so learns what is committed.
+    /// What lies below its high watermark is in the log of every later leader.
     /// </summary>
     internal bool ServesNearReaders => _status is { IsLeader: false, Abstains: false, MustReopen: false } status
-        && status.Leader != BrokerId.None;
+        && status.Leader != BrokerId.None && !_resources.MayLag(Id, Leader);
 
     /// <summary>The owner's.</summary>
     internal ProducerTable Producers { get; } = new();

@@ -19,6 +19,9 @@ internal sealed record PartitionResources
     /// <summary>Whether so few of a partition's replicas can be reached that it can't have a leader.</summary>
     public required Func<PartitionId, bool> HasLostMajority { get; init; }
 
+    /// <summary>Whether this broker's replica, which follows that leader, may have stopped getting records.</summary>
+    public Func<PartitionId, LeaderView, bool> MayLag { get; init; } = (_, _) => false;
+
     /// <summary>Null: no transactions are served.</summary>
     public ITransactionVerifier? Verifier { get; init; }
 

@@ -18,6 +18,7 @@ internal sealed class PreferredLeaderKeeper(
     ReplicaHost host,
     MetadataWatch watch,
     Func<PartitionId, LeadershipReport?> reportOf,
+    Func<BrokerId, PartitionId, bool> isWorseConnected,
     LiveOptions options,
     TimeProvider time,
     ILogger logger)
@@ -91,6 +92,7 @@ internal sealed class PreferredLeaderKeeper(
     private async Task GiveAsync(Handover handover, CancellationToken cancellation)
     {
         if (host.Find(handover.Partition) is { Status.IsLeader: true } replica
+            && !isWorseConnected(handover.To, handover.Partition)
             && await replica.TransferLeadershipAsync(handover.To, cancellation))
             ReconciliationLog.GivenBack(logger, handover.Partition, handover.To);
     }

@@ -35,9 +35,10 @@ internal static class BrokerAddresses
     /// that has not tried to reach its dead coordinator by the time it is told of no such broker may never ask for
     /// another one.
     /// </summary>
+    /// <param name="leaders">Listed in any case, because the response names them.</param>
     public static IEnumerable<(BrokerRegistration Broker, HostAndPort Address)> AliveLately(
-        IClusterView cluster, string listener) =>
-        Where(cluster.WasAliveLately, cluster, listener);
+        IClusterView cluster, string listener, IReadOnlySet<BrokerId> leaders) =>
+        Where(broker => leaders.Contains(broker) || cluster.WasAliveLately(broker), cluster, listener);
 
     private static IEnumerable<(BrokerRegistration Broker, HostAndPort Address)> Where(
         Func<BrokerId, bool> isMeant, IClusterView cluster, string listener)

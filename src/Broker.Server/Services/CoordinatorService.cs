@@ -11,12 +11,13 @@ namespace Broker.Server.Services;
 
 /// <summary>Locates group and transaction coordinators, creating their topics on first use. Thread-safe.</summary>
 internal sealed class CoordinatorService(
-    IClusterView cluster, PartitionFinder finder, CoordinatorTopics topics, Authorizer authorizer)
+    IClusterView cluster, PartitionFinder finder, CoordinatorTopics topics, Authorizer authorizer, TimeProvider time)
 {
     /// <param name="type">Group or transactional id.</param>
+    /// <param name="search">Of the client's connection, if it has one.</param>
     /// <returns>One location per key, in order.</returns>
     public async ValueTask<CoordinatorLocation[]> FindAsync(
-        CallContext call, AclResourceType type, IReadOnlyList<string> keys)
+        CallContext call, AclResourceType type, IReadOnlyList<string> keys, LeaderSearch? search = null)
     {
         (ErrorCode Code, string? Message)?[] denials =
             [.. keys.Select(key => authorizer.Denial(call, AclOperation.Describe, new Resource(type, key)))];
@@ -35,6 +36,12 @@ internal sealed class CoordinatorService(
                 return new(ErrorCode.CoordinatorNotAvailable, reason);
 
             int index = KeyPartitions.Of(key, topic.Partitions.Count);
+            if (search?.Next(cluster.PossibleLeaders(topic, index), time) is { } next
+                && finder.TryFindAddress(next, call.Listener, out NodeAddress candidate))
+            {
+                return new(ErrorCode.None, null) { Node = next, Address = candidate.Address };
+            }
+
             if (finder.TryFindNewest(topic, index, call.Listener, out LeaderView leader, out NodeAddress node))
                 return new(ErrorCode.None, null) { Node = leader.Leader, Address = node.Address };
 

@@ -111,7 +111,7 @@ internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitio
     private BrokerId OtherReplica(ImmutableArray<BrokerId> replicas) =>
         replicas.FirstOrDefault(replica => replica != cluster.Self && cluster.IsAlive(replica), BrokerId.None);
 
-    private bool TryFindAddress(BrokerId broker, string listener, out NodeAddress node)
+    public bool TryFindAddress(BrokerId broker, string listener, out NodeAddress node)
     {
         node = default;
         if (broker == BrokerId.None

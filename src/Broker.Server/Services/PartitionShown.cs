@@ -20,6 +20,17 @@ internal readonly record struct PartitionShown(
         return new PartitionShown(cluster, topic.Partitions[index], leader, error);
     }
 
+    /// <summary>For routing: a client that keeps retrying for an offline partition gets each replica in turn.</summary>
+    public static PartitionShown Of(
+        IClusterView cluster, TopicImage topic, int index, LeaderSearch search, TimeProvider time)
+    {
+        PartitionShown shown = Of(cluster, topic, index);
+        return cluster.PossibleLeaders(topic, index) is { Count: > 0 } candidates && cluster.IsOffline(topic, index)
+            && search.Next(candidates, time) is var next && next != BrokerId.None
+            ? shown with { Leader = shown.Leader with { Leader = next }, Error = ErrorCode.None }
+            : shown;
+    }
+
     /// <summary>
     /// All replicas; those in sync by the last report that live, and the leader; those whose broker is dead.
     /// </summary>

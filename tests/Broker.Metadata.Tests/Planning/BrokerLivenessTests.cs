@@ -29,6 +29,18 @@ public sealed class BrokerLivenessTests
     }
 
     [Fact]
+    public void An_impaired_broker_is_fenced_unless_half_of_the_brokers_are_impaired()
+    {
+        _liveness.Heard(Two, _image.Brokers[Two].Process, TimeSpan.Zero, isImpaired: true);
+        MetadataRecord record = Assert.Single(_liveness.Decide(_image, TimeSpan.Zero));
+        Assert.Equal(new BrokerFenced(Two, _image.Brokers[Two].Process), record);
+
+        var three = new BrokerId(3);
+        _liveness.Heard(three, _image.Brokers[three].Process, TimeSpan.Zero, isImpaired: true);
+        Assert.IsType<BrokerUnfenced>(Assert.Single(_liveness.Decide(_image.Then(record), TimeSpan.Zero)));
+    }
+
+    [Fact]
     public void A_process_that_is_gone_is_fenced_at_once()
     {
         _liveness.Gone(Two, _image.Brokers[Two].Process);

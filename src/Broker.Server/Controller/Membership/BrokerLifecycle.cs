@@ -25,6 +25,11 @@ internal sealed class BrokerLifecycle(
     /// <summary>Must not touch the disk.</summary>
     public Func<int> DiskPercent { get; init; } = () => 0;
 
+    public Func<bool> IsImpaired { get; init; } = () => false;
+
+    /// <summary>Called whenever the metadata leader accepts a registration or a heartbeat.</summary>
+    public Action Acknowledged { get; init; } = () => { };
+
     /// <summary>Completes when the cluster has taken this process in.</summary>
     public Task Registered => _registered.Task;
 
@@ -59,6 +64,7 @@ internal sealed class BrokerLifecycle(
         {
             case ControllerStatus.Done:
                 ControllerLog.Registered(logger, wish().Details.Broker, reply.Index);
+                Acknowledged();
                 _registered.TrySetResult();
                 return true;
             case ControllerStatus.Refused when reply.Refusal is { } refusal && IsForGood(refusal.Reason):
@@ -82,8 +88,11 @@ internal sealed class BrokerLifecycle(
         var beat = new BrokerHeartbeat(self.Broker, self.Process, reporter.Take(watch.Image), Leaving: false)
         {
             DiskPercent = DiskPercent(),
+            IsImpaired = IsImpaired(),
         };
         ControllerReply? reply = await route.AskAsync(beat, timings.Heartbeat, cancellation);
+        if (reply?.Status == ControllerStatus.Done)
+            Acknowledged();
         return reply?.Status != ControllerStatus.RegisterFirst;
     }
 

@@ -47,6 +47,9 @@ internal sealed record BrokerHeartbeat(
 {
     /// <summary>How full the broker's disk is; 0 from an older release.</summary>
     public int DiskPercent { get; init; }
+
+    /// <summary>The broker asks to be fenced: its disk is hung, or it has no two-way link.</summary>
+    public bool IsImpaired { get; init; }
 }
 
 internal sealed record DescribeBalancer(bool IsPreview) : ControllerRequest;

@@ -19,7 +19,8 @@ internal sealed class MeshBrokerSight(
 
     public MeshBrokerSight Within(TimeSpan timeout) => new(mesh, self, process, own, timeout);
 
-    public ProcessIncarnation? Seen(BrokerId broker) => broker == self ? process : mesh.SessionWith(broker)?.Process;
+    public ProcessIncarnation? Seen(BrokerId broker) =>
+        broker == self ? process : mesh.SessionWith(broker)?.Process ?? mesh.Topology.RelayedProcess(broker);
 
     public async Task<DiskSurvey> AskDisksAsync(IEnumerable<BrokerId> brokers, CancellationToken cancellation)
     {

@@ -18,5 +18,5 @@ internal sealed class MeshBrokers(PeerMesh mesh) : IOtherBrokers
     }
 
     public ValueTask<PeerReply> AskAsync(BrokerId broker, ReadOnlyMemory<byte> request, TimeSpan patience) =>
-        mesh.CallAsync(broker, Method, request, patience, CancellationToken.None);
+        mesh.CallDirectlyAsync(broker, Method, request, patience, CancellationToken.None);
 }

@@ -95,6 +95,30 @@ internal sealed class FetchService(
         }
     }
 
+    /// <summary>
+    /// Fails the leaderless partitions of which a consumer has all records, so that it refreshes its metadata.
+    /// Otherwise it would wait here while a new leader takes records elsewhere.
+    /// </summary>
+    public void RefuseExhausted(FetchRound round, LeaderSearch search, TimeSpan maxWait)
+    {
+        for (int i = 0; i < round.Count; i++)
+        {
+            FetchPart part = round[i];
+            if (part.Partition is not Partition { ServesWithoutLeader: true })
+                continue;
+
+            if (part.Slices.Bytes > 0)
+                search.End();
+            else if (part.Position.Offset >= part.Outcome.LastStable && MayBeLedElsewhere(part.Topic!, part.Index))
+                part.Error = ErrorCode.NotLeaderOrFollower;
+        }
+
+        // A replica that hears no other replica can still learn of the new leader from the metadata.
+        bool MayBeLedElsewhere(TopicImage topic, int index) => !cluster.IsOffline(topic, index)
+            ? cluster.LeaderOf(topic, index).Leader != cluster.Self
+            : cluster.PossibleLeaders(topic, index).Count > 0 && search.Continue(deadlines.Time, maxWait) > 0;
+    }
+
     /// <summary>Accounts for the records that the caller is about to return, and returns their bytes.</summary>
     public long Complete(FetchRound round)
     {
@@ -124,7 +148,7 @@ internal sealed class FetchService(
             if (isNear)
                 part.ComeNear();
             else if (part.Partition.Leader.Leader == cluster.Self)
-                part.Preferred = _selector.Choose(part.Topic!, part.Index, rack, listener);
+                part.Preferred = _selector.Choose(part.Topic!, part.Index, part.Partition, rack, listener);
         }
     }
 }

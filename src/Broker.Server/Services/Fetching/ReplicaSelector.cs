@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
+using Broker.Server.Partitions;
 
 namespace Broker.Server.Services.Fetching;
 
@@ -17,10 +18,10 @@ internal sealed class ReplicaSelector(BrokerOptions options, IClusterView cluste
     public bool IsNear(string rack) => rack == options.Rack && !cluster.HasStalledDisk(cluster.Self);
 
     /// <summary>
-    /// None if there is no replica there that lives, can be reached by the client, and was in sync by the last report.
-    /// Where there are several, partitions are spread over them.
+    /// None if that rack has no live replica that the client can reach, and that is in the ISR of both the image and
+    /// the leader. Where there are several, partitions are spread over them.
     /// </summary>
-    public BrokerId Choose(TopicImage topic, int index, string rack, string listener)
+    public BrokerId Choose(TopicImage topic, int index, IPartition leader, string rack, string listener)
     {
         PartitionImage partition = topic.Partitions[index];
         for (int i = 0; i < partition.InSync.Length; i++)
@@ -29,6 +30,7 @@ internal sealed class ReplicaSelector(BrokerOptions options, IClusterView cluste
             if (cluster.Image.Brokers.TryGetValue(candidate, out BrokerRegistration? broker)
                 && broker.Rack == rack
                 && cluster.IsAlive(candidate)
+                && (leader as Partition)?.InSync.Contains(candidate) != false
                 && !cluster.HasStalledDisk(candidate)
                 && BrokerAddresses.On(broker, listener) is not null)
             {

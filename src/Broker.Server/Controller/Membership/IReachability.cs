@@ -1,0 +1,25 @@
+using Broker.Model;
+
+namespace Broker.Server.Controller.Membership;
+
+/// <summary>What this broker's links show about itself and its peers, beyond the metadata. Any thread.</summary>
+internal interface IReachability
+{
+    /// <summary>No metadata leader has responded for a broker session, so the image may be stale.</summary>
+    bool IsCutOff { get; }
+
+    /// <summary>Whether the connection that this broker dialled to the peer works.</summary>
+    bool CanDial(BrokerId peer);
+
+    /// <summary>Whether the peer's address refuses connections, as it does when no process runs there.</summary>
+    bool Refuses(BrokerId peer);
+
+    /// <summary>Whether the process responds through another broker.</summary>
+    bool IsRelayed(BrokerId broker, ProcessIncarnation process);
+
+    /// <summary>Whether the process responds through another broker, or reports on a connection of its own.</summary>
+    bool IsHeard(BrokerId broker, ProcessIncarnation process);
+
+    /// <summary>Whether the process runs, and has asked to be fenced because of its disk or its links.</summary>
+    bool IsImpaired(BrokerId broker, ProcessIncarnation process);
+}

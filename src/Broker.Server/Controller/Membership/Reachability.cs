@@ -1,0 +1,111 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+
+namespace Broker.Server.Controller.Membership;
+
+/// <summary>
+/// Decides from the links whether this broker can serve, and whether it can lead the metadata (decision 0050).
+/// Durations are counted in samples, so a pause of this process does not age them. Thread-safe.
+/// </summary>
+/// <param name="session">broker.session.timeout.ms</param>
+/// <param name="voters">The current metadata voters.</param>
+internal sealed class Reachability(
+    BrokerId self,
+    PeerTopology topology,
+    MetadataWatch watch,
+    Func<IEnumerable<BrokerId>> voters,
+    Func<bool> hasHungDisk,
+    TimeSpan session,
+    TimeProvider time) : IReachability
+{
+    /// <summary>Quick, so that a metadata leader does not first fence the brokers that cannot call it.</summary>
+    private const int SamplesToStepAside = 2;
+
+    /// <summary>Covers the time that the controller takes to unfence a broker that has recovered.</summary>
+    private const int SamplesToUnfence = 4;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    private readonly int _sessionSamples = Math.Max(SamplesToUnfence, (int)Math.Ceiling(session / Interval));
+    private int _samplesWithoutLeader;
+    private volatile int _samplesLeftOut;
+    private volatile bool _isInMinority;
+    private int _samplesOutOfQuorum;
+    private int _samplesSinceImpaired = SamplesToUnfence;
+
+    /// <summary>Raised when this broker should stop leading the metadata, and when it may lead again.</summary>
+    public event Action<bool>? AvoidsMetadataLeadership;
+
+    public bool IsCutOff => Volatile.Read(ref _samplesWithoutLeader) >= _sessionSamples;
+
+    /// <summary>This broker has no two-way link, although other brokers have them with each other.</summary>
+    public bool IsLeftOut => _samplesLeftOut >= _sessionSamples;
+
+    /// <summary>This broker reaches no metadata leader, and fewer than half of the brokers.</summary>
+    public bool IsIsolated => IsCutOff && _isInMinority;
+
+    /// <summary>Whether this broker cannot serve as a replica, and so asks to be fenced.</summary>
+    public bool AsksForFence => IsLeftOut || hasHungDisk();
+
+    /// <summary>Why this broker cannot serve; null if it can. Names no address, because probes are anonymous.</summary>
+    public string? Obstacle => IsLeftOut && topology.Links.Any(link => link.Outbound)
+        ? "no other broker can connect to this one. Check peer.advertised and the firewall of its peer port"
+        : IsLeftOut ? "this broker cannot connect to the others. Check its network, name resolution and firewall"
+        : IsIsolated ? "this broker reaches neither a metadata leader nor a majority of the brokers. They are down, or "
+            + "its network is"
+        : null;
+
+    public void MetadataLeaderResponded() => Volatile.Write(ref _samplesWithoutLeader, 0);
+
+    public bool CanDial(BrokerId peer) => topology.LinkWith(peer) is { Outbound: true };
+
+    public bool Refuses(BrokerId peer) => topology.LinkWith(peer) is { Failure.Error: PeerConnectionError.Refused };
+
+    public bool IsRelayed(BrokerId broker, ProcessIncarnation process) => topology.RelayedProcess(broker) == process;
+
+    public bool IsHeard(BrokerId broker, ProcessIncarnation process) => IsRelayed(broker, process)
+        || (topology.ReportingProcess(broker) == process && topology.LinkWith(broker) is { Inbound: true });
+
+    public bool IsImpaired(BrokerId broker, ProcessIncarnation process) => topology.ReportsImpaired(broker, process);
+
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, time, cancellation);
+            Sample();
+        }
+    }
+
+    private void Sample()
+    {
+        if (!IsCutOff)
+            Interlocked.Increment(ref _samplesWithoutLeader);
+
+        ClusterImage image = watch.Image;
+        PeerLinkState[] links = [.. topology.Links.Where(link => image.Brokers.ContainsKey(link.Peer))];
+        bool isLeftOut = !links.Any(link => link.IsTwoWay)
+            && links.Any(link => topology.TwoWayPeersOf(link.Peer)?.Any(other => other != self) == true);
+        _samplesLeftOut = isLeftOut ? Math.Min(_samplesLeftOut + 1, _sessionSamples) : 0;
+        _isInMinority = 2 * (1 + links.Count(link => link.IsTwoWay || link.Relay != BrokerId.None)) <= links.Length;
+        _samplesSinceImpaired = AsksForFence ? 0 : Math.Min(_samplesSinceImpaired + 1, SamplesToUnfence);
+        topology.IsImpaired = _samplesSinceImpaired < SamplesToUnfence;
+        SampleQuorum();
+    }
+
+    // The metadata leader dials its followers, so it can keep its term although they cannot call it.
+    private void SampleQuorum()
+    {
+        BrokerId[] all = [.. voters()];
+        bool HasMajority(BrokerId voter) =>
+            topology.TwoWayPeersOf(voter) is { } peers && 1 + all.Count(peers.Contains) > all.Length / 2;
+
+        bool avoided = _samplesOutOfQuorum >= SamplesToStepAside;
+        bool isOut = (avoided || watch.Leadership.Leader == self) && !HasMajority(self)
+            && all.Any(voter => voter != self && HasMajority(voter));
+        _samplesOutOfQuorum = isOut ? Math.Min(_samplesOutOfQuorum + 1, SamplesToStepAside) : 0;
+        if (avoided != _samplesOutOfQuorum >= SamplesToStepAside)
+            AvoidsMetadataLeadership?.Invoke(!avoided);
+    }
+}
