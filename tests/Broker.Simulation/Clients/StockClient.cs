@@ -144,6 +144,7 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
 
     private BrokerId AnyBroker()
     {
+        _connected.RemoveWhere(each => !client.IsConnected(each));
         SortedSet<BrokerId> brokers = _connected.Count > 0 ? _connected : _known;
         return brokers.ElementAt(client.Random.Next(brokers.Count));
     }
@@ -159,9 +160,7 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
     {
         TResponse? response = await client.TryAskAsync(broker, request, version, Timeout);
         client.Note($"{request.ApiKey} to broker {broker}{(response is null ? " fails" : "")}");
-        _connected.RemoveWhere(each => !client.IsConnected(each));
-        if (client.IsConnected(broker))
-            _connected.Add(broker);
+        _connected.Add(broker);
         return response;
     }
 }

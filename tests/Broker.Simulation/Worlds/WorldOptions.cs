@@ -64,7 +64,9 @@ public sealed record WorldOptions
 
     public static readonly WorldOptions LivenessOfFive = Liveness with { Brokers = 5 };
 
-    public static readonly WorldOptions Distant = Liveness with { IsDistant = true, HasNemesis = false };
+    /// <summary>Without groups, whose simulated sessions are only a few such round trips long.</summary>
+    public static readonly WorldOptions Distant =
+        Liveness with { IsDistant = true, HasNemesis = false, HasGroups = false };
 
     /// <summary>Every other group promises by what is written.</summary>
     public static readonly WorldOptions Relaxed = new() { HasRelaxedGroups = true };

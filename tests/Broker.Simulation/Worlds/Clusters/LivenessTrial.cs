@@ -70,7 +70,11 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         await ExchangeAsync([.. running, .. Running.Select(seat => NewPair("late", seat.Id))], _partitions);
         await AllWithinAsync(Running.Select(seat => NewClient("committer", seat.Id)).Select(
             client => (client, "commit", (Func<Task>)(() => client.CommitAsync(client.Client.Name, _partitions[0])))));
-        await WithinAsync(world.Workload.Verify(withFaults: true), () => world.Workload.Doing, 2 * Deadline);
+
+        // These clients compare what they read with what was acknowledged, which an isolated broker does not know.
+        world.Workload.UseOnly(world.Seats.Select(seat => seat.Id).Where(faults.IsWithQuorum));
+        await WithinAsync(world.Workload.Verify(), () => $"{world.Workload.Doing} does not finish", Deadline);
+        world.Workload.UseOnly(world.Seats.Select(seat => seat.Id));
         CheckReports();
         await CheckRestAsync();
         await CheckNewTopicAsync();

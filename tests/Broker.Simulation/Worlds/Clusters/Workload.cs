@@ -13,6 +13,7 @@ internal sealed class Workload
     private const string Drainer = "drainer";
 
     private readonly ClusterWorld _world;
+    private readonly List<BrokerId> _brokers;
     private readonly List<KafkaClient> _clients = [];
     private readonly List<ProducerClient> _producers = [];
     private readonly List<Task> _running = [];
@@ -34,6 +35,7 @@ internal sealed class Workload
     public Workload(ClusterWorld world)
     {
         _world = world;
+        _brokers = [.. world.Seats.Select(seat => seat.Id)];
         _shared = new GroupLedger("shared", ClusterWorld.OffsetsPartitions, world.Findings);
         _balanced = new GroupLedger("balanced", ClusterWorld.OffsetsPartitions, world.Findings, hasEpochs: true);
     }
@@ -157,11 +159,17 @@ internal sealed class Workload
     /// <summary>
     /// Every partition of every topic takes a record of an idempotent producer and shows all that it ever promised.
     /// </summary>
-    /// <param name="withFaults">Skips the views of the brokers, which may be down or have stale metadata.</param>
-    public Task Verify(bool withFaults = false)
+    public Task Verify()
     {
         KafkaClient client = Add($"verifier-{++_verifiers}");
-        return client.Begin(() => VerifyAsync(client, withFaults ? [] : _world.Seats));
+        return client.Begin(() => VerifyAsync(client));
+    }
+
+    /// <summary>The brokers that clients choose from, and whose views are verified. At first, all.</summary>
+    public void UseOnly(IEnumerable<BrokerId> brokers)
+    {
+        _brokers.Clear();
+        _brokers.AddRange(brokers);
     }
 
     public Task CreateTopic()
@@ -176,8 +184,7 @@ internal sealed class Workload
 
     public KafkaClient Add(string name)
     {
-        var client = new KafkaClient(
-            name, _world.ClientNetwork, [.. _world.Seats.Select(seat => seat.Id)], _world.Findings)
+        var client = new KafkaClient(name, _world.ClientNetwork, _brokers, _world.Findings)
         {
             MayReadRemotely = _world.Options.HasTiering,
         };
@@ -267,13 +274,13 @@ internal sealed class Workload
         _running.Add(client.Begin(() => member(false)));
     }
 
-    private async Task VerifyAsync(KafkaClient client, IReadOnlyList<BrokerSeat> seats)
+    private async Task VerifyAsync(KafkaClient client)
     {
         Doing = "every broker's view of the topics";
-        await NewAdmin(client, () => false, () => false).LookAroundAsync([.. seats.Select(seat => seat.Id)]);
+        await NewAdmin(client, () => false, () => false).LookAroundAsync(_brokers);
         Doing = "every broker's view of the configs";
         var configurer = new ConfigurerClient(client, ChooseTopic, () => false);
-        foreach (BrokerSeat seat in _world.Options.AltersConfigs ? seats : [])
+        foreach (BrokerSeat seat in _world.Options.AltersConfigs ? _world.Seats : [])
         {
             foreach (TopicLedger topic in _topics.Where(topic => !topic.IsGoing))
                 await configurer.InsistAsync(topic, seat.Id);

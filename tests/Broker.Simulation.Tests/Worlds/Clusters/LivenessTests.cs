@@ -1,0 +1,130 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Routing;
+using Broker.Simulation.Time;
+using Broker.Simulation.Worlds;
+using Broker.Simulation.Worlds.Clusters;
+using Xunit;
+using static Broker.Simulation.Worlds.Clusters.LinkFault;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>Faults that do not heal. <c>scripts/simulate --world liveness SEED --trace</c> replays a seed.</summary>
+public sealed class LivenessTests
+{
+    private static readonly WorldOptions Calm =
+        WorldOptions.Liveness with { HasNemesis = false, Torment = TimeSpan.FromSeconds(1) };
+
+    [Fact]
+    public void Clients_progress_without_the_link_between_the_metadata_leader_and_a_broker() =>
+        Check((leader, other, _) => new([(leader, other, Cut), (other, leader, Cut)]));
+
+    [Fact]
+    public void Clients_leave_an_isolated_broker() => Check((leader, other, third) =>
+        new([(other, leader, Rejected), (leader, other, Rejected), (other, third, Cut), (third, other, Cut)]));
+
+    [Fact]
+    public void A_metadata_leader_that_cannot_be_dialled_steps_aside() =>
+        Check((leader, other, third) => new([(other, leader, Filtered), (third, leader, Filtered)]));
+
+    [Fact]
+    public void Consumers_leave_a_former_leader_whose_disk_is_hung() =>
+        Check((_, other, _) => new([], other, BrokerFault.HungDisk));
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void A_former_leader_that_hears_no_replica_learns_of_its_successor_from_the_metadata() =>
+        Check((leader, other, third) =>
+            new([(other, leader, Filtered), (leader, other, Filtered), (third, other, Filtered)]));
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void A_broker_whose_connections_are_refused_still_names_the_leaders_that_it_hears() =>
+        Check((leader, other, third) =>
+            new([(other, leader, Rejected), (other, third, Rejected), (third, other, Rejected)]));
+
+    [Theory]
+    [Trait("Tier", "Full")]
+    [InlineData(3, 1)]
+    [InlineData(3, 16)]
+    [InlineData(5, 1)]
+    public void A_healthy_majority_stays_available_from_seed(int brokers, int first) =>
+        TrySeeds(WorldOptions.Liveness with { Brokers = brokers }, first, count: 15);
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void Distant_brokers_stay_available() => TrySeeds(WorldOptions.Distant, first: 1, count: 8);
+
+    [Fact]
+    public void A_broker_whose_disk_stays_hung_loses_its_replicas_and_returns_when_it_recovers()
+    {
+        var world = new ClusterWorld(2, Calm with { Brokers = 4, LosesABroker = true, HasStalls = true });
+        try
+        {
+            world.StartAll();
+            world.Workload.Begin();
+            world.RunFor(TimeSpan.FromSeconds(2));
+            world.Workload.Stop();
+            Assert.Null(world.Converge("before the fault"));
+            BrokerSeat hung = world.Seats.First(seat => seat.Id != world.MetadataLeader);
+            int ReplicasOnHung() => world.Metadata.Image.Topics.Values.SelectMany(topic => topic.Partitions)
+                .Count(partition => partition.Replicas.Contains(hung.Id));
+            Assert.NotEqual(0, ReplicasOnHung());
+
+            hung.Pace.HungUntil = world.Queue.Now + TimeSpan.FromSeconds(30).Ticks;
+            (int Replicas, bool IsFenced, bool IsShownAlive) seen = default;
+            world.Queue.After(29_000 * EventQueue.TicksPerMillisecond, world.Queue.World, "look", () => seen = (
+                ReplicasOnHung(),
+                !world.Metadata.Image.IsAlive(hung.Id),
+                world.Seats.All(seat => seat.Cluster!.IsAlive(hung.Id))));
+            world.RunFor(TimeSpan.FromSeconds(31));
+
+            Assert.Equal((0, true, true), seen);
+            Assert.True(world.RunUntil(TimeSpan.FromSeconds(30), () => world.Metadata.Image.IsAlive(hung.Id)));
+            Assert.Null(world.Converge("after the disk recovered"));
+        }
+        finally
+        {
+            world.End();
+        }
+    }
+
+    [Fact]
+    public void A_broken_link_moves_leadership_to_the_replica_that_reaches_both_and_routed_calls_around_it()
+    {
+        using var routed = new RoutedWorld();
+        ClusterWorld world = routed.World;
+        Destination spread = routed.Create("spread", partitions: 3, isQueue: false);
+        Destination single = routed.Create("single", isQueue: false, replicas: 1);
+        BrokerId host = routed.LeaderOf(single);
+        (BrokerId entry, BrokerId between) = routed.FollowersOf(single);
+        routed.Produce(entry, single, "direct");
+
+        world.Network.Cut(entry, host);
+        world.Network.Cut(host, entry);
+        world.RunFor(TimeSpan.FromSeconds(20));
+
+        ClusterImage image = world.Metadata.Image;
+        Assert.All(image.FindTopic("spread")!.Partitions, partition =>
+            Assert.Equal((between, 3), (partition.Leader, partition.InSync.Length)));
+        Assert.All(world.Seats, seat => Assert.True(image.IsAlive(seat.Id)));
+        routed.Produce(entry, spread, "any");
+        routed.Produce(entry, single, "relayed");
+        Assert.Equal(["direct", "relayed"], routed.ReadAll(entry, single).Select(RoutedWorld.ValueOf));
+    }
+
+    /// <param name="faults">Takes the metadata leader and the two other brokers.</param>
+    private static void Check(Func<int, int, int, PermanentFaults> faults) => TrySeeds(
+        Calm with { PermanentFaults = leader => faults(leader, (leader % 3) + 1, ((leader + 1) % 3) + 1) },
+        first: 4,
+        count: Tier.IsFull ? 4 : 1);
+
+    private static void TrySeeds(WorldOptions options, int first, int count)
+    {
+        for (int seed = first; seed < first + count; seed++)
+        {
+            string? finding = new ClusterWorld(seed, options).Run();
+            Assert.True(finding is null, $"seed {seed}: {finding}");
+        }
+    }
+}
