@@ -7,11 +7,28 @@ namespace Broker.Replication;
 public sealed class Turns(int places)
 {
     private readonly Lock _gate = new();
-    private readonly Queue<TaskCompletionSource> _waiting = new();
+    private readonly PriorityQueue<TaskCompletionSource, (long Rank, long Arrival)> _waiting = new();
     private int _free = places;
+    private long _arrivals;
+
+    /// <summary>Takes a turn if one is free.</summary>
+    public bool TryEnter()
+    {
+        lock (_gate)
+        {
+            if (_free == 0)
+                return false;
+            _free--;
+            return true;
+        }
+    }
 
     /// <exception cref="OperationCanceledException">It had no turn by then; there is nothing to leave.</exception>
-    public async Task EnterAsync(CancellationToken token)
+    public Task EnterAsync(CancellationToken token) => EnterAsync(rank: 0, token);
+
+    /// <summary>Enters ahead of all that wait with a higher rank.</summary>
+    /// <inheritdoc cref="EnterAsync(CancellationToken)"/>
+    public async Task EnterAsync(long rank, CancellationToken token)
     {
         token.ThrowIfCancellationRequested();
         var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -23,7 +40,7 @@ public sealed class Turns(int places)
                 return;
             }
 
-            _waiting.Enqueue(turn);
+            _waiting.Enqueue(turn, (rank, _arrivals++));
         }
 
         using (token.UnsafeRegister(
@@ -37,7 +54,7 @@ public sealed class Turns(int places)
     {
         lock (_gate)
         {
-            while (_waiting.TryDequeue(out TaskCompletionSource? next))
+            while (_waiting.TryDequeue(out TaskCompletionSource? next, out _))
             {
                 if (next.TrySetResult())
                     return;

@@ -42,7 +42,10 @@ internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets,
             bool isCrowded = IsCrowded();
             if (isCrowded || _open.Count >= maxConnections + maxWaiting)
             {
-                int oldest = _open.FindIndex(open => !open.Use.IsBusy && !(isCrowded && open.Use.HasWaited));
+                // In a flood, the oldest are those whose handshakes are about to finish. Slow ones keep half at most.
+                bool protects = _open.Count(static open => open.Use.IsProtected) <= maxConnections / 2;
+                int oldest = _open.FindIndex(open => !open.Use.IsBusy && !(isCrowded && open.Use.HasWaited)
+                    && !(protects && open.Use.IsProtected));
                 oldest = oldest >= 0 ? oldest : Math.Max(0, _open.FindIndex(static open => !open.Use.HasWaited));
                 _open[oldest].Connection.Abort(new ConnectionAbortedException("Too many HTTP connections are open."));
                 _open.RemoveAt(oldest);

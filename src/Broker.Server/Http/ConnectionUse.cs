@@ -5,6 +5,7 @@ internal sealed class ConnectionUse
 {
     private volatile bool _isBusy;
     private volatile bool _hasWaited;
+    private volatile Func<bool>? _isProtected;
 
     /// <summary>Whether an authenticated API request is in progress.</summary>
     public bool IsBusy
@@ -18,5 +19,14 @@ internal sealed class ConnectionUse
     {
         get => _hasWaited;
         set => _hasWaited = value;
+    }
+
+    /// <summary>Whether closing it now would waste its TLS handshake.</summary>
+    public bool IsProtected => _isProtected?.Invoke() == true;
+
+    public void Protect(TimeSpan duration, TimeProvider time)
+    {
+        long since = time.GetTimestamp();
+        _isProtected = () => time.GetElapsedTime(since) < duration;
     }
 }

@@ -13,6 +13,10 @@ public interface IClientTransport : IDisposable
     /// <summary>Whether bytes have arrived that were not received yet; false if the transport cannot tell.</summary>
     bool HasUnreadData => false;
 
+    /// <summary>Whether it was closed and has nothing left to receive; false if the transport cannot tell.</summary>
+    /// <remarks>Only while no receive is running.</remarks>
+    bool IsClosed => false;
+
     /// <summary>Receives at least one byte, or 0 at the end of what the client sent.</summary>
     /// <exception cref="ClientLostException">The connection is broken or aborted.</exception>
     ValueTask<int> ReceiveAsync(Memory<byte> into);

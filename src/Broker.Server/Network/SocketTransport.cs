@@ -34,6 +34,21 @@ public sealed class SocketTransport : IClientTransport
 
     public bool HasUnreadData => _polled.HasUnreadData;
 
+    public bool IsClosed
+    {
+        get
+        {
+            try
+            {
+                return _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0;
+            }
+            catch (Exception broken) when (broken is SocketException or ObjectDisposedException)
+            {
+                return true;
+            }
+        }
+    }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {

@@ -21,12 +21,13 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
     public async Task<Principal> HandshakeAsync()
     {
         TlsEndpoint endpoint = listener.Tls!;
+        var queueing = new HandshakeQueueing(listener.Protocol.HandshakeTimeout, listener.Time, () => inner.IsClosed);
         try
         {
             _stream = await BatchedTlsStream.OpenAsync(
                 new TransportStream(inner),
                 () => inner.HasUnreadData,
-                raw => endpoint.AcceptAsync(raw, CancellationToken.None));
+                raw => endpoint.AcceptAsync(raw, queueing, CancellationToken.None));
         }
         catch (Exception e) when (e is AuthenticationException or IOException or ObjectDisposedException)
         {

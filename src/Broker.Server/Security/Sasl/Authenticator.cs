@@ -70,14 +70,15 @@ internal sealed class Authenticator(
     public async Task<Login> CheckPasswordAsync(string user, string password)
     {
         byte[] digest = ScramMechanism.Sha256.Sign(_cacheKey.Value, password);
-        if (_verified.TryGetValue(PasswordCredential(user), out byte[]? known)
-            && CryptographicOperations.FixedTimeEquals(known, digest))
-        {
+        if (IsVerified(PasswordCredential(user), digest))
             return LoginOf(user);
-        }
 
+        // When many clients of one user connect at once, another may have derived the key meanwhile.
         await CatchUpAsync();
         ScramCredential credential = PasswordCredential(user);
+        if (IsVerified(credential, digest))
+            return LoginOf(user);
+
         ScramMechanism mechanism = ScramMechanism.Find(credential.Mechanism)!;
         byte[] salt = Convert.FromBase64String(credential.Salt);
         Verify(credential, mechanism.ClientKey(mechanism.SaltPassword(password, salt, credential.Iterations)));
@@ -100,6 +101,9 @@ internal sealed class Authenticator(
         if (!CryptographicOperations.FixedTimeEquals(storedKey, Convert.FromBase64String(credential.StoredKey)))
             throw new AuthenticationException(InvalidCredentials);
     }
+
+    private bool IsVerified(ScramCredential credential, byte[] digest) =>
+        _verified.TryGetValue(credential, out byte[]? known) && CryptographicOperations.FixedTimeEquals(known, digest);
 
     private string? ConfiguredPassword(string user) => StoredMechanism(user) is not null ? null
         : bootstrap is { } first && first.User == user ? first.Password

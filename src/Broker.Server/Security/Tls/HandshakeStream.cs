@@ -8,10 +8,18 @@ namespace Broker.Server.Security.Tls;
 /// reconnecting clients therefore cannot fill the pool ahead of Raft's timers, and a client that waits holds no turn.
 /// After the handshake the stream only forwards.
 /// </summary>
-internal sealed class HandshakeStream(Stream inner, Turns turns) : DuplexStream
+/// <param name="rank">The order of arrival, so that the steps of a started handshake precede new handshakes.</param>
+internal sealed class HandshakeStream(Stream inner, Turns turns, long rank = 0) : DuplexStream
 {
     private bool _hasTurn;
+    private bool _hasStarted;
     private bool _hasEnded;
+
+    /// <summary>Null if only the token of <see cref="RunAsync"/> ends the wait for a turn.</summary>
+    public HandshakeQueueing? Queueing { get; init; }
+
+    /// <summary>Cancelled when a handshake that has not started may no longer wait.</summary>
+    public CancellationToken Overdue { get; init; }
 
     /// <summary>Runs the handshake, which must use this stream for one operation at a time.</summary>
     public async Task RunAsync(Func<Task> handshake, CancellationToken token)
@@ -35,6 +43,12 @@ internal sealed class HandshakeStream(Stream inner, Turns turns) : DuplexStream
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default)
     {
+        if (!_hasStarted)
+        {
+            _hasStarted = true;
+            Queueing?.Started?.Invoke();
+        }
+
         ValueTask writing = inner.WriteAsync(buffer, token);
         return _hasEnded || writing.IsCompleted ? writing : WaitForWriteAsync(writing, token);
     }
@@ -70,11 +84,31 @@ internal sealed class HandshakeStream(Stream inner, Turns turns) : DuplexStream
 
     private async Task EnterAsync(CancellationToken token)
     {
-        await turns.EnterAsync(token);
+        token.ThrowIfCancellationRequested();
+        bool mayBeDropped = !_hasStarted && Queueing is not null;
+        if (!turns.TryEnter())
+            await (mayBeDropped ? WaitUntilOverdueAsync(token) : turns.EnterAsync(rank, token));
         _hasTurn = true;
 
         // To the end of the pool's shared queue. A thread would otherwise run the step that it woke ahead of all that.
         await Task.Yield();
+        if (mayBeDropped && Queueing!.IsAbandoned())
+            throw new EndOfStreamException("the connection was closed before its TLS handshake started");
+    }
+
+    private async Task WaitUntilOverdueAsync(CancellationToken token)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(token, Overdue);
+        try
+        {
+            await turns.EnterAsync(rank, either.Token);
+        }
+        catch (OperationCanceledException) when (!token.IsCancellationRequested)
+        {
+            throw new IOException(
+                "too many TLS handshakes are waiting for CPU time, so the client must connect again; if this lasts, "
+                + "give the broker more CPU, or use an ECDSA certificate");
+        }
     }
 
     private void Leave()

@@ -19,6 +19,8 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
     /// <summary>Each port has its own, so that a flood of clients does not delay the handshakes of brokers.</summary>
     private readonly Turns _handshakeTurns = new(Math.Max(1, Environment.ProcessorCount / 2));
 
+    private long _handshakes;
+
     public string Name => name;
 
     public CertificateStore Store => store;
@@ -32,31 +34,45 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
         : Principal.Anonymous;
 
     /// <exception cref="IOException">The connection ended before the handshake began.</exception>
-    public async Task<Stream> AcceptAsync(Stream raw, CancellationToken token)
+    public Task<Stream> AcceptAsync(Stream raw, CancellationToken token) => AcceptAsync(raw, null, token);
+
+    /// <exception cref="IOException">The connection ended, or waited too long, before the handshake began.</exception>
+    public async Task<Stream> AcceptAsync(Stream raw, HandshakeQueueing? queueing, CancellationToken token)
     {
+        using CancellationTokenSource? overdue = queueing is null ? null : new(queueing.Timeout / 2, queueing.Time);
+
         // Reads all of a small plaintext request: closing with unread data would reset the connection.
         byte[] first = new byte[1024];
         int length = await raw.ReadAtLeastAsync(first, 2, cancellationToken: token);
         var stream = new AheadStream(first.AsMemory(0, length), raw);
         if (first is [0x16, 0x03, ..])
         {
+            var steps = new HandshakeStream(stream, _handshakeTurns, Interlocked.Increment(ref _handshakes))
+            {
+                Queueing = queueing,
+                Overdue = overdue?.Token ?? CancellationToken.None,
+            };
             return await RunAsync(
-                stream, (tls, reject) => tls.AuthenticateAsServerAsync(ServerOptions(reject), token), token);
+                steps, (tls, reject) => tls.AuthenticateAsServerAsync(ServerOptions(reject), token), token);
         }
 
         if (Peers is { AcceptsPlaintext: true })
             return stream;
 
         await raw.WriteAsync(Alert, token);
-        string key = Peers is null ? "security.protocol" : SecuritySettings.PeerProtocol.Key;
+        string key = Peers is not null ? SecuritySettings.PeerProtocol.Key
+            : first is [>= (byte)'A' and <= (byte)'Z', >= (byte)'A' and <= (byte)'Z', ..] ? "URL scheme"
+            : "security.protocol";
         throw new AuthenticationException($"plaintext was sent to a TLS port; check the sender's {key}");
     }
 
-    public Task<Stream> ConnectAsync(Stream raw, string host, CancellationToken token) =>
-        RunAsync(raw, (tls, reject) => tls.AuthenticateAsClientAsync(ClientOptions(host, reject), token), token);
+    public Task<Stream> ConnectAsync(Stream raw, string host, CancellationToken token) => RunAsync(
+        new HandshakeStream(raw, _handshakeTurns, Interlocked.Increment(ref _handshakes)),
+        (tls, reject) => tls.AuthenticateAsClientAsync(ClientOptions(host, reject), token),
+        token);
 
     /// <param name="reject">Receives the reason if the client's certificate is rejected.</param>
-    public SslServerAuthenticationOptions ServerOptions(Action<string> reject)
+    private SslServerAuthenticationOptions ServerOptions(Action<string> reject)
     {
         EndpointCertificates certificates = store.Current;
         return new SslServerAuthenticationOptions
@@ -84,10 +100,9 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
         };
     }
 
-    private async Task<Stream> RunAsync(
-        Stream raw, Func<SslStream, Action<string>, Task> handshake, CancellationToken token)
+    private static async Task<Stream> RunAsync(
+        HandshakeStream steps, Func<SslStream, Action<string>, Task> handshake, CancellationToken token)
     {
-        var steps = new HandshakeStream(raw, _handshakeTurns);
         var tls = new SslStream(steps);
         string? rejection = null;
         try

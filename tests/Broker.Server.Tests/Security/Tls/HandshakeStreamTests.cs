@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Threading.Tasks.Sources;
 using Broker.Replication;
 using Broker.Server.Security.Tls;
 using Xunit;
@@ -96,5 +97,94 @@ public sealed class HandshakeStreamTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => handshake.WaitAsync(Limit, Token));
     }
 
+    [Fact]
+    public async Task A_started_handshake_finishes_before_those_that_arrived_later_start()
+    {
+        List<string> steps = [];
+        var input = new ScriptedInput();
+        var started = new HandshakeStream(input, _turns, rank: 1);
+        Task first = started.RunAsync(
+            async () =>
+            {
+                await started.ReadExactlyAsync(new byte[1], Token);
+                steps.Add("finish");
+            },
+            Token);
+        await input.IsRead.WaitAsync(Limit, Token);
+        await _turns.EnterAsync(Token);
+        Task later = _turns.EnterAsync(rank: 2, Token);
+
+        await input.SendAsync();
+        _turns.Leave();
+        await later.WaitAsync(Limit, Token);
+
+        Assert.Equal(["finish"], steps);
+        await first.WaitAsync(Limit, Token);
+    }
+
+    [Fact]
+    public async Task An_overdue_handshake_is_dropped_only_if_it_has_not_started_and_would_have_to_wait()
+    {
+        var input = new ScriptedInput();
+        HandshakeStream started = Queued(input, isAbandoned: false);
+        Task finishing = started.RunAsync(
+            async () =>
+            {
+                await started.WriteAsync(new byte[1], Token);
+                await started.ReadExactlyAsync(new byte[1], Token);
+            },
+            Token);
+        await input.IsRead.WaitAsync(Limit, Token);
+        await _turns.EnterAsync(Token);
+        await input.SendAsync();
+
+        IOException dropped = await Assert.ThrowsAsync<IOException>(
+            () => Queued(Stream.Null, isAbandoned: false).RunAsync(Unexpected, Token).WaitAsync(Limit, Token));
+
+        Assert.Contains("too many TLS handshakes", dropped.Message);
+        _turns.Leave();
+        await finishing.WaitAsync(Limit, Token);
+    }
+
+    [Fact]
+    public async Task A_handshake_whose_client_has_left_is_not_computed()
+    {
+        await Assert.ThrowsAsync<EndOfStreamException>(
+            () => Queued(Stream.Null, isAbandoned: true).RunAsync(Unexpected, Token).WaitAsync(Limit, Token));
+
+        Assert.True(_turns.TryEnter());
+    }
+
+    private static Task Unexpected() => throw new InvalidOperationException("The handshake was started.");
+
+    private HandshakeStream Queued(Stream inner, bool isAbandoned) => new(inner, _turns)
+    {
+        Queueing = new HandshakeQueueing(Limit, TimeProvider.System, () => isAbandoned),
+        Overdue = new CancellationToken(canceled: true),
+    };
+
     private HandshakeStream Open() => new(_client.Reader.AsStream(), _turns);
+
+    /// <summary>One byte, whose reader has queued for its next turn when <see cref="SendAsync"/> completes.</summary>
+    private sealed class ScriptedInput : DuplexStream, IValueTaskSource<int>
+    {
+        private readonly TaskCompletionSource<Action> _reader = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task IsRead => _reader.Task;
+
+        public async Task SendAsync() => (await _reader.Task)();
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default) =>
+            new(this, 0);
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default) => default;
+
+        int IValueTaskSource<int>.GetResult(short token) => 1;
+
+        ValueTaskSourceStatus IValueTaskSource<int>.GetStatus(short token) => ValueTaskSourceStatus.Pending;
+
+        void IValueTaskSource<int>.OnCompleted(
+            Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+            _reader.SetResult(() => continuation(state));
+    }
 }
