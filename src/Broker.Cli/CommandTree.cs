@@ -12,6 +12,7 @@ using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
 using Broker.Cli.Commands.Subjects;
 using Broker.Cli.Commands.Topics;
+using Broker.Cli.Commands.Transactions;
 
 namespace Broker.Cli;
 
@@ -52,6 +53,12 @@ internal static class CommandTree
             new DescribeGroupCommand(),
             new DeleteGroupCommand(),
             new ResetGroupCommand(),
+        },
+        new Command("transaction", "List, describe and abort transactions, and find hanging ones")
+        {
+            new ListTransactionsCommand(),
+            new DescribeTransactionCommand(),
+            new AbortTransactionCommand(),
         },
         new QueueCommand(),
         SchemaCommand.Group(),

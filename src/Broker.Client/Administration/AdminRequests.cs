@@ -10,6 +10,8 @@ internal sealed class AdminRequests(ClientOptions options, ConnectionPool pool, 
 {
     private readonly LeaderWatch _leaders = new(options, pool, metadata);
 
+    public TimeProvider Clock => options.Clock;
+
     public async Task<TResponse> ToLeaderAsync<TResponse>(
         TopicPartition partition,
         IRequestFor<TResponse> request,

@@ -18,6 +18,11 @@ public interface ITransactionClient
     Task<IReadOnlyList<ProducerDescription>> DescribeProducersAsync(
         TopicPartition partition, CancellationToken token = default);
 
+    /// <inheritdoc cref="TransactionClient.FindHangingAsync"/>
+    Task<IReadOnlyList<ProducerDescription>> FindHangingAsync(
+        IEnumerable<TopicPartition> partitions, TimeSpan minIdle, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(FindHangingAsync)}.");
+
     /// <inheritdoc cref="TransactionClient.ForceAbortAsync"/>
     Task ForceAbortAsync(ProducerDescription producer, CancellationToken token = default);
 }

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Protocol.Messages;
 
 namespace Broker.Client.Administration;
@@ -8,6 +9,7 @@ public sealed class TransactionClient : ITransactionClient
 {
     // The coordinator requires a valid timeout, although no transaction follows.
     private const int FenceTransactionTimeoutMs = 1000;
+    private const int ConcurrentRequests = 32;
 
     private readonly AdminRequests _requests;
 
@@ -77,6 +79,41 @@ public sealed class TransactionClient : ITransactionClient
     }
 
     /// <summary>
+    /// The producers with a hanging transaction in these partitions: it is open there, but no coordinator will end it.
+    /// A transaction also seems to hang if its coordinator has no leader, or the caller may not describe its id.
+    /// </summary>
+    /// <param name="partitions">The partitions to search.</param>
+    /// <param name="minIdle">
+    /// Ignores producers that wrote more recently. No live transaction outlasts <c>transaction.max.timeout.ms</c>.
+    /// </param>
+    /// <param name="token">Cancels the search.</param>
+    /// <exception cref="RequestException">A partition does not exist, or had no leader in time.</exception>
+    public async Task<IReadOnlyList<ProducerDescription>> FindHangingAsync(
+        IEnumerable<TopicPartition> partitions, TimeSpan minIdle, CancellationToken token = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(minIdle, TimeSpan.Zero);
+        List<ProducerDescription> open = await FindOpenAsync(partitions, token).ConfigureAwait(false);
+        DateTimeOffset now = _requests.Clock.GetUtcNow();
+        open.RemoveAll(each => minIdle > TimeSpan.Zero && now - each.LastTimestamp < minIdle);
+        if (open.Count == 0)
+            return [];
+
+        HashSet<ProducerId> producers = [.. open.Select(each => each.Id)];
+        foreach (TransactionListing listed in await ListAsync(token).ConfigureAwait(false))
+        {
+            if (!producers.Contains(listed.ProducerId))
+                continue;
+            IReadOnlyList<TopicPartition> known = await PartitionsOfAsync(listed.Id, token).ConfigureAwait(false);
+            open.RemoveAll(each => each.Id == listed.ProducerId && known.Contains(each.Partition));
+        }
+
+        // A transaction that has ended meanwhile is unknown to its coordinator too.
+        var before = open.Select(each => (each.Partition, each.Id, each.TransactionStart)).ToHashSet();
+        open = await FindOpenAsync(open.Select(each => each.Partition), token).ConfigureAwait(false);
+        return open.FindAll(each => before.Contains((each.Partition, each.Id, each.TransactionStart)));
+    }
+
+    /// <summary>
     /// Aborts a hanging transaction in one partition, bypassing its coordinator. If the coordinator still knows the
     /// transaction, use <see cref="FenceAsync"/>: it could otherwise commit in its other partitions.
     /// </summary>
@@ -93,6 +130,32 @@ public sealed class TransactionClient : ITransactionClient
         marker.Topics.Add(new() { Name = partition.Topic, PartitionIndexes = { partition.Partition } });
         return _requests.ToLeaderAsync(
             partition, request, each => each.Markers.Single().Topics.Single().Partitions.Single().ErrorCode, token);
+    }
+
+    private async Task<List<ProducerDescription>> FindOpenAsync(
+        IEnumerable<TopicPartition> partitions, CancellationToken token)
+    {
+        List<ProducerDescription> open = [];
+        foreach (TopicPartition[] chunk in partitions.Distinct().Chunk(ConcurrentRequests))
+        {
+            IReadOnlyList<ProducerDescription>[] found =
+                await Task.WhenAll(chunk.Select(each => DescribeProducersAsync(each, token))).ConfigureAwait(false);
+            open.AddRange(found.SelectMany(each => each).Where(each => each.TransactionStart is not null));
+        }
+
+        return open;
+    }
+
+    private async Task<IReadOnlyList<TopicPartition>> PartitionsOfAsync(string id, CancellationToken token)
+    {
+        try
+        {
+            return (await DescribeAsync(id, token).ConfigureAwait(false)).Partitions;
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.TransactionalIdNotFound)
+        {
+            return [];
+        }
     }
 
     private static DateTimeOffset? TimeOf(long milliseconds) => milliseconds < 0 ? null

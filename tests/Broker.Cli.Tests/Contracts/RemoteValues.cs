@@ -20,6 +20,7 @@ internal static class RemoteValues
             Literals("src/Broker.Client/Health", @"[?:] \(""(\w+)"", ", inFilesWith: "Diagnosis")),
         (@"group .*\.state",
             [.. Names("Broker.Server", "GroupState"), .. Names("Broker.Server", "ConsumerGroupState")]),
+        (@"transaction .*\.state", Names("Broker.Server", "TransactionStatus")),
         (@"queue .*\.state", Literals("src/Broker.Server/Groups/Share", @"(?<=string State => .*)""(\w+)""")),
         (@"group list .*\.type",
             Literals("src/Broker.Server/Groups", @"const string (?:Classic|Consumer|Type) = ""(\w+)""")),
