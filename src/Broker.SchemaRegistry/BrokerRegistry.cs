@@ -44,7 +44,7 @@ internal sealed class BrokerRegistry : ISchemaRegistry
 
     public ISchemaValidator Start(SchemaRegistryHost host)
     {
-        long maxBytes = SchemaRegistrySettings.MaxBytesOf(_options);
+        Func<long> maxBytes = () => SchemaRegistrySettings.MaxBytesOf(host.Options());
         var view = new RegistryView(host.Log, _time, _logger, _stop.Token);
         var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20));
         var validator = new SchemaValidator(view, parser, _time);
@@ -53,10 +53,10 @@ internal sealed class BrokerRegistry : ISchemaRegistry
             view, new RegistryWriter(host.Log, view, _worker, maxBytes, _time, _stop.Token), _worker, parser,
             new SubjectAccess(host.Authorizer, host.Audit), _time);
         Observe(host.Meter, view, validator, maxBytes);
-        host.Health.Add("schema_registry_full", Severity.Warning, () => view.State.Bytes < maxBytes / 10 * 9
+        host.Health.Add("schema_registry_full", Severity.Warning, () => view.State.Bytes < maxBytes() / 10 * 9
             ? null
-            : $"the schema registry uses {view.State.Bytes} of {maxBytes} bytes. Permanently delete unused subjects, "
-                + $"or raise {SchemaRegistrySettings.MaxBytes.Key} and the brokers' memory");
+            : $"the schema registry uses {view.State.Bytes} of {maxBytes()} bytes. Permanently delete unused "
+                + $"subjects, or raise {SchemaRegistrySettings.MaxBytes.Key} and the brokers' memory");
         host.Health.Add("schema_registry_unavailable", Severity.Warning, () => view.Problem is { } problem
             ? $"the schema registry cannot read its log, so new schemas cannot be registered or validated: {problem}"
             : null);
@@ -73,7 +73,7 @@ internal sealed class BrokerRegistry : ISchemaRegistry
         _worker?.Dispose();
     }
 
-    private void Observe(BrokerMeter meter, RegistryView view, SchemaValidator validator, long maxBytes)
+    private void Observe(BrokerMeter meter, RegistryView view, SchemaValidator validator, Func<long> maxBytes)
     {
         meter.Gauge(
             "broker.schema.registry.versions", null, "Schema versions in this broker's copy of the registry.",
@@ -83,7 +83,7 @@ internal sealed class BrokerRegistry : ISchemaRegistry
             () => view.State.Bytes);
         meter.Gauge(
             "broker.schema.registry.limit", "By", "The memory at which schema registrations are refused.",
-            () => maxBytes);
+            maxBytes);
         meter.Counter(
             "broker.schema.rejected.records", "Records that failed schema validation.",
             () => validator.RejectedRecords);

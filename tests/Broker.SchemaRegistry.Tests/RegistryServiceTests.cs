@@ -254,6 +254,20 @@ public sealed class RegistryServiceTests : IDisposable
     }
 
     [Fact]
+    public async Task Generated_subjects_that_fill_the_registry_leave_space_for_another()
+    {
+        using var small = new RegistryBench(maxBytes: 10_000);
+        await RefusedAsync(NotPermitted, async () =>
+        {
+            for (int run = 0; run < 200; run++)
+                await small.RegisterAsync($"test-{run}-value", First);
+        });
+
+        Assert.Equal(2, await small.RegisterAsync("payments-value", Second));
+        await RefusedAsync(NotPermitted, () => small.RegisterAsync("test-200-value", First));
+    }
+
+    [Fact]
     public async Task Subjects_are_listed_in_order_and_by_prefix()
     {
         foreach (string subject in new[] { "b", "ab", "a", "a-b" })

@@ -54,7 +54,8 @@ internal sealed class Connection
         (_transport, Services) = (transport, services);
         Stream = new FrameStream(transport, services);
         _handshake = new Handshake(transport, Stream, services.Security);
-        (_memory, Inbound) = (new Lease(services.State), new Lease(services.Transit));
+        (State, Inbound) = (new Lease(services.State), new Lease(services.Transit));
+        _memory = State.NewPart();
     }
 
     public AmqpServices Services { get; }
@@ -73,6 +74,9 @@ internal sealed class Connection
 
     /// <summary>The largest frame that the client takes.</summary>
     public int MaxFrameBytes { get; private set; } = Frames.MinFrameBytes;
+
+    /// <summary>The state of the connection, its links and its transactions, each of which has a part.</summary>
+    public Lease State { get; }
 
     /// <summary>The messages that were received and are not stored yet.</summary>
     public Lease Inbound { get; }

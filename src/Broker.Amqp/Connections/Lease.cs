@@ -1,3 +1,4 @@
+using Broker.Server.Budgets;
 using Broker.Storage;
 
 namespace Broker.Amqp.Connections;
@@ -5,20 +6,32 @@ namespace Broker.Amqp.Connections;
 /// <summary>The part of a budget that one owner holds. Not thread-safe.</summary>
 internal sealed class Lease(MemoryBudget budget)
 {
+    private Lease? _whole;
+
     public long Bytes { get; private set; }
 
     public bool IsBudgetFull => budget.Used >= budget.Capacity;
 
+    /// <summary>A lease that counts as a part of this one.</summary>
+    public Lease NewPart() => new(budget) { _whole = this };
+
     /// <summary>Counts memory that is already in use. 0 ends the lease.</summary>
     public void Set(long bytes)
     {
-        if (bytes != Bytes)
+        if (_whole is not null)
+            _whole.Add(bytes - Bytes);
+        else if (bytes != Bytes)
             budget.Reserve(bytes - Bytes);
         Bytes = bytes;
     }
 
     public void Add(long bytes) => Set(Bytes + bytes);
 
-    /// <exception cref="AmqpFault">The budget is full.</exception>
-    public void Take(long bytes) => Bytes += budget.TryReserve(bytes) ? bytes : throw AmqpFault.OutOfMemory();
+    /// <exception cref="AmqpFault">The budget is full, and the whole lease has used its share.</exception>
+    public void Take(long bytes)
+    {
+        if (!FairShare.Allows(budget.Capacity, budget.Used, (_whole ?? this).Bytes, bytes, isExisting: false))
+            throw AmqpFault.OutOfMemory();
+        Add(bytes);
+    }
 }

@@ -61,7 +61,7 @@ internal abstract class Link(Session session, Attach request)
 
     protected bool IsDetached { get; private set; }
 
-    private Lease Memory { get; } = new(session.Connection.Services.State);
+    private Lease Memory { get; } = session.Connection.State.NewPart();
 
     public static Task StopAllAsync(List<Link> links, LinkEnd end)
     {

@@ -31,7 +31,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     private readonly HashSet<Delivery> _held = [];
     private readonly WireBuffer _message = new();
     private readonly Lease _page = new(session.Connection.Services.Transit);
-    private readonly Lease _tables = new(session.Connection.Services.State);
+    private readonly Lease _tables = session.Connection.State.NewPart();
     private readonly bool _presettles = request.SndSettleMode == (byte)SenderSettleMode.Settled;
     private List<Delivery> _settling = [];
     private Feed? _feed;

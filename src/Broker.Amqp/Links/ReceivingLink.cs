@@ -13,7 +13,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
     : Link(session, request)
 {
     private readonly WireBuffer _partial = new();
-    private readonly Lease _partialMemory = new(session.Connection.Services.State);
+    private readonly Lease _partialMemory = session.Connection.State.NewPart();
     private Arrival? _current;
     private uint _deliveryCount = request.InitialDeliveryCount ?? 0;
     private long _credit;

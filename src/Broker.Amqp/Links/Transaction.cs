@@ -18,7 +18,7 @@ internal sealed class Transaction(CoordinatorLink coordinator, byte[] id)
 
     private readonly List<(IncomingLink Link, MessageRecord Message)> _sends = [];
     private readonly List<Delivery> _receives = [];
-    private readonly Lease _memory = new(coordinator.Connection.Services.State);
+    private readonly Lease _memory = coordinator.Connection.State.NewPart();
 
     /// <summary>The accepted deliveries whose locks the cluster's transaction has taken over.</summary>
     private readonly HashSet<Delivery> _submitted = [];

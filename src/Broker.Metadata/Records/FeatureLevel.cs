@@ -114,6 +114,6 @@ public static class FeatureLevel
     /// <summary>Budget sizes and expiry times are dynamic configs, and brokers report who fills a budget.</summary>
     public const int DynamicBudgets = 10;
 
-    /// <summary>A checkpoint may omit the aborted transactions whose records compaction has removed.</summary>
-    public const int CompactedAborts = 10;
+    /// <summary>A checkpoint may omit old aborted transactions, which are then found by their markers.</summary>
+    public const int OmittedAborts = 10;
 }

@@ -11,7 +11,7 @@ namespace Broker.SchemaRegistry.Replication;
 /// the log still ends there. Otherwise another broker has written, and it plans again. Thread-safe.
 /// </summary>
 internal sealed class RegistryWriter(
-    ISchemaLog log, RegistryView view, Worker worker, long maxBytes, TimeProvider time, CancellationToken stop)
+    ISchemaLog log, RegistryView view, Worker worker, Func<long> maxBytes, TimeProvider time, CancellationToken stop)
 {
     private const int MaxBatchBytes = 512 << 10;
     private const int AttemptsBetweenPauses = 16;
@@ -103,7 +103,7 @@ internal sealed class RegistryWriter(
 
     private (List<Action>, (byte[], byte[]?)[]) Plan(RegistryState state, Write[] writes, Guid token)
     {
-        var draft = new Draft(state, log.Cluster, log.Recoveries, time.GetUtcNow().ToUnixTimeSeconds(), maxBytes);
+        var draft = new Draft(state, log.Cluster, log.Recoveries, time.GetUtcNow().ToUnixTimeSeconds(), maxBytes());
         List<Action> completions = [];
         foreach (Write write in writes.Where(each => !each.IsOver).TakeWhile(_ => draft.Bytes < MaxBatchBytes))
         {

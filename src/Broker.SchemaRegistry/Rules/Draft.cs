@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.SchemaRegistry.State;
+using Broker.Server.Budgets;
 
 namespace Broker.SchemaRegistry.Rules;
 
@@ -39,7 +40,7 @@ internal sealed class Draft
         try
         {
             T result = plan(this);
-            return State.Bytes <= Math.Max(_maxBytes, before.Bytes) ? result : throw new RegistryException(
+            return Fits(before, _changes.Skip(count)) ? result : throw new RegistryException(
                 RegistryException.NotPermitted,
                 $"The registry is full: it may use {_maxBytes} bytes. Permanently delete unused subjects, or raise "
                 + "schema.registry.max.bytes and the brokers' memory.");
@@ -61,6 +62,29 @@ internal sealed class Draft
     /// <summary>The records of the batch.</summary>
     public (byte[] Key, byte[]? Value)[] Encode(Guid token) =>
         [.. _changes.Append(new(State.Head with { Count = State.Count, Token = token })).Select(RegistryCodec.Encode)];
+
+    /// <summary>Above the limit, only subjects that have not filled the registry may grow.</summary>
+    private bool Fits(RegistryState before, IEnumerable<Change> changes)
+    {
+        if (State.Bytes <= Math.Max(_maxBytes, before.Bytes))
+            return true;
+
+        string? subject = changes.Select(change => change.Record switch
+        {
+            SubjectVersion version => version.Subject,
+            SubjectConfig config => config.Subject,
+            _ => null,
+        }).FirstOrDefault(each => each is not null);
+        if (subject is null)
+            return false;
+
+        string owner = FairShare.OwnerOf(subject);
+        long held = before.Subjects(owner.TrimEnd('*'), Deleted.Include)
+            .Where(each => FairShare.OwnerOf(each) == owner)
+            .SelectMany(each => before.VersionsOf(each, Deleted.Include))
+            .Sum(version => (long)version.Bytes + (before.Schemas.GetValueOrDefault(version.Id)?.Bytes ?? 0));
+        return FairShare.Allows(_maxBytes, before.Bytes, held, State.Bytes - before.Bytes, isExisting: false);
+    }
 
     private void Add(Change change)
     {

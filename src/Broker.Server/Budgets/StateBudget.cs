@@ -1,5 +1,6 @@
 using System.Text;
 using Broker.Server.Configuration;
+using Broker.Server.Security;
 
 namespace Broker.Server.Budgets;
 
@@ -7,7 +8,7 @@ internal enum BudgetLevel : byte
 {
     Available,
 
-    /// <summary>New entries are refused. Existing ones may grow into a reserve of a quarter of the limit.</summary>
+    /// <summary>Only small owners and existing entries may grow, into a reserve of a quarter of the limit.</summary>
     Full,
 
     /// <summary>The reserve is used too, so nothing may grow.</summary>
@@ -15,17 +16,27 @@ internal enum BudgetLevel : byte
 }
 
 /// <summary>
-/// The estimated memory of one kind of state on this broker. Counting never fails, because a replica must apply what is
-/// committed; leaders call <see cref="Admit"/> before they propose. Thread-safe.
+/// The estimated memory of one kind of state on this broker, by owner: a topic, or the
+/// <see cref="FairShare.OwnerOf"/> an id. Counting never fails, because a replica must apply what is committed; leaders
+/// call <see cref="Admit"/> before they propose. Thread-safe.
 /// </summary>
-internal sealed class StateBudget(BudgetDefinition definition, long? configured, long heapBytes, StateBudget? total)
+internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, StateBudget? total)
 {
     /// <summary>A snapshot must fit a peer frame of 64 MiB, and encodes in at most half its estimate.</summary>
-    private const long DefaultPartitionLimit = 96L << 20;
+    private const long PartitionLimit = 96L << 20;
 
+    /// <summary>Several budgets fill the total, so an owner counts as large there at a smaller fraction.</summary>
+    private const int WeightInTotal = 8;
+
+    private const long NotConfigured = -1;
+
+    private readonly Lock _gate = new();
+    private readonly OwnerSizes _owners = new();
+    private long _configured = NotConfigured;
     private long _used;
     private long _refusals;
     private int _nearlyFullPartitions;
+    private volatile BudgetReport[] _peers = [];
 
     /// <summary>The level has risen. Raised under the caller's locks.</summary>
     public event Action? Filled;
@@ -34,95 +45,172 @@ internal sealed class StateBudget(BudgetDefinition definition, long? configured,
 
     public string Name => definition.Name;
 
-    public long Limit { get; } = configured ?? (heapBytes / definition.Denominator * definition.Numerator);
-
-    public long PartitionLimit { get; } = configured is null ? DefaultPartitionLimit : long.MaxValue;
+    public long Limit => Volatile.Read(ref _configured) is not NotConfigured and long configured
+        ? configured
+        : heapBytes / definition.Denominator * definition.Numerator;
 
     public long Used => Volatile.Read(ref _used);
 
     public long Refusals => Volatile.Read(ref _refusals);
 
-    public BudgetLevel LocalLevel => LevelOf(Used, Limit);
+    public BudgetLevel LocalLevel => LevelOf(Used);
 
-    /// <summary>The highest level on other brokers, which may have to store what this one admits.</summary>
-    public BudgetLevel PeerLevel { get; set; }
+    public bool IsExhausted => LocalLevel == BudgetLevel.Exhausted
+        || Array.Exists(_peers, static peer => peer.Level == BudgetLevel.Exhausted);
 
-    public bool IsNearlyFull => IsNear(Used, Limit) || Volatile.Read(ref _nearlyFullPartitions) > 0;
+    public bool IsNearlyFull =>
+        IsNear(Used, Limit) || (LimitsPartitions && Volatile.Read(ref _nearlyFullPartitions) > 0);
 
     public string Remedy => $"{definition.Remedy}, or raise the memory limit or {definition.Setting.Key}.";
+
+    private bool LimitsPartitions => Volatile.Read(ref _configured) == NotConfigured;
 
     /// <summary>Covers a string in memory, and is twice its encoded size.</summary>
     public static long SizeOf(string? text) => text is null ? 0 : 2L * Encoding.UTF8.GetByteCount(text);
 
-    public bool HasReached(BudgetLevel level) =>
-        LocalLevel >= level || PeerLevel >= level || total?.HasReached(level) == true;
+    /// <param name="bytes">Null for the budget's share of the heap.</param>
+    public void Configure(long? bytes) => Volatile.Write(ref _configured, bytes ?? NotConfigured);
 
-    /// <param name="bytes">Negative to free memory.</param>
-    public void Add(long bytes)
+    /// <summary>Takes the reports of the other brokers, which may have to store what this one admits.</summary>
+    public void SetPeers(IEnumerable<BudgetReport> reports) =>
+        _peers = [.. reports.Where(report => report.Level > BudgetLevel.Available)];
+
+    public BudgetReport Report() => new(
+        LocalLevel, Limit, Used, Largest(LocalLevel > BudgetLevel.Available ? BudgetReport.MaxOwners : 0));
+
+    public Dictionary<string, long> Largest(int count)
     {
+        lock (_gate)
+        {
+            return _owners.All.OrderByDescending(each => each.Value).ThenBy(each => each.Key, StringComparer.Ordinal)
+                .Take(count).ToDictionary();
+        }
+    }
+
+    /// <summary>Whether the budget is nearly full, and the owner holds much compared with what is left.</summary>
+    public bool IsPressedBy(string owner) =>
+        (IsNearlyFull || total?.IsNearlyFull == true)
+        && HeldBy(owner) >= Math.Min(Limit / 32, ((Limit - Used) / 16) + (Limit / 80));
+
+    /// <param name="owner">Null for state that its caller measures.</param>
+    /// <param name="bytes">Negative to free memory.</param>
+    public void Add(string? owner, long bytes)
+    {
+        if (owner is not null)
+        {
+            lock (_gate)
+                _owners.Add(owner, bytes);
+        }
+
         long used = Interlocked.Add(ref _used, bytes);
-        total?.Add(bytes);
-        if (LevelOf(used, Limit) > LevelOf(used - bytes, Limit))
+        total?.Add(null, bytes);
+        if (LevelOf(used) > LevelOf(used - bytes))
             Filled?.Invoke();
     }
 
     /// <summary>Counts a change in the state of one partition.</summary>
-    public void Resize(long before, long after)
+    public void Resize(string owner, long before, long after)
     {
-        Add(after - before);
+        Add(owner, after - before);
         if (IsNear(before, PartitionLimit) != IsNear(after, PartitionLimit))
             Interlocked.Add(ref _nearlyFullPartitions, after > before ? 1 : -1);
     }
 
-    /// <summary>Null if the state may grow by that much, and otherwise the message for the client.</summary>
-    /// <param name="isExisting">Whether an existing entry grows, which may use the reserve.</param>
-    /// <param name="inPartition">What the partition already uses; null if the state is not in a partition.</param>
-    /// <param name="used">Replaces <see cref="Used"/>, for a caller that has measured the state itself.</param>
-    public string? Admit(long growth, bool isExisting, long? inPartition = null, long? used = null)
-    {
-        if (growth <= 0)
-            return null;
+    /// <summary>Whether <see cref="Admit"/> would admit it. A refusal is not counted.</summary>
+    public bool Allows(string owner, long growth, bool isExisting) =>
+        HasSpace(growth, null) || FindObstacle(RequestOf(owner, growth, isExisting, null)) is null;
 
-        BudgetLevel refusing = isExisting ? BudgetLevel.Exhausted : BudgetLevel.Full;
-        long after = (used ?? Used) + growth;
-        if (LevelOf(after - 1, Limit) >= refusing)
-            return Refuse($"({Limit} bytes) is full");
-        if (inPartition is { } held && LevelOf(held + growth, PartitionLimit) >= refusing)
-            return Refuse($"is full in this partition ({PartitionLimit} bytes)");
-        return used is null && PeerLevel >= refusing
-            ? Refuse("is full on another broker")
-            : total?.Admit(after - Used, isExisting);
-    }
+    /// <summary>Null if the owner's state may grow by that much, and otherwise the message for the client.</summary>
+    /// <param name="isExisting">Whether an existing entry grows, which may use more of the reserve.</param>
+    /// <param name="inPartition">What the partition and the owner in it use; null if it is in no partition.</param>
+    public string? Admit(string owner, long growth, bool isExisting, (long Used, long Held)? inPartition = null) =>
+        growth <= 0 || HasSpace(growth, inPartition) ? null : Decide(RequestOf(owner, growth, isExisting, inPartition));
+
+    /// <summary>The same for state that the caller has measured, and for which it decides alone.</summary>
+    /// <param name="held">Measures the owner's part of <paramref name="used"/>. Called only if needed.</param>
+    public string? AdmitMeasured(string owner, long growth, bool isExisting, long used, Func<long> held) =>
+        growth > 0 ? Decide(new(owner, growth, isExisting, held) { Used = used }) : null;
 
     /// <summary>Counts admitted state until its operation completes, so that concurrent requests see it.</summary>
-    public Task<T> HoldAsync<T>(long growth, Task<T> operation)
+    public Task<T> HoldAsync<T>(string owner, long growth, Task<T> operation)
     {
         return growth > 0 && !operation.IsCompleted ? AwaitAsync() : operation;
 
         async Task<T> AwaitAsync()
         {
-            Add(growth);
+            Add(owner, growth);
             try
             {
                 return await operation;
             }
             finally
             {
-                Add(-growth);
+                Add(owner, -growth);
             }
         }
     }
 
     private static bool IsNear(long used, long limit) => used > limit / 5 * 4;
 
-    private static BudgetLevel LevelOf(long used, long limit) =>
-        used < limit ? BudgetLevel.Available : used - limit < limit / 4 ? BudgetLevel.Full : BudgetLevel.Exhausted;
-
-    private string Refuse(string state)
+    private BudgetLevel LevelOf(long used) => (used - Limit) switch
     {
-        string message = $"The memory budget for {definition.Contents} {state}. {Remedy}";
+        < 0 => BudgetLevel.Available,
+        var excess => excess < Limit / 4 ? BudgetLevel.Full : BudgetLevel.Exhausted,
+    };
+
+    private long HeldBy(string owner)
+    {
+        lock (_gate)
+            return _owners.Of(owner);
+    }
+
+    /// <summary>The usual case, which needs no owner and allocates nothing.</summary>
+    private bool HasSpace(long growth, (long Used, long Held)? inPartition) =>
+        Used + growth <= Limit && (inPartition?.Used ?? 0) + growth <= PartitionLimit && _peers.Length == 0
+        && total?.HasSpace(growth, null) != false;
+
+    private Request RequestOf(string owner, long growth, bool isExisting, (long Used, long Held)? inPartition) =>
+        new(owner, growth, isExisting, () => HeldBy(owner)) { InPartition = inPartition };
+
+    private string? Decide(Request request) =>
+        FindObstacle(request) is var (budget, state) ? budget.Refuse(state, request.Owner) : null;
+
+    private (StateBudget Budget, string State)? FindObstacle(Request request)
+    {
+        (string owner, long growth, bool isExisting, Func<long> held) = request;
+        long used = request.Used ?? Used;
+        if (used + growth > Limit && !FairShare.Allows(Limit, used, held(), growth, isExisting))
+            return (this, $"({Limit} bytes) is full");
+        if (LimitsPartitions && request.InPartition is { } partition
+            && !FairShare.Allows(PartitionLimit, partition.Used, partition.Held, growth, isExisting))
+        {
+            return (this, $"is full in this partition ({PartitionLimit} bytes)");
+        }
+
+        foreach (BudgetReport peer in request.Used is null ? _peers : [])
+        {
+            if (!peer.Allows(owner, held(), growth, isExisting))
+                return (this, "is full on another broker");
+        }
+
+        long inTotal = used + growth - Used;
+        return inTotal > 0 ? total?.FindObstacle(new(owner, inTotal, isExisting, () => held() * WeightInTotal)) : null;
+    }
+
+    private string Refuse(string state, string owner)
+    {
+        string message = $"The memory budget for {definition.Contents} {state}, and '{AuditLog.Escape(owner)}' has "
+            + $"used its share. {Remedy}";
         Interlocked.Increment(ref _refusals);
         Refused?.Invoke(message);
         return message;
+    }
+
+    private readonly record struct Request(string Owner, long Growth, bool IsExisting, Func<long> Held)
+    {
+        /// <summary>Replaces <see cref="StateBudget.Used"/>.</summary>
+        public long? Used { get; init; }
+
+        public (long Used, long Held)? InPartition { get; init; }
     }
 }

@@ -7,14 +7,10 @@ internal sealed class StateBudgets
 {
     public StateBudgets(long heapBytes = long.MaxValue, IReadOnlyDictionary<string, long>? configured = null)
     {
-        StateBudget total = Create(BudgetSettings.Budgets[0], null);
-        All = [total, .. BudgetSettings.Budgets.Skip(1).Select(definition => Create(definition, total))];
-
-        StateBudget Create(BudgetDefinition definition, StateBudget? parent) => new(
-            definition,
-            configured?.TryGetValue(definition.Name, out long bytes) == true ? bytes : null,
-            heapBytes,
-            parent);
+        var total = new StateBudget(BudgetSettings.Budgets[0], heapBytes, null);
+        All = [total, .. BudgetSettings.Budgets.Skip(1).Select(each => new StateBudget(each, heapBytes, total))];
+        NewProducers = new NewProducers(Named("producers"));
+        Configure(configured);
     }
 
     public IReadOnlyList<StateBudget> All { get; }
@@ -40,6 +36,15 @@ internal sealed class StateBudgets
     public StateBudget Metadata => field ??= Named("metadata");
 
     public StateBudget Access => field ??= Named("access");
+
+    public NewProducers NewProducers { get; }
+
+    /// <param name="sizes">By name. A budget that is not listed gets its share of the heap.</param>
+    public void Configure(IReadOnlyDictionary<string, long>? sizes)
+    {
+        foreach (StateBudget budget in All)
+            budget.Configure(sizes?.TryGetValue(budget.Name, out long bytes) == true ? bytes : null);
+    }
 
     private StateBudget Named(string name) => All.Single(budget => budget.Name == name);
 }

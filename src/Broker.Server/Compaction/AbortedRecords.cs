@@ -1,5 +1,7 @@
 using Broker.Model;
+using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
+using Broker.Storage;
 
 namespace Broker.Server.Compaction;
 
@@ -9,6 +11,9 @@ internal sealed class AbortedRecords
     public static readonly AbortedRecords None = new([]);
 
     private readonly Dictionary<ProducerId, List<AbortedTransaction>> _byProducer = [];
+
+    /// <summary>The offsets for which the index may omit aborted records, and their markers.</summary>
+    private (Offset From, Offset Below, TransactionEnds Ends)? _omitted;
 
     /// <param name="aborted">In the order of their markers.</param>
     public AbortedRecords(IEnumerable<AbortedTransaction> aborted)
@@ -21,9 +26,25 @@ internal sealed class AbortedRecords
         }
     }
 
-    /// <summary>Whether a transactional batch of a producer, at an offset, is of one.</summary>
+    public static AbortedRecords Of(Partition partition)
+    {
+        Offset from = Offset.Max(partition.Replica.CompactedBelow, partition.Replica.LocalStart);
+        return new AbortedRecords(partition.Transactions.AllAborted())
+        {
+            _omitted = (from, partition.Transactions.OmittedBelow, partition.TransactionEnds),
+        };
+    }
+
+    /// <summary>Whether a transactional batch of a producer, at an offset, is of one. May block on the disk.</summary>
+    /// <exception cref="StorageException">The log cannot be read.</exception>
     public bool Have(ProducerId producer, Offset at)
     {
+        if (_omitted is { } omitted && at >= omitted.From && at < omitted.Below)
+        {
+            return omitted.Ends.Find([producer], at)?.GetValueOrDefault(producer).IsAbort
+                ?? throw new StorageException($"cannot read the transaction marker after offset {at}");
+        }
+
         if (!_byProducer.TryGetValue(producer, out List<AbortedTransaction>? all))
             return false;
         (int low, int high) = (0, all.Count);

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Partitions;
 using Broker.Server.Timing;
 using Broker.Storage;
@@ -10,11 +11,7 @@ namespace Broker.Server.Compaction;
 
 /// <summary>Which partitions here are compacted, by the configs of their topics.</summary>
 internal sealed class CompactedLogs(
-    HostedPartitions partitions,
-    Func<ClusterImage> image,
-    CompactionOptions options,
-    TimeSpan producerExpiration,
-    TimeProvider time) : ICompactedLogs
+    HostedPartitions partitions, Func<ClusterImage> image, LiveOptions live, TimeProvider time) : ICompactedLogs
 {
     public bool AllowsTrimming => image().Level >= FeatureLevel.Compaction;
 
@@ -41,12 +38,13 @@ internal sealed class CompactedLogs(
     {
         // The delete horizon is stored, so it counts from the latest that the time can be.
         long uncertainty = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - now);
+        BrokerOptions options = live.At(image());
         return new RecordCompaction(
-            new KeyTable(KeyTable.BytesFor(need.DirtyOffsets, options.TableBytes)),
-            new AbortedRecords(partition.Transactions.AllAborted()),
+            new KeyTable(KeyTable.BytesFor(need.DirtyOffsets, options.Compaction.TableBytes)),
+            AbortedRecords.Of(partition),
             now,
             Math.Min(partition.Settings.DeleteRetentionMs, long.MaxValue - uncertainty) + uncertainty,
-            now - (long)producerExpiration.TotalMilliseconds,
-            options.MaxDecompressedBytes);
+            now - (long)options.Topics.ProducerIdExpiration.TotalMilliseconds,
+            options.Compaction.MaxDecompressedBytes);
     }
 }

@@ -7,9 +7,8 @@ namespace Broker.Server.Compaction;
 
 /// <summary>
 /// What one pass of compaction keeps: of every key the last record that was not aborted, marks of deleted keys for
-/// their time, and of the last batch of each producer at least its header. Markers of transactions stay: of aborted
-/// ones for as long as readers are told of these, of committed ones as long as anything of the transaction is left. One
-/// pass, one caller at a time.
+/// their time, and of the last batch of each producer at least its header. Abort markers stay, because readers may need
+/// them; commit markers stay as long as anything of the transaction is left. One pass, one caller at a time.
 /// </summary>
 internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
 {

@@ -29,7 +29,7 @@ internal static class ShareSettings
         "group.share.max.size", 200, 1, 1_000,
         "The maximum number of members in a share group.");
 
-    private static readonly Setting<int> MaxSessions = SettingKind.Integer(
+    public static readonly Setting<int> MaxSessions = SettingKind.Integer(
         "group.share.max.share.sessions", 2_000, 1, int.MaxValue,
         "The maximum number of share sessions on a broker.");
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Budgets;
@@ -21,9 +22,9 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     /// <summary>Updates the usage of this broker. One caller at a time.</summary>
     public void Measure(ClusterImage image, BrokerId self)
     {
-        budgets.Replicas.Add(ReplicasOf(image).GetValueOrDefault(self) - budgets.Replicas.Used);
-        budgets.Metadata.Add(MetadataOf(image) - budgets.Metadata.Used);
-        budgets.Access.Add(AccessOf(image.Access) - budgets.Access.Used);
+        budgets.Replicas.Add(null, ReplicasOf(image.Topics.Values).GetValueOrDefault(self) - budgets.Replicas.Used);
+        budgets.Metadata.Add(null, MetadataOf(image).Sum(entry => entry.Bytes) - budgets.Metadata.Used);
+        budgets.Access.Add(null, AccessOf(image.Access).Sum(entry => entry.Bytes) - budgets.Access.Used);
     }
 
     /// <summary>Returns the plan, or a refusal if it exceeds a budget. Internal topics are always admitted.</summary>
@@ -34,17 +35,16 @@ internal sealed class MetadataBudget(StateBudgets budgets)
             string? refusal = record switch
             {
                 TopicCreated topic when !InternalTopics.IsInternal(topic.Name) =>
-                    AdmitReplicas(image, topic.Partitions.SelectMany(replicas => replicas)) ?? AdmitMetadata(
-                        TopicOf(topic.Name, topic.Configs) + (topic.Partitions.Length * EntryBytes), false),
-                PartitionsAdded added => AdmitReplicas(image, added.Partitions.SelectMany(replicas => replicas))
-                    ?? AdmitMetadata(added.Partitions.Length * EntryBytes, false),
-                TopicConfigsChanged changed when image.FindTopic(changed.Topic) is { } topic =>
-                    AdmitMetadata(TopicOf(topic.Name, changed.Configs) - TopicOf(topic.Name, topic.Configs), true),
+                    AdmitPartitions(topic.Name, topic.Partitions, TopicOf(topic.Name, topic.Configs)),
+                PartitionsAdded added when image.FindTopic(added.Topic) is { } topic =>
+                    AdmitPartitions(topic.Name, added.Partitions, 0),
+                TopicConfigsChanged changed when image.FindTopic(changed.Topic) is { } topic => AdmitMetadata(
+                    topic.Name, TopicOf(topic.Name, changed.Configs) - TopicOf(topic.Name, topic.Configs), true),
                 GroupConfigsChanged { Group: var group } changed => AdmitMetadata(
+                    group,
                     GroupOf(group, changed.Configs) - GroupOf(group, image.ConfigsOfGroup(group)),
                     image.GroupConfigs.ContainsKey(group)),
-                AccessChanged changed when AccessOf(image.Access) is var used =>
-                    budgets.Access.Admit(AccessOf(image.Access.Apply(changed)) - used, false, used: used),
+                AccessChanged changed => AdmitAccess(image.Access, image.Access.Apply(changed)),
                 _ => null,
             };
             if (refusal is not null)
@@ -53,14 +53,26 @@ internal sealed class MetadataBudget(StateBudgets budgets)
 
         return plan;
 
-        string? AdmitMetadata(long growth, bool isExisting) =>
-            growth > 0 ? budgets.Metadata.Admit(growth, isExisting, used: MetadataOf(image)) : null;
+        string? AdmitPartitions(string topic, ImmutableArray<ImmutableArray<BrokerId>> partitions, long topicBytes) =>
+            AdmitReplicas(image, topic, partitions.SelectMany(replicas => replicas))
+            ?? AdmitMetadata(topic, topicBytes + (partitions.Length * EntryBytes), false);
+
+        string? AdmitMetadata(string name, long growth, bool isExisting)
+        {
+            string owner = FairShare.OwnerOf(name);
+            return growth <= 0 ? null : budgets.Metadata.AdmitMeasured(
+                owner, growth, isExisting, MetadataOf(image).Sum(entry => entry.Bytes),
+                () => ByOwner(MetadataOf(image)).GetValueOrDefault(owner));
+        }
     }
 
-    private static Dictionary<BrokerId, long> ReplicasOf(ClusterImage image)
+    private static Dictionary<string, long> ByOwner(IEnumerable<(string Name, long Bytes)> entries) => entries
+        .AggregateBy(entry => FairShare.OwnerOf(entry.Name), 0L, (sum, entry) => sum + entry.Bytes).ToDictionary();
+
+    private static Dictionary<BrokerId, long> ReplicasOf(IEnumerable<TopicImage> topics)
     {
         Dictionary<BrokerId, long> bytes = [];
-        foreach ((_, TopicImage topic) in image.Topics)
+        foreach (TopicImage topic in topics)
         {
             for (int index = 0; index < topic.Partitions.Count; index++)
             {
@@ -72,9 +84,9 @@ internal sealed class MetadataBudget(StateBudgets budgets)
         return bytes;
     }
 
-    private static long MetadataOf(ClusterImage image) =>
-        image.Topics.Values.Sum(topic => TopicOf(topic.Name, topic.Configs) + (topic.Partitions.Count * EntryBytes))
-        + image.GroupConfigs.Sum(group => GroupOf(group.Key, group.Value));
+    private static IEnumerable<(string Name, long Bytes)> MetadataOf(ClusterImage image) => image.Topics.Values
+        .Select(topic => (topic.Name, TopicOf(topic.Name, topic.Configs) + (topic.Partitions.Count * EntryBytes)))
+        .Concat(image.GroupConfigs.Select(group => (group.Key, GroupOf(group.Key, group.Value))));
 
     private static long TopicOf(string name, IReadOnlyDictionary<string, string> configs) =>
         Math.Max(MinTopicBytes, (2 * EntryBytes) + SizeOf(name) + ConfigsOf(configs));
@@ -86,19 +98,39 @@ internal sealed class MetadataBudget(StateBudgets budgets)
         configs.Count == 0 ? 0 : configs.Sum(config => ConfigBytes + SizeOf(config.Key) + SizeOf(config.Value));
 
     // An ACL is also in the authorizer's index. A credential includes a usual salt, so a new password adds nothing.
-    private static long AccessOf(AccessRules access) =>
-        access.Acls.Sum(acl => (2 * EntryBytes) + SizeOf(acl.Principal) + SizeOf(acl.ResourceName) + SizeOf(acl.Host))
-        + access.Quotas.Sum(quota =>
-            EntryBytes + SizeOf(quota.Entity.User) + SizeOf(quota.Entity.ClientId) + SizeOf(quota.Entity.Ip))
-        + access.Credentials.Sum(user =>
-            (2 * EntryBytes) + SizeOf(user.User) + Math.Max(EntryBytes, SizeOf(user.Salt)));
+    private static IEnumerable<(string Name, long Bytes)> AccessOf(AccessRules access) =>
+    [
+        .. access.Acls.Select(acl =>
+            (acl.Principal, (2 * EntryBytes) + SizeOf(acl.Principal) + SizeOf(acl.ResourceName) + SizeOf(acl.Host))),
+        .. access.Quotas.Select(quota => quota.Entity).Select(entity => (
+            $"{entity.User} {entity.ClientId} {entity.Ip}".Trim(),
+            EntryBytes + SizeOf(entity.User) + SizeOf(entity.ClientId) + SizeOf(entity.Ip))),
+        .. access.Credentials.Select(user =>
+            (user.User, (2 * EntryBytes) + SizeOf(user.User) + Math.Max(EntryBytes, SizeOf(user.Salt)))),
+    ];
 
-    private string? AdmitReplicas(ClusterImage image, IEnumerable<BrokerId> added)
+    /// <summary>The change is charged to the largest of the owners that grow.</summary>
+    private string? AdmitAccess(AccessRules before, AccessRules after)
     {
-        Dictionary<BrokerId, long> used = ReplicasOf(image);
+        (Dictionary<string, long> held, Dictionary<string, long> next) =
+            (ByOwner(AccessOf(before)), ByOwner(AccessOf(after)));
+        long used = held.Values.Sum();
+        return next.Keys.Where(each => next[each] > held.GetValueOrDefault(each)).MaxBy(each => next[each]) is { } owner
+            ? budgets.Access.AdmitMeasured(
+                owner, next.Values.Sum() - used, isExisting: false, used, () => held.GetValueOrDefault(owner))
+            : null;
+    }
+
+    private string? AdmitReplicas(ClusterImage image, string topic, IEnumerable<BrokerId> added)
+    {
+        string owner = FairShare.OwnerOf(topic);
+        Dictionary<BrokerId, long> used = ReplicasOf(image.Topics.Values);
+        var held = new Lazy<Dictionary<BrokerId, long>>(
+            () => ReplicasOf(image.Topics.Values.Where(each => FairShare.OwnerOf(each.Name) == owner)));
         return added.CountBy(broker => broker)
-            .Select(each => budgets.Replicas.Admit(
-                (long)each.Value * ReplicaBytes, isExisting: false, used: used.GetValueOrDefault(each.Key)))
+            .Select(each => budgets.Replicas.AdmitMeasured(
+                owner, (long)each.Value * ReplicaBytes, isExisting: false, used.GetValueOrDefault(each.Key),
+                () => held.Value.GetValueOrDefault(each.Key)))
             .FirstOrDefault(refusal => refusal is not null);
     }
 }

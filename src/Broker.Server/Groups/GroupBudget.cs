@@ -14,13 +14,17 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
     private readonly BudgetAccount _groups = new(budgets.Groups);
     private readonly BudgetAccount _members = new(budgets.Members);
     private readonly BudgetAccount _pending = new(budgets.OpenTransactions);
-    private long _unstored;
 
-    public void Recount()
+    /// <summary>Counts the changes of the table from now on. It must be empty.</summary>
+    public void Open()
     {
-        _groups.Set(table.GroupBytes);
-        _members.Set(table.MemberBytes + _unstored);
-        _pending.Set(table.Pending.Bytes);
+        table.Pending.Resized += (group, bytes) => _pending.Add(FairShare.OwnerOf(group), bytes);
+        table.Resized += (group, bytes, memberBytes) =>
+        {
+            string owner = FairShare.OwnerOf(group);
+            _groups.Add(owner, bytes);
+            _members.Add(owner, memberBytes);
+        };
     }
 
     /// <summary>Counts the members of a classic group that are not in the log yet.</summary>
@@ -29,9 +33,9 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         string id = live.Group.GroupId;
         long size = Math.Max(live.Group.Bytes, live.Writes > 0 ? live.WriteBytes : 0);
         long bytes = isRemoved ? 0 : Math.Max(0, size - table.MemberBytesOf(id)) + NewGroup(id);
-        _unstored += bytes - live.UnstoredBytes;
+        if (bytes != live.UnstoredBytes)
+            _members.Add(FairShare.OwnerOf(id), bytes - live.UnstoredBytes);
         live.UnstoredBytes = bytes;
-        Recount();
     }
 
     public void Close()
@@ -50,9 +54,12 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
             GroupSizes.Offset(group, each.Partition, each.Offset)
                 - GroupSizes.Offset(group, each.Partition, stored.GetValueOrDefault(each.Partition))));
         long pending = isTransactional ? offsets.Sum(GroupSizes.Pending) : 0;
-        bool exists = table.Contains(group);
-        return (_groups.Admit(growth, exists) ?? _pending.Admit(pending, exists)) is null
-            ? budgets.Groups.HoldAsync(growth, budgets.OpenTransactions.HoldAsync(pending, append()))
+        if (growth == 0 && pending == 0)
+            return append();
+
+        (string owner, bool exists) = (FairShare.OwnerOf(group), table.Contains(group));
+        return (_groups.Admit(owner, growth, exists) ?? _pending.Admit(owner, pending, exists)) is null
+            ? budgets.Groups.HoldAsync(owner, growth, budgets.OpenTransactions.HoldAsync(owner, pending, append()))
             : Task.FromResult(ErrorCode.PolicyViolation);
     }
 
@@ -70,7 +77,9 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
 
     /// <summary>Admits the assignments of a classic group as the group stores them.</summary>
     public bool Admits(LiveGroup live, GroupMetadata metadata) => _members.Admit(
-        GroupSizes.Classic(metadata) - table.MemberBytesOf(metadata.GroupId) - live.UnstoredBytes, true) is null;
+        FairShare.OwnerOf(metadata.GroupId),
+        GroupSizes.Classic(metadata) - table.MemberBytesOf(metadata.GroupId) - live.UnstoredBytes,
+        isExisting: true) is null;
 
     /// <summary>Null if the heartbeat is admitted, and otherwise the reason.</summary>
     public string? Admit(string group, HeartbeatAsk request, out long growth)
@@ -119,9 +128,10 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
     // The group that has filled the budget must not also take the reserve from the others.
     private string? Admit(string group, long stored, long members, bool isKnownMember, long unstored = 0)
     {
-        bool exists = table.Contains(group);
+        (string owner, bool exists) = (FairShare.OwnerOf(group), table.Contains(group));
         bool isSmall = table.MemberBytesOf(group) + unstored < budgets.Members.Limit / 4;
-        return _groups.Admit(stored, exists) ?? _members.Admit(members, isKnownMember || (exists && isSmall));
+        return _groups.Admit(owner, stored, exists)
+            ?? _members.Admit(owner, members, isKnownMember || (exists && isSmall));
     }
 
     private long NewGroup(string group) => table.Contains(group) ? 0 : GroupSizes.Group(group);

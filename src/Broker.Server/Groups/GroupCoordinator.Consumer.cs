@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
@@ -38,7 +39,8 @@ internal sealed partial class GroupCoordinator
                 _groups.Release(classic);
             }
 
-            return _resources.Budgets.Members.HoldAsync(growth, _consumers.AskAsync(group, ask, moved));
+            Task<HeartbeatAnswer> answer = _consumers.AskAsync(group, ask, moved);
+            return growth > 0 ? _resources.Budgets.Members.HoldAsync(FairShare.OwnerOf(group), growth, answer) : answer;
         }
     }
 

@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Groups.Share;
 
 namespace Broker.Server.Groups;
@@ -103,18 +104,18 @@ internal sealed partial class GroupCoordinator
 
     private async Task<ShareResult> UpdateShareAsync(string group, Func<ShareGroup, ShareResult> change)
     {
-        long held = 0;
+        (string owner, long held) = (FairShare.OwnerOf(group), 0);
         Task<ShareResult> update;
         lock (_gate)
             update = CheckShare(group) is { } failure ? Task.FromResult(failure) : _shares.UpdateAsync(group, Admit);
         ShareResult result = await update;
-        _resources.Budgets.Members.Add(-held);
+        _resources.Budgets.Members.Add(owner, -held);
         return result;
 
         ShareResult Admit(ShareGroup share)
         {
             ShareResult admitted = _budget.Admit(share, change(share), out long growth);
-            _resources.Budgets.Members.Add(held = Math.Max(0, growth));
+            _resources.Budgets.Members.Add(owner, held = Math.Max(0, growth));
             return admitted;
         }
     }

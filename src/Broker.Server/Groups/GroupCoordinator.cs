@@ -37,6 +37,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     {
         (_partition, _resources) = (partition, resources);
         _budget = new GroupBudget(_table, resources.Budgets, topics);
+        _budget.Open();
         _groups = new LiveGroups(
             _table, resources, _budget, (records, done) => Append(records, done, () => { }), Expire);
         _consumers = new ConsumerGroups(_table, resources, topics, Append, Expire, _groups.Adopt);
@@ -220,11 +221,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     public ReadOnlySpan<byte> Restore(ReadOnlySpan<byte> checkpoint)
     {
         lock (_gate)
-        {
-            ReadOnlySpan<byte> partition = GroupCheckpoint.Read(checkpoint, _table);
-            _budget.Recount();
-            return partition;
-        }
+            return GroupCheckpoint.Read(checkpoint, _table);
     }
 
     public void WriteCheckpoint(IBufferWriter<byte> into, ReadOnlySpan<byte> partition)
@@ -243,7 +240,6 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         {
             foreach (GroupRecord record in records)
                 _table.Apply(record);
-            _budget.Recount();
         }
     }
 

@@ -44,10 +44,10 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     public string NewMemberId() => resources.NewId().ToString();
 
     /// <summary>Lets go what has been without a member for too long.</summary>
-    public void Expire()
+    public void Expire(TimeSpan retention)
     {
         long now = resources.Time.ExpiryNow();
-        long before = now - (long)resources.Offsets.Retention.TotalMilliseconds;
+        long before = now - (long)retention.TotalMilliseconds;
         foreach (GroupCoordinator coordinator in All())
         {
             coordinator.Forget((table, isLive) => [.. OffsetExpiry.Of(table, isLive, before, now), .. Lost(table)]);

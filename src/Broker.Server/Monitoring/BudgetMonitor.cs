@@ -4,23 +4,24 @@ using Broker.Replication;
 using Broker.Server.Budgets;
 using Broker.Server.Controller;
 using Broker.Server.Health;
+using Broker.Server.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Monitoring;
 
 /// <summary>
 /// Reports the state budgets to operators, and full ones to the other brokers: a follower cannot refuse entries, so its
-/// leaders must. A report is one <see cref="BudgetLevel"/> byte per budget. Nothing is sent while no budget is full.
+/// leaders must. Below feature level 10, a <see cref="BudgetReport"/> is only its level byte. Nothing is sent while no
+/// budget is full.
 /// </summary>
 internal sealed partial class BudgetMonitor : IDisposable
 {
-    private static readonly PeerMethod Method = PeerMethods.StateBudgets;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
-    private readonly SortedDictionary<BrokerId, (byte[] Levels, long At)> _reports = [];
+    private readonly SortedDictionary<BrokerId, (BudgetReport[] Budgets, long At)> _reports = [];
     private readonly Dictionary<StateBudget, long> _loggedAt = [];
     private readonly StateBudgets _budgets;
     private readonly IClusterView _cluster;
@@ -43,16 +44,9 @@ internal sealed partial class BudgetMonitor : IDisposable
             budget.Refused += message => Log(logger, budget, message);
         }
 
-        mesh.Handle(Method, (peer, body, _) =>
-        {
-            lock (_gate)
-            {
-                _reports[peer.Broker] = (body.ToArray(), time.GetTimestamp());
-                ApplyReports();
-            }
-
-            return new(ReadOnlyMemory<byte>.Empty);
-        });
+        mesh.Handle(PeerMethods.BudgetOwners, (peer, body, _) => Receive(peer.Broker, BudgetReport.Decode(body)));
+        mesh.Handle(PeerMethods.StateBudgets, (peer, body, _) =>
+            Receive(peer.Broker, [.. body.ToArray().Select(level => new BudgetReport((BudgetLevel)level))]));
         Refresh();
     }
 
@@ -71,7 +65,8 @@ internal sealed partial class BudgetMonitor : IDisposable
         {
             health.Add("budget_nearly_used", Severity.Warning, () => budget.IsNearlyFull
                 ? $"The {budget.Name} budget, or one partition's part of it, is over 80% used ({budget.Used} of "
-                    + $"{budget.Limit} bytes). A full budget refuses new entries. {budget.Remedy}"
+                    + $"{budget.Limit} bytes{LargestOwnerOf(budget)}). A full budget refuses new entries of its "
+                    + $"largest owners. {budget.Remedy}"
                 : null);
         }
     }
@@ -84,6 +79,20 @@ internal sealed partial class BudgetMonitor : IDisposable
         lock (_gate)
             _isDisposed = true;
         _timer.Dispose();
+    }
+
+    private static string LargestOwnerOf(StateBudget budget) => string.Concat(
+        budget.Largest(1).Select(owner => $", {owner.Value} by '{AuditLog.Escape(owner.Key)}'"));
+
+    private ValueTask<ReadOnlyMemory<byte>> Receive(BrokerId peer, BudgetReport[] budgets)
+    {
+        lock (_gate)
+        {
+            _reports[peer] = (budgets, _time.GetTimestamp());
+            ApplyReports();
+        }
+
+        return new(ReadOnlyMemory<byte>.Empty);
     }
 
     private void Arm(bool isUrgent = false)
@@ -115,15 +124,18 @@ internal sealed partial class BudgetMonitor : IDisposable
         if (!isDue)
             return;
         Arm();
+        (PeerMethod method, byte[] body) = image.Level >= FeatureLevel.DynamicBudgets
+            ? (PeerMethods.BudgetOwners, BudgetReport.Encode(_budgets.All.Select(budget => budget.Report())))
+            : (PeerMethods.StateBudgets, levels);
         foreach (BrokerId peer in image.Level >= FeatureLevel.StateBudgets ? image.Brokers.Keys : [])
         {
             if (peer != _cluster.Self)
-                _ = SendAsync(peer, levels);
+                _ = SendAsync(peer, method, body);
         }
     }
 
-    private async Task SendAsync(BrokerId peer, byte[] levels) =>
-        await _mesh.CallAsync(peer, Method, levels, Interval, CancellationToken.None);
+    private async Task SendAsync(BrokerId peer, PeerMethod method, byte[] body) =>
+        await _mesh.CallAsync(peer, method, body, Interval, CancellationToken.None);
 
     private void ApplyReports()
     {
@@ -134,10 +146,7 @@ internal sealed partial class BudgetMonitor : IDisposable
         }
 
         foreach ((int index, StateBudget budget) in _budgets.All.Index())
-        {
-            budget.PeerLevel = (BudgetLevel)_reports.Values
-                .Select(report => report.Levels.ElementAtOrDefault(index)).DefaultIfEmpty().Max();
-        }
+            budget.SetPeers(_reports.Values.SelectMany(report => report.Budgets.Skip(index).Take(1)));
 
         if (_reports.Count > 0)
             Arm();

@@ -73,7 +73,7 @@ internal static class HandlerTable
     {
         var sessions = new ShareSessions(
             services.QueueService,
-            services.Options.Groups.Share.MaxSessions,
+            () => services.Options.Groups.Share.MaxSessions,
             services.Options.Resources.FetchSessionPartitions);
         return
         [

@@ -46,6 +46,7 @@ internal sealed class NodeControl
         Watch.Changed += () => Elections.Observe(log.Leadership);
         var decisions = new DecisionQueue(identity.Broker, log);
         Budgets = new StateBudgets(options.Resources.HeapBytes, options.BudgetBytes);
+        Watch.Changed += () => Budgets.Configure(LiveOptions.At(Watch.Image).BudgetBytes);
         Func<ClusterImage, BalancerOptions> balancing = image => LiveOptions.At(image).Balancer;
         var disks = new DiskLevels(image => balancing(image).DiskThresholdPercent);
         if (log is IMetadataVoters voters)

@@ -82,11 +82,12 @@ internal sealed class NodeReplicas : IAsyncDisposable
             control.BlockedMoves,
             environment.Time,
             logger);
-        Retention = new RetentionKeeper(_host, Partitions, _diskReads, options.Topics, Expire, _time, logger)
+        var expiry = new StateExpiry(() => control.Watch.Image, control.LiveOptions, control.Budgets, Expire, _time);
+        Retention = new RetentionKeeper(_host, Partitions, _diskReads, options.Topics, expiry, _time, logger)
         {
             KeepFrom = id => Queues.Replicas.Find(id)?.RetainedFrom(),
         };
-        _host.BeginCompacting(NewCompacted(control, options));
+        _host.BeginCompacting(new CompactedLogs(Partitions, () => control.Watch.Image, control.LiveOptions, _time));
         control.Watch.TopicGone += Groups.TopicGone;
         _budgets = new BudgetMonitor(control.Budgets, control.View, parts.Peers.Mesh, _time, logger);
         _budgets.Register(parts.Metrics.Meter, parts.Health);
@@ -213,19 +214,17 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Schemas = parts.Schemas.Validator,
             Limits = options.Resources,
             Budgets = control.Budgets,
+            MayOmitAborts = () => control.View.Image.Level >= FeatureLevel.OmittedAborts,
             HasLostMajority = control.View.HasLostMajority,
             MayLag = control.View.MayLag,
             Verifier = NewVerifier(parts.Peers.Mesh, control.View),
             Time = _time,
         };
 
-    private CompactedLogs NewCompacted(NodeControl control, BrokerOptions options) => new(
-        Partitions, () => control.Watch.Image, options.Compaction, options.Topics.ProducerIdExpiration, _time);
-
-    private void Expire()
+    private void Expire(BrokerOptions options)
     {
-        Groups.Expire();
-        Transactions.Expire();
+        Groups.Expire(options.Offsets.Retention);
+        Transactions.Expire(options.Transactions.IdExpiration);
         Queues.Replicas.Expire();
     }
 

@@ -31,7 +31,7 @@ internal sealed class NodeSchemas : IDisposable
     public void Start(NodeServices services, Router router, NodeParts parts) => _validator.SetResult(Registry?.Start(
         new SchemaRegistryHost(
             new SchemaLog(router, services.CoordinatorTopics.Schemas), services.Authorizer, services.Audit,
-            parts.Metrics.Meter, parts.Health, _environment.Scheduler)));
+            parts.Metrics.Meter, parts.Health, _environment.Scheduler, () => services.Options)));
 
     public Task StopListeningAsync() => Registry?.StopListeningAsync() ?? Task.CompletedTask;
 

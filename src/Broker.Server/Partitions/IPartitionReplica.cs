@@ -17,6 +17,9 @@ internal interface IPartitionReplica
     /// <summary>The first offset that this replica's disk serves. Never below <see cref="LogStart"/>.</summary>
     Offset LocalStart => LogStart;
 
+    /// <summary>Compaction has removed the records of aborted transactions below this offset.</summary>
+    Offset CompactedBelow => Offset.Zero;
+
     /// <summary>The end of the log, what is not committed included.</summary>
     Offset NextOffset { get; }
 

@@ -47,7 +47,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _reads = new PartitionReads(this, resources);
         _intake = new BatchIntake(this, resources);
         Gate = new TransactionGate(id, end => _ = EndTransactionAsync(end));
-        Budget = new PartitionBudget(Producers, Transactions, resources.Budgets);
+        Budget = new PartitionBudget(this, resources);
     }
 
     public PartitionId Id { get; }
@@ -91,6 +91,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     internal bool IsFull => _settings.MaxBacklogBytes is >= 0 and long limit && BacklogBytes >= limit;
 
     internal TransactionIndex Transactions { get; } = new();
+
+    internal TransactionEnds TransactionEnds =>
+        field ?? Interlocked.CompareExchange(ref field, new TransactionEnds(this), null) ?? field;
 
     internal RemoteLog Remote { get; } = new();
 
@@ -216,7 +219,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         var records = new ProducerBatch(producer, epoch, -1, 1, Offset.Zero, 0) { IsTransactional = true };
         if (Producers.Check(records, out _) != SequenceVerdict.Accept)
             return PartitionFault.InvalidProducerEpoch;
-        if (Budget.Admit(records) is not null)
+        if (Budget.Admit(records, default) is not null)
             return PartitionFault.OverBudget;
         return Gate.Check(producer, epoch, token, term, Producers);
     }
@@ -311,8 +314,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint)
     {
+        checkpoint = ProducerCheckpoint.ReadOmittedBelow(Remote.Restore(checkpoint), out Offset omittedBelow);
         if (!ProducerCheckpoint.TryDecode(
-            Remote.Restore(checkpoint), out var state, out ProducerId forgotten, out List<AbortedTransaction> aborted))
+            checkpoint, out var state, out ProducerId forgotten, out List<AbortedTransaction> aborted))
         {
             // Begun without it, the partition would show its readers what was aborted.
             throw new StorageException(
@@ -324,7 +328,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         Transactions.Restore(
             state.Where(each => each.Value.IsOpen)
                 .Select(each => KeyValuePair.Create(each.Key, each.Value.OpenSince)),
-            aborted);
+            aborted,
+            omittedBelow);
         Transactions.Forget(Remote.EvictedBelow);
         Budget.Recount();
     }
@@ -396,6 +401,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into)
     {
         Remote.WriteCheckpoint(into);
+        ProducerCheckpoint.WriteOmittedBelow(into, Transactions.OmittedBelow);
         into.Write(ProducerCheckpoint.Encode(
             Producers.CommittedState(), Producers.Forgotten, Transactions.AllAborted()));
     }

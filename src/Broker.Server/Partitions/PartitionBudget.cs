@@ -4,24 +4,50 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>Counts a replica's producers and aborted transactions, and admits new ones. On the group's loop.</summary>
-internal sealed class PartitionBudget(ProducerTable producers, TransactionIndex transactions, StateBudgets budgets)
+/// <summary>
+/// Counts a replica's producers and aborted transactions, with its topic as their owner, and admits new ones. The
+/// methods run on the group's loop.
+/// </summary>
+internal sealed class PartitionBudget(Partition partition, PartitionResources resources)
 {
-    internal const int ProducerBytes = 320;
     internal const int AbortedBytes = 64;
 
     /// <summary>A partition may always index this many, so that other partitions cannot block it.</summary>
     internal const int GuaranteedAborted = 64;
 
-    private readonly BudgetAccount _producers = new(budgets.Producers);
-    private readonly BudgetAccount _aborted = new(budgets.AbortedTransactions);
+    private readonly BudgetAccount _producers = new(resources.Budgets.Producers);
+    private readonly BudgetAccount _aborted = new(resources.Budgets.AbortedTransactions);
 
     public bool HasProducers => _producers.Bytes > 0;
 
+    /// <summary>Whether <see cref="TrimAborted"/> would free anything.</summary>
+    public bool CanTrimAborted =>
+        _aborted.Bytes > 0 && resources.MayOmitAborts() && (IsPressing || CountCompacted() > 0);
+
+    private TransactionIndex Transactions => partition.Transactions;
+
+    private bool IsPressing => _aborted.Bytes >= GuaranteedAborted * AbortedBytes
+        && resources.Budgets.AbortedTransactions.IsPressedBy(partition.Topic);
+
     public void Recount()
     {
-        _producers.Set((long)producers.Count * ProducerBytes);
-        _aborted.Set((long)transactions.AbortedCount * AbortedBytes);
+        _producers.Set(partition.Topic, (long)partition.Producers.Count * NewProducers.ProducerBytes);
+        long before = _aborted.Bytes;
+        CountAborted();
+        if (_aborted.Bytes > before && IsPressing && resources.MayOmitAborts())
+            TrimAborted();
+    }
+
+    /// <summary>
+    /// Frees the aborted transactions that compaction has removed, and the older half if the budget is nearly full.
+    /// Returns whether there were any.
+    /// </summary>
+    public bool TrimAborted()
+    {
+        int count = Math.Max(CountCompacted(), IsPressing ? Transactions.AbortedCount / 2 : 0);
+        Transactions.Omit(count);
+        CountAborted();
+        return count > 0;
     }
 
     public void Close()
@@ -31,15 +57,31 @@ internal sealed class PartitionBudget(ProducerTable producers, TransactionIndex 
     }
 
     /// <summary>Null if the batch may be appended, and otherwise the reason.</summary>
-    public string? Admit(in ProducerBatch batch)
+    public string? Admit(in ProducerBatch batch, in ProducerClient client)
     {
         // The coordinator has admitted a transactional producer, and its marker will add it here in any case.
+        ProducerTable producers = partition.Producers;
         if (!batch.IsTransactional)
-            return producers.Contains(batch.Producer) ? null : _producers.Admit(ProducerBytes, isExisting: false);
+            return producers.Contains(batch.Producer) ? null : AdmitProducer(client);
 
-        // An abort cannot be refused, so the transaction that it would end is.
-        return transactions.AbortedCount < GuaranteedAborted || producers.IsInTransaction(batch.Producer)
+        // An abort cannot be refused. So while the index must be complete, the transaction that it would end is.
+        return Transactions.AbortedCount < GuaranteedAborted || producers.IsInTransaction(batch.Producer)
+            || resources.MayOmitAborts()
             ? null
-            : _aborted.Admit(AbortedBytes, producers.Contains(batch.Producer));
+            : _aborted.Admit(partition.Topic, AbortedBytes, producers.Contains(batch.Producer));
+    }
+
+    private void CountAborted() => _aborted.Set(partition.Topic, (long)Transactions.AbortedCount * AbortedBytes);
+
+    private int CountCompacted() =>
+        partition.IsAttached ? Transactions.CountAbortedBelow(partition.Replica.CompactedBelow) : 0;
+
+    private string? AdmitProducer(in ProducerClient client)
+    {
+        NewProducers recent = resources.Budgets.NewProducers;
+        string? refusal = _producers.Admit(partition.Topic, NewProducers.ProducerBytes, recent.AreFew(client));
+        if (refusal is null)
+            recent.Count(client);
+        return refusal;
     }
 }

@@ -30,6 +30,9 @@ internal sealed record PartitionResources
 
     public StateBudgets Budgets { get; init; } = new();
 
+    /// <summary>Whether the feature level lets a partition omit aborted transactions from its index.</summary>
+    public Func<bool> MayOmitAborts { get; init; } = () => false;
+
     public required TimeProvider Time { get; init; }
 
     /// <summary>The loops for batches that are expensive to decompress. If null, callers do that work.</summary>

@@ -1,3 +1,4 @@
+using Broker.Server.Budgets;
 using Broker.Storage;
 
 namespace Broker.Server.Partitions;
@@ -20,4 +21,6 @@ public readonly record struct ProduceBatch(SharedBuffer Buffer, int Start, int L
 
     /// <summary>No unacknowledged batch precedes it, so an unknown producer may start at its sequence.</summary>
     public bool MayStartSequence { get; init; }
+
+    internal ProducerClient Client { get; init; }
 }

@@ -2,6 +2,7 @@ using System.Threading.Tasks.Sources;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Timing;
@@ -31,6 +32,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private int _requiredReplicas;
     private bool _leaderOnly;
     private bool _mayStartSequence;
+    private ProducerClient _client;
     private TransactionToken _token;
     private Offset? _expectedOffset;
     private ProduceOutcome _success;
@@ -67,6 +69,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _length = batch.Length;
         _leaderOnly = terms.Acks != -1;
         _mayStartSequence = batch.MayStartSequence;
+        _client = batch.Client;
         _token = terms.Token;
         _expectedOffset = terms.ExpectedOffset;
         _requiredReplicas = _leaderOnly ? 1 : partition.Settings.MinInSyncReplicas;
@@ -127,7 +130,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             ProducerBatch batch = ProducerBatch.Of(_header, point.NextOffset);
             SequenceVerdict verdict = Target.Producers.Check(batch, out StoredBatch original);
             if (verdict is SequenceVerdict.Accept or SequenceVerdict.OutOfOrder
-                && Target.Budget.Admit(batch) is { } full)
+                && Target.Budget.Admit(batch, _client) is { } full)
             {
                 End(new ProduceOutcome(PartitionFault.OverBudget) { Message = full });
                 return ProposalStep.Done;
@@ -258,6 +261,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _pool.Memory.Release(_length);
         _buffer = null;
         _partition = null;
+        _client = default;
         _answer.Reset();
         _pool.Return(this);
     }

@@ -17,6 +17,7 @@ namespace Broker.Server.Queues;
 /// </summary>
 internal sealed class ShareReplica(Partition partition, string topic, QueueResources resources) : IReplicaStateMachine
 {
+    /// <summary>A fifth as many more are admitted, by their <see cref="FairShare"/>.</summary>
     public const int MaxGroups = 1_000;
 
     /// <summary>Distinct from the first byte of every other checkpoint.</summary>
@@ -39,7 +40,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public string Topic => topic;
 
-    public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budgets.ShareState);
+    public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budgets.ShareState, topic);
 
     public bool IsLeading
     {
@@ -69,9 +70,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
             bool isQueue = partition.Settings.IsQueue && group == topic;
             if (_led?.TryGetValue(group, out found) == true || !(create || isQueue))
                 return ErrorCode.None;
-            refusal = isQueue ? null
-                : _led?.Count >= MaxGroups ? $"The partition already has {MaxGroups} share groups. Delete unused ones."
-                : resources.Budgets.SharePartitions.Admit(SizeOf(group), isExisting: false);
+            refusal = isQueue ? null : Admit(group);
             if (refusal is not null)
                 return ErrorCode.PolicyViolation;
 
@@ -239,6 +238,15 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
             ? new Marker(header.ProducerId, marker.IsCommit, entry.Offset)
             : null;
 
+    private string? Admit(string group)
+    {
+        string owner = FairShare.OwnerOf(group);
+        return _led is { Count: >= MaxGroups } led && !FairShare.Allows(
+            MaxGroups, led.Count, led.Keys.Count(each => FairShare.OwnerOf(each) == owner), 1, isExisting: false)
+            ? $"The partition already has {led.Count} share groups. Delete unused ones."
+            : resources.Budgets.SharePartitions.Admit(owner, SizeOf(group), isExisting: false);
+    }
+
     /// <summary>A new leader can append markers before it is ready, but no other changes.</summary>
     private ShareLedger WorkingCopy(ShareLedger committed)
     {
@@ -288,7 +296,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
         void Count(string group, int change)
         {
-            resources.Budgets.SharePartitions.Add(change * SizeOf(group));
+            resources.Budgets.SharePartitions.Add(FairShare.OwnerOf(group), change * SizeOf(group));
             resources.Traffic.CountReplica(group, topic, change);
         }
     }

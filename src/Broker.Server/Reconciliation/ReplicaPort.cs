@@ -30,6 +30,8 @@ internal sealed class ReplicaPort(Replica replica, Partition partition) : IParti
 
     public Offset LocalStart => Offset.Max(replica.Log.LogStartOffset, partition.Remote.EvictedBelow);
 
+    public Offset CompactedBelow => replica.Log.CompactedBelow;
+
     public Offset NextOffset => replica.Log.NextOffset;
 
     public long SizeInBytes => replica.Log.SizeInBytes;

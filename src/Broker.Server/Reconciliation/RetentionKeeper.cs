@@ -13,15 +13,15 @@ namespace Broker.Server.Reconciliation;
 /// <summary>
 /// Retention: the leader of a partition looks from time to time which of its oldest segments have outlived the topic's
 /// limits, and asks for a log start behind them. What really goes, and when, the group decides by an entry in its log.
-/// Forgets idle producers on the way, on every replica, and lets coordinators look at their offsets. Between two
-/// checks it visits the partitions that cannot wait: those with a full disk, a lowered limit or an unfinished deletion.
+/// Between two checks it visits the partitions that cannot wait: those with a full disk, a lowered limit or an
+/// unfinished deletion. It also drives the <see cref="StateExpiry"/>.
 /// </summary>
 internal sealed class RetentionKeeper(
     ReplicaHost host,
     HostedPartitions partitions,
     DiskReads diskReads,
     TopicOptions options,
-    Action expireOffsets,
+    StateExpiry expiry,
     TimeProvider time,
     ILogger logger)
 {
@@ -39,9 +39,9 @@ internal sealed class RetentionKeeper(
         for (long step = 1; await timer.WaitForNextTickAsync(cancellation); step++)
         {
             bool isCheck = step % steps == 0;
+            expiry.Begin(isCheck);
             List<Replica> due = Look(isCheck);
-            if (isCheck)
-                expireOffsets();
+            expiry.End();
             await VerifyTimestampsAsync(due, cancellation);
         }
     }
@@ -76,9 +76,7 @@ internal sealed class RetentionKeeper(
         {
             if (partitions.Find(replica.Id) is not { } partition)
                 continue;
-            long idleSince = now - (long)options.ProducerIdExpiration.TotalMilliseconds;
-            if (isCheck && partition.Budget.HasProducers)
-                replica.ExpireState(() => partition.ExpireProducers(idleSince));
+            expiry.Visit(replica, partition);
             if (replica.Status.IsLeaderReady && (isCheck || replica.HasFullMember || WasLowered(partition)))
             {
                 Trim(replica, partition.Settings, now);

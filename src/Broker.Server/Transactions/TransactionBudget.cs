@@ -1,10 +1,11 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Budgets;
 
 namespace Broker.Server.Transactions;
 
 /// <summary>Counts one coordinator's state, and admits the requests that add to it. Under its lock.</summary>
-internal sealed class TransactionBudget(TransactionTable table, StateBudgets budgets)
+internal sealed class TransactionBudget(StateBudgets budgets)
 {
     private readonly BudgetAccount _ids = new(budgets.TransactionalIds);
     private readonly BudgetAccount _open = new(budgets.OpenTransactions);
@@ -14,10 +15,13 @@ internal sealed class TransactionBudget(TransactionTable table, StateBudgets bud
 
     public static long SizeOf(TopicPartition partition) => 96 + StateBudget.SizeOf(partition.Topic);
 
-    public void Recount()
+    public void Count(string id, long idBytes, long partitionBytes)
     {
-        _ids.Set(table.IdBytes);
-        _open.Set(table.PartitionBytes);
+        if (idBytes == 0 && partitionBytes == 0)
+            return;
+        string owner = FairShare.OwnerOf(id);
+        _ids.Add(owner, idBytes);
+        _open.Add(owner, partitionBytes);
     }
 
     public void Close()
@@ -26,21 +30,45 @@ internal sealed class TransactionBudget(TransactionTable table, StateBudgets bud
         _open.Close();
     }
 
-    public bool AdmitsId(string id, out long growth)
+    /// <summary>Starts the write of an id that does not exist yet; null if the budget refuses it.</summary>
+    public Task<T>? AddId<T>(string id, Func<Task<T>> write)
     {
-        growth = table.Find(id) is null ? SizeOf(id) : 0;
-        return _ids.Admit(growth, isExisting: false) is null;
+        (string owner, long growth) = (FairShare.OwnerOf(id), SizeOf(id));
+        return _ids.Admit(owner, growth, isExisting: false) is null
+            ? budgets.TransactionalIds.HoldAsync(owner, growth, write())
+            : null;
     }
 
-    public bool AdmitsPartitions(string id, IEnumerable<TopicPartition> partitions, out long growth)
+    /// <summary>Starts to add partitions to a transaction; null if a budget refuses them.</summary>
+    public Task<T>? AddPartitions<T>(TransactionState? state, IEnumerable<TopicPartition> partitions, Func<Task<T>> add)
     {
-        growth = 0;
-        if (table.Find(id) is not { } state)
-            return true;
+        if (state is null)
+            return add();
 
         // Markers cannot be refused, and those of an id's first transaction add its producer to every partition.
-        growth = partitions.Where(partition => !state.Partitions.Contains(partition)).Sum(SizeOf);
+        TopicPartition[] added = [.. partitions.Where(partition => !state.Partitions.Contains(partition))];
+        (string owner, long growth) = (FairShare.OwnerOf(state.Id), added.Sum(SizeOf));
         bool isFirst = state.Number < 0;
-        return (_open.Admit(growth, !isFirst) ?? budgets.Producers.Admit(isFirst ? growth : 0, false)) is null;
+        return _open.Admit(owner, growth, !isFirst) is null && (!isFirst || AdmitsProducer(state.Id, added))
+            ? budgets.OpenTransactions.HoldAsync(owner, growth, add())
+            : null;
+    }
+
+    private bool AdmitsProducer(string id, TopicPartition[] partitions)
+    {
+        var client = new ProducerClient(id);
+        bool areFew = budgets.NewProducers.AreFew(client);
+        foreach ((string topic, int count) in partitions.CountBy(partition => partition.Topic))
+        {
+            // All applications share the offsets topic, and the budget of ids limits its producers.
+            if (!InternalTopics.IsInternal(topic)
+                && budgets.Producers.Admit(topic, (long)count * NewProducers.ProducerBytes, areFew) is not null)
+            {
+                return false;
+            }
+        }
+
+        Array.ForEach(partitions, _ => budgets.NewProducers.Count(client));
+        return true;
     }
 }

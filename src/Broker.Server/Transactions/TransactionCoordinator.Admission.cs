@@ -43,12 +43,15 @@ internal sealed partial class TransactionCoordinator
             if (Check() is var error && error != ErrorCode.None)
                 return Task.FromResult(VerificationReply.Refuse(error));
 
-            if (!_budget.AdmitsPartitions(id, [partition], out long growth))
-                return Task.FromResult(VerificationReply.Refuse(ErrorCode.PolicyViolation));
+            return _budget.AddPartitions(_table.Find(id), [partition], AskAsync)
+                ?? Task.FromResult(VerificationReply.Refuse(ErrorCode.PolicyViolation));
+        }
 
+        Task<VerificationReply> AskAsync()
+        {
             Task<VerificationReply> answer = _admissions.Ask(id, producer, epoch, partition);
             Admit(id);
-            return _resources.Budgets.OpenTransactions.HoldAsync(growth, answer);
+            return answer;
         }
     }
 

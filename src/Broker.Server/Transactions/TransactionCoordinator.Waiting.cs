@@ -52,10 +52,9 @@ internal sealed partial class TransactionCoordinator
         {
             if (Check() is var error && error != ErrorCode.None)
                 return Task.FromResult(error);
-            if (!_budget.AdmitsPartitions(id, partitions, out long growth))
-                return Task.FromResult(ErrorCode.PolicyViolation);
-            return _resources.Budgets.OpenTransactions.HoldAsync(
-                growth, AddAdmittedAsync(id, producer, epoch, partitions, timeout));
+            return _budget.AddPartitions(
+                    _table.Find(id), partitions, () => AddAdmittedAsync(id, producer, epoch, partitions, timeout))
+                ?? Task.FromResult(ErrorCode.PolicyViolation);
         }
     }
 

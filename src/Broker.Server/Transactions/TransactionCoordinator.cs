@@ -31,7 +31,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     private readonly Partition _partition;
     private readonly TransactionResources _resources;
     private readonly Lock _gate = new();
-    private readonly TransactionTable _table = new();
+    private readonly TransactionTable _table;
     private readonly HashSet<string> _underway = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, OpenTransaction> _open = new(StringComparer.Ordinal);
     private readonly HashSet<string> _committing = new(StringComparer.Ordinal);
@@ -41,8 +41,11 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     private CancellationTokenSource _led = new();
     private Term _term = NoTerm;
 
-    public TransactionCoordinator(Partition partition, TransactionResources resources) =>
-        (_partition, _resources, _budget) = (partition, resources, new TransactionBudget(_table, resources.Budgets));
+    public TransactionCoordinator(Partition partition, TransactionResources resources)
+    {
+        (_partition, _resources, _budget) = (partition, resources, new TransactionBudget(resources.Budgets));
+        _table = new TransactionTable(_budget.Count);
+    }
 
     public PartitionId Id => _partition.Id;
 
@@ -153,7 +156,6 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
                 if (TransactionRecordCodec.Decode(key, value) is { } record)
                     _table.Apply(record);
             });
-            _budget.Recount();
             return partition;
         }
     }
@@ -189,8 +191,6 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
                 if (_term != NoTerm)
                     Follow(record.Id);
             }
-
-            _budget.Recount();
         }
     }
 
@@ -290,14 +290,18 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             if (decision.Next is not { } next)
                 return decision.Error == ErrorCode.None ? ConfirmAsync() : Task.FromResult(decision.Error);
 
-            if (!_budget.AdmitsId(id, out long growth))
-                return Task.FromResult(ErrorCode.PolicyViolation);
+            return _table.Find(id) is not null
+                ? WriteAsync()
+                : _budget.AddId(id, WriteAsync) ?? Task.FromResult(ErrorCode.PolicyViolation);
 
-            var answer = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
-            Write(
-                new TransactionRecord(id, next),
-                written => answer.SetResult(written == ErrorCode.None ? decision.Error : written));
-            return _resources.Budgets.TransactionalIds.HoldAsync(growth, answer.Task);
+            Task<ErrorCode> WriteAsync()
+            {
+                var answer = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
+                Write(
+                    new TransactionRecord(id, next),
+                    written => answer.SetResult(written == ErrorCode.None ? decision.Error : written));
+                return answer.Task;
+            }
         }
     }
 

@@ -43,11 +43,11 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
     }
 
     /// <summary>Lets go what was not used for too long.</summary>
-    public void Expire()
+    public void Expire(TimeSpan expiration)
     {
         long now = resources.Time.ExpiryNow();
         foreach (TransactionCoordinator coordinator in All())
-            coordinator.Expire(now - (long)resources.Options.IdExpiration.TotalMilliseconds);
+            coordinator.Expire(now - (long)expiration.TotalMilliseconds);
     }
 
     /// <summary>What a partition's leader on any broker is told of an id that is coordinated here.</summary>

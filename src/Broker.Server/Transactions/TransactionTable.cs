@@ -5,7 +5,8 @@ namespace Broker.Server.Transactions;
 /// <summary>
 /// What the records of one partition of __transaction_state come to: the last one of each transactional id. No locks.
 /// </summary>
-internal sealed class TransactionTable
+/// <param name="resized">Gets an id, and the changes in its size and in that of its partitions.</param>
+internal sealed class TransactionTable(Action<string, long, long> resized)
 {
     private readonly SortedDictionary<string, TransactionState> _states = new(StringComparer.Ordinal);
 
@@ -20,8 +21,10 @@ internal sealed class TransactionTable
 
     public void Apply(TransactionRecord record)
     {
+        (long idBytes, long partitionBytes) = (IdBytes, PartitionBytes);
         Count(Find(record.Id), -1);
         Count(record.State, 1);
+        resized(record.Id, IdBytes - idBytes, PartitionBytes - partitionBytes);
         if (record.State is { } state)
             _states[record.Id] = state;
         else
@@ -30,8 +33,8 @@ internal sealed class TransactionTable
 
     public void Clear()
     {
-        _states.Clear();
-        IdBytes = PartitionBytes = 0;
+        foreach (string id in _states.Keys.ToArray())
+            Apply(new TransactionRecord(id, null));
     }
 
     private void Count(TransactionState? state, int sign)

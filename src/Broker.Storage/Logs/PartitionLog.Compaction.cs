@@ -8,6 +8,20 @@ namespace Broker.Storage;
 /// </content>
 public sealed partial class PartitionLog
 {
+    /// <summary>Any thread. Compaction has passed over every record below this offset, in whole segments.</summary>
+    public Offset CompactedBelow
+    {
+        get
+        {
+            lock (_state.Gate)
+            {
+                return _state.Segments
+                    .TakeWhile(segment => segment.Header.Cleaned is { } range && range.LastCleaned == range.LastIndex)
+                    .LastOrDefault()?.NextOffset ?? Offset.Zero;
+            }
+        }
+    }
+
     /// <summary>Any thread. What a pass could do.</summary>
     /// <param name="notAbove">
     /// The clean point: committed, and on all replicas that could need it by appends.

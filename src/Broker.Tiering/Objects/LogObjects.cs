@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Partitions;
 using Broker.Server.Partitions.Remote;
 using Broker.Server.Partitions.Transactions;
 using Broker.Storage;
@@ -6,7 +7,7 @@ using Broker.Storage;
 namespace Broker.Tiering.Objects;
 
 /// <summary>Builds objects from a replica's log.</summary>
-internal sealed class LogObjects(PartitionLog log, TransactionIndex transactions, int objectBytes)
+internal sealed class LogObjects(PartitionLog log, Partition partition, int objectBytes)
 {
     private const int ReadBytes = 1 << 20;
 
@@ -19,6 +20,7 @@ internal sealed class LogObjects(PartitionLog log, TransactionIndex transactions
         using var writer = new ObjectWriter((int)Math.Min(log.BytesFrom(from), objectBytes), objectBytes);
         using var slices = new LogSlices();
         (Offset next, LogIndex last, long retainedSince) = (from, LogIndex.Zero, 0L);
+        var scan = new AbortScan();
         while (next < limit && writer.Length < objectBytes)
         {
             // Near the end of the object, a batch that does not fit is left for the next.
@@ -36,6 +38,7 @@ internal sealed class LogObjects(PartitionLog log, TransactionIndex transactions
                 retainedSince = Math.Max(retainedSince, timestamp < 0 ? now : Math.Min(timestamp, now));
                 writer.BeginEpoch(new RemoteEpoch(entry.Term, entry.Offset));
                 writer.Append(entry.Frame.Span, entry.Offset, timestamp);
+                scan.Add(entry.Payload);
             }
 
             // The read may have passed uncommitted entries after the last batch, or a gap that compaction left.
@@ -43,7 +46,7 @@ internal sealed class LogObjects(PartitionLog log, TransactionIndex transactions
             last = slices.Frames is [.., var batch] && batch.NextOffset == next ? batch.Index : slices.LastIndex;
         }
 
-        return next > from && log.TermOf(last) is { } term && transactions.Aborted(from, next) is { } aborted
+        return next > from && log.TermOf(last) is { } term && FindAborted(from, next, scan) is { } aborted
             ? writer.Finish(new ObjectIndex
             {
                 Partition = log.Group,
@@ -55,5 +58,13 @@ internal sealed class LogObjects(PartitionLog log, TransactionIndex transactions
                 Aborted = [.. aborted],
             })
             : null;
+    }
+
+    private IReadOnlyList<AbortedTransaction>? FindAborted(Offset from, Offset next, AbortScan scan)
+    {
+        IReadOnlyList<AbortedTransaction>? indexed = partition.Transactions.Aborted(from, next);
+        return indexed is not null && from < partition.Transactions.OmittedBelow
+            ? scan.Finish(partition.TransactionEnds, next)
+            : indexed;
     }
 }

@@ -198,14 +198,20 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
         return true;
     }
 
-    /// <param name="listedBelow">The transactions that begin below it came with an earlier chunk.</param>
-    private static void AddAborted(
+    /// <param name="listedBelow">
+    /// The end of the earlier chunks. An object that was built without the index lists only the transactions that have
+    /// records in it, so one that begins below this may still be missing.
+    /// </param>
+    internal static void AddAborted(
         ObjectIndex index, Offset from, Offset? listedBelow, Offset below, List<AbortedTransaction> into)
     {
         foreach (AbortedTransaction each in index.Aborted)
         {
-            if (each.First < below && (listedBelow is { } listed ? each.First >= listed : each.Last >= from))
+            if (each.First < below && each.Last >= (listedBelow ?? from)
+                && !(each.First < listedBelow && into.Exists(listed => listed.Last == each.Last)))
+            {
                 into.Add(each);
+            }
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class ManifestWriter(
 {
     private static readonly TimeSpan BarrierTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly LogObjects _objects = new(replica.Log, partition.Transactions, shared.Options.ObjectBytes);
+    private readonly LogObjects _objects = new(replica.Log, partition, shared.Options.ObjectBytes);
 
     // An earlier leader may have uploaded for the next version too.
     private bool _mayHaveOrphans = true;

@@ -109,6 +109,20 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    public void A_connection_that_has_filled_the_memory_does_not_lock_out_another()
+    {
+        using var rig = new Rig(stateBytes: 200_000);
+        Peer leaking = rig.Connect();
+        while (!leaking.Has<Detach>())
+            leaking.Sender("jobs");
+
+        Peer other = rig.Connect("other");
+        other.Publish(other.Sender("jobs"), Sample.Text("a"));
+
+        Assert.IsType<Accepted>(other.TakeLastOutcome());
+    }
+
+    [Fact]
     public void The_buffers_of_idle_senders_do_not_fill_the_budget()
     {
         using var rig = new Rig(stateBytes: 2 << 20);

@@ -70,6 +70,9 @@ internal sealed class StateFlood(IReadOnlyList<HostAndPort> brokers, TopicId top
     /// <param name="use">Counts the calls from 0.</param>
     public Task<ErrorCode> UseAsync(StateKind kind, int use) => CallAsync(Request(kind, 0, use));
 
+    /// <summary>Creates the entry of another application, whose id does not resemble those of the flood.</summary>
+    public Task<ErrorCode> AddOtherAsync(StateKind kind) => CallAsync(Request(kind, ++_last, name: "payments"));
+
     public async Task CreateCoordinatorsAsync()
     {
         foreach (sbyte type in (sbyte[])[0, 1])
@@ -152,9 +155,9 @@ internal sealed class StateFlood(IReadOnlyList<HostAndPort> brokers, TopicId top
         throw new TimeoutException($"still {error} after {Limit}");
     }
 
-    private Call Request(StateKind kind, int number, int use = 0)
+    private Call Request(StateKind kind, int number, int use = 0, string? name = null)
     {
-        string id = $"{kind}-{number:D8}";
+        string id = name ?? $"{kind}-{number:D8}";
         return kind switch
         {
             StateKind.Offsets => Commit(id, use),

@@ -23,7 +23,7 @@ internal sealed class RegistryBench : IDisposable
         Log = log ?? new MemoryLog();
         View = new RegistryView(view ?? Log, time, NullLogger.Instance, _stop.Token);
         Service = new RegistryService(
-            View, new RegistryWriter(Log, View, _worker, maxBytes, time, _stop.Token), _worker,
+            View, new RegistryWriter(Log, View, _worker, () => maxBytes, time, _stop.Token), _worker,
             new SchemaParser(16 << 10),
             new SubjectAccess(new Authorizer(new AuthorizationOptions(), () => [], audit, time), audit), time);
     }

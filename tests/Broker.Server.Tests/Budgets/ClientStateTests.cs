@@ -6,13 +6,13 @@ using Broker.Protocol;
 using Broker.Server.Tests.Timing;
 using Broker.Testing;
 using Xunit;
+using static Broker.Server.Tests.Budgets.BudgetCluster;
 
 namespace Broker.Server.Tests.Budgets;
 
 [Trait("Tier", "Default")]
 public sealed class ClientStateTests
 {
-    private const int Partitions = 2;
     private const int Pipelined = 20;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -51,6 +51,10 @@ public sealed class ClientStateTests
         // The last entries count once they are committed again.
         await Eventually.HoldsAsync(() => Used() >= used);
         Assert.Equal(ErrorCode.None, await flood.UseAsync(kind, 2));
+
+        // The broker has forgotten which client added the producers, so that client gets into the reserve once.
+        if (kind == StateKind.Producers)
+            Assert.InRange(await flood.FillAsync(Pipelined, kind), 1, most / 8);
         Assert.Equal(ErrorCode.PolicyViolation, await flood.AddAsync(kind));
 
         long Used() => cluster[1].Node.Budgets!.All.Single(each => each.Name == budget.Replace('.', '_')).Used;
@@ -107,9 +111,10 @@ public sealed class ClientStateTests
     }
 
     [Fact]
-    public async Task Aborted_transactions_stop_new_ones_until_their_records_are_deleted()
+    public async Task Below_level_10_aborted_transactions_stop_new_ones_until_their_records_are_deleted()
     {
-        await using TestCluster cluster = await StartAsync("aborted.transactions", 1000);
+        await using TestCluster cluster =
+            await BudgetCluster.StartAsync(1, "budget.aborted.transactions.bytes=1000", "metadata.founding.level=9");
         await PrepareAsync(cluster);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "id" });
@@ -179,16 +184,6 @@ public sealed class ClientStateTests
                 ConfigureEnvironment = (_, environment) => environment with { Time = time ?? environment.Time },
             },
             Token);
-
-    private static async Task<StateFlood> PrepareAsync(TestCluster cluster)
-    {
-        await cluster.CreateTopicAsync(StateFlood.Topic, Partitions, Token);
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
-        TopicId topic = (await client.Admin.DescribeTopicAsync(StateFlood.Topic, Token)).Id;
-        var flood = new StateFlood([.. cluster.Brokers.Select(broker => broker.Address)], topic, Partitions);
-        await flood.CreateCoordinatorsAsync();
-        return flood;
-    }
 
     private static async Task UntilWarningAsync(TestCluster cluster, bool isShown)
     {

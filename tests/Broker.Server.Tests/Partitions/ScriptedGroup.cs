@@ -75,6 +75,8 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
 
     public Offset LogStart => _log.LogStartOffset;
 
+    public Offset CompactedBelow { get; set; }
+
     public Offset NextOffset => _log.NextOffset;
 
     public long SizeInBytes => _log.SizeInBytes;

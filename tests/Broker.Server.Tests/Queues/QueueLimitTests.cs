@@ -61,7 +61,7 @@ public sealed class QueueLimitTests
         for (long i = 1; i <= Sample; i++)
             ledger.Set(i << 41, (i << 41) + (1L << 40), new(RecordStatus.Available, short.MaxValue, 1L << 44));
         long runs = (ShareBudget.MaxPartitionEntries / 2)
-            + (Server.Queues.ShareReplica.MaxGroups * ShareBudget.GuaranteedEntries);
+            + (Server.Queues.ShareReplica.MaxGroups * 6 / 5 * ShareBudget.GuaranteedEntries);
         Assert.InRange(LedgerCodec.Replace("g", ledger).Length * runs / Sample, 1, 48 << 20);
     }
 

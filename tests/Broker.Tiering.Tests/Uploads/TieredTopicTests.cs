@@ -131,6 +131,25 @@ public sealed class TieredTopicTests
     }
 
     [Fact]
+    public async Task An_abort_that_the_index_omits_is_still_listed_in_the_objects()
+    {
+        await using TieredTopic topic = await StartAsync(1, "");
+        await using Producer producer = topic.Client.CreateProducer(new ProducerOptions { TransactionalId = "t" });
+        await using IBrokerTransaction transaction = await producer.BeginTransactionAsync(Token);
+        await SendAsync(producer, 6);
+        await transaction.AbortAsync();
+        await UntilAsync("the abort", () => topic.Leader?.Transactions.AllAborted() is [_]);
+        topic.Leader!.Transactions.Omit(1);
+
+        await topic.ConfigureAsync(Tiered);
+
+        await topic.UntilOffsetsAsync(start: 0, localStart: 7);
+        Assert.All(
+            (await topic.VerifyAsync(0, 7)).Where(index => index.First.Value < 6),
+            index => Assert.Equal((index.First, new Offset(6)), index.Aborted.Select(a => (a.First, a.Last)).Single()));
+    }
+
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task A_trickle_is_uploaded_on_the_timer_and_merged()
     {

@@ -32,6 +32,7 @@ public static class DynamicSettings
             (options, value) => options with { Rebuilds = options.Rebuilds with { IsOn = value } },
             isOfCluster: true),
         .. BalancerSettings.Dynamic,
+        .. BudgetSettings.Dynamic,
         RemoteLogSettings.DynamicCopyRate,
         DynamicSetting.Extended(SettingAlias.RollMs, (options, text) => SettingAlias.RollMs.Read(text) is TimeSpan age
             ? options with { Topics = options.Topics with { SegmentTime = age } }

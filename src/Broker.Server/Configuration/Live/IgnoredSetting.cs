@@ -14,7 +14,7 @@ internal sealed class IgnoredSetting(string key, TopicConfigType type, string al
         .. Integers(
             1,
             "num.io.threads", "num.network.threads", "num.replica.fetchers", "num.recovery.threads.per.data.dir",
-            "background.threads", "producer.id.expiration.ms", "remote.fetch.max.wait.ms", "remote.log.reader.threads",
+            "background.threads", "remote.fetch.max.wait.ms", "remote.log.reader.threads",
             "remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size",
             "remote.log.manager.follower.thread.pool.size"),
         .. Integers(

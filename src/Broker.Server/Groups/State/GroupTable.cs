@@ -18,6 +18,9 @@ internal sealed class GroupTable
     private readonly SortedDictionary<string, Group> _groups = new(StringComparer.Ordinal);
     private string _lastTopic = "";
 
+    /// <summary>Gets a group, and its changes to <see cref="GroupBytes"/> and <see cref="MemberBytes"/>.</summary>
+    public event Action<string, long, long>? Resized;
+
     /// <summary>All that have metadata or offsets, in the order of their ids.</summary>
     public IReadOnlyCollection<string> Ids => _groups.Keys;
 
@@ -84,8 +87,9 @@ internal sealed class GroupTable
 
     public void Clear()
     {
+        foreach ((string id, Group group) in _groups)
+            Resize(id, group, -group.Bytes, -group.MemberBytes);
         _groups.Clear();
-        GroupBytes = MemberBytes = 0;
         Pending.Clear();
     }
 
@@ -112,7 +116,7 @@ internal sealed class GroupTable
         if (!_groups.TryGetValue(record.Group, out Group? group))
         {
             _groups.Add(record.Group, group = new Group());
-            GroupBytes += GroupSizes.Group(record.Group);
+            Resize(record.Group, group, GroupSizes.Group(record.Group), 0);
         }
 
         (long Group, long Members) before = SizeOf(group, record);
@@ -143,18 +147,27 @@ internal sealed class GroupTable
         }
 
         (long Group, long Members) after = SizeOf(group, record);
-        GroupBytes += after.Group - before.Group;
-        MemberBytes += after.Members - before.Members;
-        group.MemberBytes += after.Members - before.Members;
+        Resize(record.Group, group, after.Group - before.Group, after.Members - before.Members);
         if (group is { Metadata: null, Consumer: null, Share: null, Offsets.Count: 0 })
         {
             _groups.Remove(record.Group);
-            GroupBytes -= GroupSizes.Group(record.Group);
+            Resize(record.Group, group, -GroupSizes.Group(record.Group), 0);
         }
+    }
+
+    private void Resize(string id, Group group, long bytes, long memberBytes)
+    {
+        if (bytes == 0 && memberBytes == 0)
+            return;
+        (GroupBytes, MemberBytes) = (GroupBytes + bytes, MemberBytes + memberBytes);
+        (group.Bytes, group.MemberBytes) = (group.Bytes + bytes, group.MemberBytes + memberBytes);
+        Resized?.Invoke(id, bytes, memberBytes);
     }
 
     private sealed class Group
     {
+        public long Bytes { get; set; }
+
         public long MemberBytes { get; set; }
 
         public StoredGroup? Metadata { get; set; }

@@ -11,10 +11,11 @@ internal sealed class PendingOffsets
 {
     private readonly List<PendingOffset> _pending = [];
 
+    /// <summary>Gets a group, and the change in the size of its pending offsets.</summary>
+    public event Action<string, long>? Resized;
+
     /// <summary>In the order of the log.</summary>
     public IReadOnlyList<PendingOffset> All => _pending;
-
-    public long Bytes { get; private set; }
 
     public bool Has(string group) => _pending.Exists(each => each.Group == group);
 
@@ -24,7 +25,7 @@ internal sealed class PendingOffsets
     public void Add(PendingOffset offset)
     {
         _pending.Add(offset);
-        Bytes += GroupSizes.Pending(offset.Offset);
+        Count(offset, 1);
     }
 
     /// <summary>Takes out what a producer's transaction leaves, the last of each partition.</summary>
@@ -43,7 +44,7 @@ internal sealed class PendingOffsets
             {
                 if (IsSame(_pending[before].Offset, offset))
                 {
-                    Bytes -= GroupSizes.Pending(_pending[before].Offset);
+                    Count(_pending[before], -1);
                     _pending.RemoveAt(before);
                     i--;
                 }
@@ -62,9 +63,13 @@ internal sealed class PendingOffsets
     private void RemoveAll(Predicate<PendingOffset> matches) => _pending.RemoveAll(each =>
     {
         bool isRemoved = matches(each);
-        Bytes -= isRemoved ? GroupSizes.Pending(each.Offset) : 0;
+        if (isRemoved)
+            Count(each, -1);
         return isRemoved;
     });
+
+    private void Count(PendingOffset offset, int sign) =>
+        Resized?.Invoke(offset.Group, sign * GroupSizes.Pending(offset.Offset));
 
     private static bool IsSame(OffsetRecord one, OffsetRecord other) =>
         one.Group == other.Group && one.Partition == other.Partition;

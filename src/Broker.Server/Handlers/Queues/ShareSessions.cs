@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Queues;
@@ -8,10 +9,11 @@ namespace Broker.Server.Handlers.Queues;
 
 /// <summary>
 /// The share sessions on this broker. A session remembers the partitions that a member fetches, and releases the
-/// member's records when it is closed or the connection that opened it ends. Thread-safe.
+/// member's records when it is closed or the connection that opened it ends. At a limit, the groups that have the most
+/// lose a session to the others. Thread-safe.
 /// </summary>
 /// <param name="maxPartitions">Across all sessions.</param>
-internal sealed class ShareSessions(QueueService queues, int maxSessions, long maxPartitions)
+internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, long maxPartitions)
 {
     public const int InitialEpoch = 0;
     public const int FinalEpoch = -1;
@@ -35,6 +37,7 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
             return default;
         }
 
+        Session? evicted = null;
         lock (_gate)
         {
             Session? known = _sessions.GetValueOrDefault((group!, member!));
@@ -49,8 +52,11 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
                 return default;
             }
 
-            if (known is null && _sessions.Count >= maxSessions)
+            if (known is null && _sessions.Count >= maxSessions()
+                && (evicted = Evict(FairShare.OwnerOf(group!), static _ => 1, growth: 1)) is null)
+            {
                 return (ErrorCode.ShareSessionLimitReached, "Raise group.share.max.share.sessions, or add brokers.");
+            }
 
             // A member that replaces its session keeps its locks.
             if (known is not null)
@@ -59,6 +65,8 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
             _sessions[session.Key] = session;
         }
 
+        if (evicted is not null)
+            Release(evicted);
         session.Disconnect = call.Cancellation.UnsafeRegister(opened => Close((Session)opened!), session);
         return default;
     }
@@ -73,6 +81,9 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
     {
         if (session.IsTransient)
             return [.. added];
+
+        List<Session>? evicted = null;
+        PartitionId[]? partitions;
         lock (_gate)
         {
             if (!IsOpen(session))
@@ -81,12 +92,19 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
             session.Partitions.UnionWith(added);
             session.Partitions.ExceptWith(forgotten);
             _partitions += session.Partitions.Count;
-            if (_partitions <= maxPartitions)
-                return [.. session.Partitions];
+            while (_partitions > maxPartitions
+                && Evict(session.Owner, static each => each.Partitions.Count, growth: 0) is { } other)
+            {
+                (evicted ??= []).Add(other);
+            }
+
+            partitions = _partitions <= maxPartitions ? [.. session.Partitions] : null;
         }
 
-        Close(session);
-        return null;
+        evicted?.ForEach(Release);
+        if (partitions is null)
+            Close(session);
+        return partitions;
     }
 
     /// <summary>Notes where the member holds records. Returns false, and releases them, if it has left.</summary>
@@ -118,7 +136,22 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
             Remove(session);
         }
 
-        queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
+        Release(session);
+    }
+
+    private void Release(Session session) => queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
+
+    /// <summary>Removes a session of the largest owner, if that has over twice as much as the one that grows.</summary>
+    private Session? Evict(string owner, Func<Session, int> sizeOf, int growth)
+    {
+        ILookup<string, Session> byOwner = _sessions.Values.ToLookup(each => each.Owner);
+        IGrouping<string, Session> largest = byOwner.MaxBy(sessions => sessions.Sum(sizeOf))!;
+        if (largest.Sum(sizeOf) <= 2L * (byOwner[owner].Sum(sizeOf) + growth))
+            return null;
+
+        Session evicted = largest.MaxBy(sizeOf)!;
+        Remove(evicted);
+        return evicted;
     }
 
     private bool IsOpen(Session session) => _sessions.GetValueOrDefault(session.Key) == session;
@@ -133,6 +166,8 @@ internal sealed class ShareSessions(QueueService queues, int maxSessions, long m
     public sealed class Session((string, string) key, Principal principal, HashSet<PartitionId> delivered)
     {
         public (string Group, string Member) Key => key;
+
+        public string Owner => field ??= FairShare.OwnerOf(Key.Group);
 
         public Principal Principal => principal;
 

@@ -11,13 +11,15 @@ namespace Broker.Server.Partitions.Producers;
 /// timestamp. Version 3, written only where there was a transaction, goes on: for each producer i64 beginning of its
 /// open transaction, i32 coordinator epoch | i32 aborted transactions | for each: i64 producer, i64 first, i64 last,
 /// i64 last stable offset. Version 4, written only after a numbered marker, adds the i64 number of the last ended
-/// transaction after each coordinator epoch. The file around it has the checksum.
+/// transaction after each coordinator epoch. Version 5, written only if it omits old aborts, is u8 version | i64
+/// offset below which it does | a checkpoint of an earlier version. The file around it has the checksum.
 /// </summary>
 public static class ProducerCheckpoint
 {
     private const byte Plain = 2;
     private const byte WithTransactions = 3;
     private const byte WithNumbers = 4;
+    private const byte WithOmissions = 5;
     private const int HeaderSize = 1 + 8 + 4;
     private const int ProducerSize = 8 + 2 + 8 + 1;
     private const int BatchSize = 4 + 4 + 8 + 8;
@@ -67,6 +69,25 @@ public static class ProducerCheckpoint
         }
 
         return version == Plain ? bytes.IsEmpty : TryReadTransactions(bytes, version == WithNumbers, state, aborted);
+    }
+
+    /// <summary>Writes what precedes <see cref="Encode"/>.</summary>
+    internal static void WriteOmittedBelow(IBufferWriter<byte> into, Offset omittedBelow)
+    {
+        if (omittedBelow == Offset.Zero)
+            return;
+        Span<byte> bytes = into.GetSpan(1 + sizeof(long));
+        bytes[0] = WithOmissions;
+        BinaryPrimitives.WriteInt64BigEndian(bytes[1..], omittedBelow.Value);
+        into.Advance(1 + sizeof(long));
+    }
+
+    /// <summary>Returns the bytes for <see cref="TryDecode"/>.</summary>
+    internal static ReadOnlySpan<byte> ReadOmittedBelow(ReadOnlySpan<byte> bytes, out Offset omittedBelow)
+    {
+        bool isThere = bytes is [WithOmissions, ..] && bytes.Length > sizeof(long);
+        omittedBelow = isThere ? new Offset(BinaryPrimitives.ReadInt64BigEndian(bytes[1..])) : Offset.Zero;
+        return isThere ? bytes[(1 + sizeof(long))..] : bytes;
     }
 
     private static void Write(ProducerId id, in ProducerWindow window, ArrayBufferWriter<byte> into)

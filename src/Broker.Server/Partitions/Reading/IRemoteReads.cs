@@ -54,6 +54,9 @@ internal readonly record struct ReadRange(Offset From, Offset Limit, int MaxByte
 
     /// <summary>Whether the reader is likely to continue, which is worth a read-ahead.</summary>
     public bool IsSequential { get; init; }
+
+    /// <summary>The read finds no aborted records below this offset, because they were compacted before it.</summary>
+    public Offset CompactedBelow { get; init; }
 }
 
 /// <summary>The result of a remote call: a fault, a download to wait for, or neither.</summary>

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions.Remote;
+using Broker.Server.Partitions.Transactions;
 using Broker.Storage;
 
 namespace Broker.Server.Partitions.Reading;
@@ -90,6 +91,9 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             AtLeastOne = atLeastOne,
             ReadCommitted = position.ReadCommitted,
             IsSequential = maxBytes > 1,
+            CompactedBelow = position.ReadCommitted && position.Offset < partition.Transactions.OmittedBelow
+                ? replica.CompactedBelow
+                : Offset.Zero,
         };
         return range.From < replica.LocalStart
             ? ReadRemoteAsync(replica, range, found, into)
@@ -205,6 +209,8 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         IPartitionReplica replica, in ReadRange range, in FetchOutcome found, ReadOutcome read, LogSlices into)
     {
         FetchOutcome outcome = Conclude(found, read, range, into);
+        if (outcome.Fault == PartitionFault.None && MayOmitAborted(range, into))
+            return new ValueTask<FetchOutcome>(ScanForAbortedAsync(found, into));
         if (outcome.Fault != PartitionFault.OffsetOutOfRange)
             return ValueTask.FromResult(outcome);
 
@@ -233,6 +239,35 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         partition.Transactions.Aborted(from, below) is { } aborted
             ? found with { Aborted = aborted }
             : found with { Fault = PartitionFault.OffsetOutOfRange };
+
+    private bool MayOmitAborted(in ReadRange range, LogSlices read) => range.ReadCommitted && read.Bytes > 0
+        && Offset.Max(range.From, range.CompactedBelow)
+            < Offset.Min(partition.Transactions.OmittedBelow, read.NextOffset);
+
+    private async Task<FetchOutcome> ScanForAbortedAsync(FetchOutcome found, LogSlices read)
+    {
+        (var scan, Offset next) = (new AbortScan(), read.NextOffset);
+        foreach (ReadOnlyMemory<byte> batch in read.Pieces.SelectMany(AbortScan.BatchesIn))
+            scan.Add(batch);
+
+        PartitionFault fault = PartitionFault.LeaderNotReady;
+        try
+        {
+            if (await resources.DiskReads.RunForClientAsync(() => scan.Finish(partition.TransactionEnds, next))
+                is { } aborted)
+            {
+                return found with { Aborted = aborted };
+            }
+        }
+        catch (TimeoutException)
+        {
+            fault = HungDiskFault;
+        }
+
+        // The client retries, and then learns whether the records were deleted or are corrupt.
+        read.Clear();
+        return found with { Fault = fault };
+    }
 
     private async ValueTask<OffsetOutcome> UnlessHungAsync(Task<OffsetOutcome> lookUp)
     {

@@ -27,6 +27,8 @@ public sealed class TransactionIndex
     /// <summary>What was aborted before it is forgotten.</summary>
     private Offset _begin = Offset.Zero;
 
+    private Offset _omittedBelow = Offset.Zero;
+
     private readonly record struct Event(LogIndex Index, ProducerId Producer, Offset At, bool IsEnd, bool IsAbort);
 
     /// <summary>Where the first open transaction begins; null if none is open.</summary>
@@ -41,6 +43,19 @@ public sealed class TransactionIndex
 
     /// <summary>On the group's loop only.</summary>
     internal int AbortedCount => _aborted.Count;
+
+    /// <summary>
+    /// Aborted transactions that end below it may be missing here, although the log has their records. It only rises,
+    /// so check it after reading the index; <see cref="AbortScan"/> finds them.
+    /// </summary>
+    internal Offset OmittedBelow
+    {
+        get
+        {
+            lock (_gate)
+                return _omittedBelow;
+        }
+    }
 
     /// <summary>A transactional batch entered the log: a transaction's first, or one more.</summary>
     public void Written(LogIndex index, ProducerId producer, Offset at) =>
@@ -78,9 +93,25 @@ public sealed class TransactionIndex
         lock (_gate)
         {
             _begin = Offset.Max(_begin, logStart);
-            _aborted.RemoveRange(0, FirstEndingAtOrAfter(logStart));
-            if (_aborted.Count < _aborted.Capacity / 4)
-                _aborted.TrimExcess();
+            RemoveOldest(FirstEndingAtOrAfter(logStart));
+        }
+    }
+
+    /// <summary>The number of aborted transactions that end below an offset.</summary>
+    internal int CountAbortedBelow(Offset offset)
+    {
+        lock (_gate)
+            return FirstEndingAtOrAfter(offset);
+    }
+
+    /// <summary>Frees the oldest aborted transactions, and raises <see cref="OmittedBelow"/> past them.</summary>
+    internal void Omit(int count)
+    {
+        lock (_gate)
+        {
+            if (count > 0)
+                _omittedBelow = _aborted[count - 1].Last + 1;
+            RemoveOldest(count);
         }
     }
 
@@ -116,10 +147,17 @@ public sealed class TransactionIndex
 
     /// <summary>Begins with a checkpoint's state instead of nothing.</summary>
     public void Restore(
-        IEnumerable<KeyValuePair<ProducerId, Offset>> open, IEnumerable<AbortedTransaction> aborted)
+        IEnumerable<KeyValuePair<ProducerId, Offset>> open, IEnumerable<AbortedTransaction> aborted) =>
+        Restore(open, aborted, Offset.Zero);
+
+    internal void Restore(
+        IEnumerable<KeyValuePair<ProducerId, Offset>> open,
+        IEnumerable<AbortedTransaction> aborted,
+        Offset omittedBelow)
     {
         lock (_gate)
         {
+            _omittedBelow = omittedBelow;
             _uncommitted.Clear();
             _open.Clear();
             _byBeginning.Clear();
@@ -152,6 +190,13 @@ public sealed class TransactionIndex
     {
         if (_open.TryAdd(producer, first))
             _byBeginning.Add((first, producer));
+    }
+
+    private void RemoveOldest(int count)
+    {
+        _aborted.RemoveRange(0, count);
+        if (_aborted.Count < _aborted.Capacity / 4)
+            _aborted.TrimExcess();
     }
 
     private int FirstEndingAtOrAfter(Offset offset)

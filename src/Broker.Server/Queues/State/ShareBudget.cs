@@ -6,7 +6,7 @@ namespace Broker.Server.Queues.State;
 /// Counts the runs and timers of one partition within the broker's budget. It refuses nothing, since replicas must
 /// apply what is committed: leaders check <see cref="IsFull"/> instead. Thread-safe.
 /// </summary>
-internal sealed class ShareBudget(long limit, StateBudget broker)
+internal sealed class ShareBudget(long limit, StateBudget broker, string topic)
 {
     public const int EntryBytes = 48;
 
@@ -28,9 +28,9 @@ internal sealed class ShareBudget(long limit, StateBudget broker)
     private long _used;
     private bool _isClosed;
 
-    public bool IsFull => Volatile.Read(ref _used) >= limit || broker.HasReached(BudgetLevel.Full);
+    public bool IsFull => Volatile.Read(ref _used) >= limit || !broker.Allows(topic, 1, isExisting: false);
 
-    public bool IsExhausted => broker.LocalLevel == BudgetLevel.Exhausted || broker.PeerLevel == BudgetLevel.Exhausted;
+    public bool IsExhausted => broker.IsExhausted;
 
     public bool IsHalfFull => Volatile.Read(ref _used) >= limit / 2 || broker.Used >= broker.Limit / 2;
 
@@ -47,7 +47,7 @@ internal sealed class ShareBudget(long limit, StateBudget broker)
             // A follower counts the working copy that it will need as the leader.
             (_committed, _working) = (_committed + committed, _working + working);
             long used = _committed + Math.Max(_committed, _working);
-            broker.Add((used - _used) * EntryBytes);
+            broker.Add(topic, (used - _used) * EntryBytes);
             Volatile.Write(ref _used, used);
         }
     }

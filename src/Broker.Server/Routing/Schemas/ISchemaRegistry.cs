@@ -1,4 +1,5 @@
 using Broker.Replication;
+using Broker.Server.Configuration;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
@@ -20,10 +21,12 @@ internal interface ISchemaRegistry : IDisposable
 }
 
 /// <summary>What a running broker provides to its schema registry.</summary>
+/// <param name="Options">The effective config, which can change.</param>
 internal sealed record SchemaRegistryHost(
     ISchemaLog Log,
     Authorizer Authorizer,
     AuditLog Audit,
     BrokerMeter Meter,
     HealthConditions Health,
-    IScheduler Scheduler);
+    IScheduler Scheduler,
+    Func<BrokerOptions> Options);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Broker.Model.Quotas;
+using Broker.Server.Budgets;
 using Broker.Server.Controller;
 using Broker.Server.Security;
 
@@ -14,7 +15,10 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
 {
     public const int MaxNameLength = 512;
 
-    /// <summary>Clients choose their ids, so beyond this many buckets the clients of a default share one.</summary>
+    /// <summary>
+    /// Clients choose their ids, so beyond this many buckets generated ids share one. Beyond a quarter more, all
+    /// further clients of a default do.
+    /// </summary>
     public const int MaxBuckets = 10_000;
 
     private const string Default = QuotaEntity.Default;
@@ -169,7 +173,10 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
     {
         lock (_gate)
         {
-            if (_bucketCount >= Math.Min(MaxBuckets, affordableBuckets) && !_buckets.ContainsKey((owner, quota.Key)))
+            long limit = Math.Min(MaxBuckets, affordableBuckets);
+            if (_bucketCount >= limit && owner.ClientId is { } id && !_buckets.ContainsKey((owner, quota.Key)))
+                owner = owner with { ClientId = FairShare.OwnerOf(id) };
+            if (_bucketCount >= limit + (limit / 4) && !_buckets.ContainsKey((owner, quota.Key)))
                 owner = quota.Entity;
             if (_buckets.TryGetValue((owner, quota.Key), out Bucket? bucket))
                 return bucket;

@@ -66,7 +66,8 @@ public sealed class DynamicSettingsTests
             options.Topics with { OtherDefaults = options.Topics.OtherDefaults.Clear() },
             string.Join(',', options.Topics.OtherDefaults),
             options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds, options.Balancer,
-            options.RemoteLog,
+            options.RemoteLog, options.Offsets, options.Transactions, options.Groups.Share.MaxSessions,
+            options.SchemaRegistry, string.Join(',', options.BudgetBytes!),
         ];
     }
 }

@@ -245,7 +245,7 @@ public sealed class GroupHandlersTests : IDisposable
             Assert.Equal("Empty", Assert.Single((await AskAsync(new ListGroupsRequest(), 4)).Groups).GroupState);
         }
 
-        _bench.Services.Groups.Expire();
+        _bench.Services.Groups.Expire(_bench.Services.Options.Offsets.Retention);
         _log.TakeProposals();
         _log.CommitAll();
         Assert.Empty((await AskAsync(new ListGroupsRequest(), 4)).Groups);

@@ -73,11 +73,25 @@ public sealed class QuotaLimiterTests : IDisposable
     }
 
     [Fact]
-    public void Client_ids_beyond_the_limit_share_one_bucket()
+    public void Generated_client_ids_beyond_the_limit_share_one_bucket_that_others_do_not()
     {
         Set(new(null, Default), Bytes, 10);
         for (int i = 0; i <= QuotaLimiter.MaxBuckets; i++)
             Assert.Equal(TimeSpan.Zero, Limiter.Charge(Alice with { ClientId = $"{i}" }, Bytes, 10));
+
+        Assert.Equal(1, Limiter.Charge(Alice with { ClientId = "99999" }, Bytes, 10).TotalSeconds);
+        Assert.Equal(TimeSpan.Zero, Limiter.Charge(Alice, Bytes, 10));
+    }
+
+    [Fact]
+    public void All_client_ids_beyond_the_reserve_share_one_bucket()
+    {
+        Set(new(null, Default), Bytes, 10);
+        for (int i = 0; i <= QuotaLimiter.MaxBuckets / 4 * 5; i++)
+        {
+            string letters = string.Concat($"{i}".Select(digit => (char)(digit - '0' + 'k')));
+            Assert.Equal(TimeSpan.Zero, Limiter.Charge(Alice with { ClientId = letters }, Bytes, 10));
+        }
 
         Assert.Equal(1, Limiter.Charge(Alice, Bytes, 10).TotalSeconds);
     }

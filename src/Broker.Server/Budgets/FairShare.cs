@@ -1,0 +1,51 @@
+namespace Broker.Server.Budgets;
+
+/// <summary>
+/// Divides the reserve above a limit (decision 0034). An owner may hold only a multiple of what is left of the reserve,
+/// so the owner that has filled the budget stops at the limit, and each further one leaves some for the next.
+/// </summary>
+internal static class FairShare
+{
+    private const int MaxOwnerLength = 249;
+    private const int MaxFixedWordLength = 3;
+
+    /// <param name="held">The part of <paramref name="used"/> that belongs to the owner that grows.</param>
+    /// <param name="isExisting">An existing entry may grow up to 125% of the limit, a new one up to 120%.</param>
+    public static bool Allows(long limit, long used, long held, long growth, bool isExisting)
+    {
+        long excess = used + growth - limit;
+        return excess <= 0
+            || (held + growth) / (isExisting ? 8 : 5) <= (limit / (isExisting ? 4 : 5)) - excess;
+    }
+
+    /// <summary>
+    /// The owner of a name that clients choose. Generated names have one owner: the text up to the first number or
+    /// random word, so <c>job-17</c> and <c>job-3f9a-x</c> both belong to <c>job-*</c>.
+    /// </summary>
+    public static string OwnerOf(string name)
+    {
+        ReadOnlySpan<char> text = name.AsSpan(0, Math.Min(name.Length, MaxOwnerLength));
+        for (int start = 0, end; start < text.Length; start = end + 1)
+        {
+            end = start;
+            while (end < text.Length && char.IsLetterOrDigit(text[end]))
+                end++;
+            if (FixedLengthOf(text[start..end]) is { } length)
+                return $"{text[..(start + length)]}*";
+        }
+
+        return text.Length == name.Length ? name : $"{text}*";
+    }
+
+    /// <summary>How much of a generated word is always the same; null if the word is not generated.</summary>
+    private static int? FixedLengthOf(ReadOnlySpan<char> word)
+    {
+        // Short words such as s3, v2 and k8s are names.
+        int digit = word.IndexOfAnyInRange('0', '9');
+        if (digit < 0 || (digit > 0 && word.Length <= MaxFixedWordLength))
+            return null;
+
+        bool isCounter = !word[digit..].ContainsAnyExceptInRange('0', '9');
+        return isCounter && word[..digit].ContainsAnyExcept("abcdefABCDEF") ? digit : 0;
+    }
+}
