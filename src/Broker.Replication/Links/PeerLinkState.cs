@@ -18,6 +18,12 @@ public sealed record PeerLinkState(BrokerId Peer, HostAndPort Address, bool Outb
     /// <summary>Why the last attempt to dial the peer failed; null if it succeeded.</summary>
     public PeerConnectionException? Failure { get; init; }
 
+    /// <summary>
+    /// Whether the peer's process seems to have stopped: it refuses connections, and its last one did not fall silent
+    /// first, as it does behind most firewalls.
+    /// </summary>
+    public bool HasStopped { get; init; }
+
     /// <summary>The broker through which requests reach the peer while the outbound connection is down.</summary>
     public BrokerId Relay { get; init; } = BrokerId.None;
 }

@@ -89,9 +89,9 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
                 handedOver = HandOver(opener, connection, context.IsOfThisCluster(opener) ? directory.Tunnels : null);
             else if (hello is { Lane: PeerLane.Routing })
                 await directory.RoutingLanes!(connection);
-            else if (hello is { Lane: PeerLane.Relay })
+            else if (hello is { Lane: PeerLane.Relay, From: { } origin } && context.IsOfThisCluster(origin))
                 await relay.ServeAsync(connection, directory.Stopping);
-            else if (hello is { } greeted)
+            else if (hello is { Lane: not PeerLane.Relay } greeted)
                 await RunAsync(connection, greeted);
         }
         catch (PeerConnectionException failure)
@@ -193,8 +193,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From)
         ?? (hello.Lane == PeerLane.Metadata && directory.Streams is null
             ? "the metadata quorum is not running on this broker"
-            : hello.Lane is PeerLane.Routing or PeerLane.Relay
-                && (directory.RoutingLanes is null || !context.IsOfThisCluster(hello.From))
+            : hello.Lane == PeerLane.Routing && (directory.RoutingLanes is null || !context.IsOfThisCluster(hello.From))
             ? "the broker does not serve clients yet"
             : null);
 

@@ -18,6 +18,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
     private readonly CancellationTokenSource _stop = new();
     private readonly AsyncSignal _hurry = new();
     private volatile PeerChannel? _channel;
+    private volatile bool _fellSilent;
     private PeerIdentity? _known;
     private Task _running = Task.CompletedTask;
     private volatile PeerConnectionException? _failure;
@@ -41,6 +42,10 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
     /// <summary>Why the last attempt to dial failed; null if it succeeded.</summary>
     public PeerConnectionException? Failure => _failure;
+
+    /// <inheritdoc cref="PeerLinkState.HasStopped"/>
+    public bool HasStopped =>
+        _failure?.Error is PeerConnectionError.Refused or PeerConnectionError.Reset && !_fellSilent;
 
     public void Start() => _running = RunAsync();
 
@@ -73,6 +78,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
             return;
         }
 
+        _fellSilent = true;
         _context.Log.Silent(Peer.Broker, channel.Silence);
         _ = GiveUpAsync(channel);
     }
@@ -147,7 +153,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
             ReportGone(before);
 
         _known = remote;
-        _failure = null;
+        (_failure, _fellSilent) = (null, false);
         var channel = new PeerChannel(connection, remote, _context, this);
         _channel = channel;
         if (_stop.IsCancellationRequested)

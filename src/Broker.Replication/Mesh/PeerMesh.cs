@@ -277,6 +277,7 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         {
             RoundTrip = channel?.Pings.RoundTrip,
             Failure = links.Main.Failure,
+            HasStopped = links.Main.HasStopped,
         };
     }
 

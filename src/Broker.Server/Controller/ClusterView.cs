@@ -87,7 +87,8 @@ internal sealed class ClusterView(
         }
 
         // A firewall can refuse connections too, so a broker that is cut off does not take that for a crash.
-        BrokerId[] others = [.. image.Replicas.Where(each => each != self && (reach.IsCutOff || !reach.Refuses(each)))];
+        BrokerId[] others =
+            [.. image.Replicas.Where(each => each != self && (reach.IsCutOff || !reach.HasStopped(each)))];
         return others.Length > image.Replicas.Length / 2 ? [.. others.OrderBy(each => each != image.Leader)] : [];
     }
 

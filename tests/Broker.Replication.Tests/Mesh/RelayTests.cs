@@ -24,7 +24,6 @@ public sealed class RelayTests : IAsyncLifetime
     {
         for (int i = 0; i < _chain.Length; i++)
         {
-            _chain[i].Mesh.AcceptRoutingLanes(_ => Task.CompletedTask);
             foreach (MeshUnderTest far in _chain.Where((_, j) => Math.Abs(i - j) > 1))
                 _firewalls[i].Rejected.Add(far.Address.Address);
         }

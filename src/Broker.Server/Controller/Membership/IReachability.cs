@@ -11,8 +11,8 @@ internal interface IReachability
     /// <summary>Whether the connection that this broker dialled to the peer works.</summary>
     bool CanDial(BrokerId peer);
 
-    /// <summary>Whether the peer's address refuses connections, as it does when no process runs there.</summary>
-    bool Refuses(BrokerId peer);
+    /// <summary>Whether the peer's address refuses connections because, as it seems, no process runs there.</summary>
+    bool HasStopped(BrokerId peer);
 
     /// <summary>Whether the process responds through another broker.</summary>
     bool IsRelayed(BrokerId broker, ProcessIncarnation process);

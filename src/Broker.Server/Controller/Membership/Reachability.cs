@@ -42,7 +42,7 @@ internal sealed class Reachability(
     /// <summary>This broker has no two-way link, although other brokers have them with each other.</summary>
     public bool IsLeftOut => _samplesLeftOut >= _sessionSamples;
 
-    /// <summary>This broker reaches no metadata leader, and fewer than half of the brokers.</summary>
+    /// <summary>This broker reaches no metadata leader, and a majority may be working without it.</summary>
     public bool IsIsolated => IsCutOff && _isInMinority;
 
     /// <summary>Whether this broker cannot serve as a replica, and so asks to be fenced.</summary>
@@ -60,7 +60,7 @@ internal sealed class Reachability(
 
     public bool CanDial(BrokerId peer) => topology.LinkWith(peer) is { Outbound: true };
 
-    public bool Refuses(BrokerId peer) => topology.LinkWith(peer) is { Failure.Error: PeerConnectionError.Refused };
+    public bool HasStopped(BrokerId peer) => topology.LinkWith(peer) is { HasStopped: true };
 
     public bool IsRelayed(BrokerId broker, ProcessIncarnation process) => topology.RelayedProcess(broker) == process;
 
@@ -78,6 +78,9 @@ internal sealed class Reachability(
         }
     }
 
+    private static bool IsOutOfReach(PeerLinkState link) =>
+        !link.IsTwoWay && link.Relay == BrokerId.None && !link.HasStopped;
+
     private void Sample()
     {
         if (!IsCutOff)
@@ -88,7 +91,7 @@ internal sealed class Reachability(
         bool isLeftOut = !links.Any(link => link.IsTwoWay)
             && links.Any(link => topology.TwoWayPeersOf(link.Peer)?.Any(other => other != self) == true);
         _samplesLeftOut = isLeftOut ? Math.Min(_samplesLeftOut + 1, _sessionSamples) : 0;
-        _isInMinority = 2 * (1 + links.Count(link => link.IsTwoWay || link.Relay != BrokerId.None)) <= links.Length;
+        _isInMinority = 2 * links.Count(IsOutOfReach) > 1 + links.Length;
         _samplesSinceImpaired = AsksForFence ? 0 : Math.Min(_samplesSinceImpaired + 1, SamplesToUnfence);
         topology.IsImpaired = _samplesSinceImpaired < SamplesToUnfence;
         SampleQuorum();

@@ -108,7 +108,7 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         foreach (BrokerSeat seat in Running)
         {
             bool isLinked = world.Seats.Any(other => other != seat && faults.AreLinked(seat.Id, other.Id));
-            if (seat.Node!.IsCaughtUp && (!isLinked || !faults.IsHealthy(seat.Id)))
+            if (seat.Node!.IsCaughtUp && (!faults.IsHealthy(seat.Id) || (!isLinked && !faults.IsRefused(seat.Id))))
                 Fail($"{seat.Name} cannot serve, but is ready");
             if (!seat.Node.IsCaughtUp && faults.IsHealthy(seat.Id) && faults.IsWithQuorum(seat.Id))
                 Fail($"{seat.Name} is not ready: {seat.Node.NotReadyReason}");

@@ -60,6 +60,10 @@ public sealed record PermanentFaults(
     internal bool AreLinked(BrokerId one, BrokerId other) => IsRunning(one) && IsRunning(other) && !Links.Any(
         link => (link.From, link.To) == (one.Value, other.Value) || (link.To, link.From) == (one.Value, other.Value));
 
+    /// <summary>Whether a peer refuses the broker's connections, which it cannot tell from a stopped process.</summary>
+    internal bool IsRefused(BrokerId broker) => (Fault == BrokerFault.Killed && Victim != broker.Value)
+        || Links.Any(link => link.From == broker.Value && link.Fault == LinkFault.Rejected);
+
     /// <summary>Whether the broker has a chain of two-way links to a healthy majority of the three voters.</summary>
     internal bool IsWithQuorum(BrokerId broker)
     {
