@@ -113,6 +113,14 @@ groups:
           summary: "Broker {{ $labels.broker }} refuses records because its disk is full"
           description: Delete records, lower retention or grow the disk. See disk_full in docs/runbooks.md.
 
+      - alert: BrokerLinkDown
+        expr: broker_health_condition{condition=~"link_down|broker_isolated"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A link between broker {{ $labels.broker }} and a running broker is down"
+          description: Run broker cluster health --links. See link_down in docs/runbooks.md.
+
       - alert: DiskReserveExhausted
         expr: broker_health_condition{condition="disk_reserve_exhausted"} == 1
         for: 1m

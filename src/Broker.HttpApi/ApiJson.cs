@@ -5,6 +5,7 @@ using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Queues;
+using Broker.HttpApi.RaftState;
 using Broker.HttpApi.Records;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Subjects;
@@ -30,6 +31,7 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(SessionInfo))]
 [JsonSerializable(typeof(ClusterInfo))]
 [JsonSerializable(typeof(HealthInfo))]
+[JsonSerializable(typeof(LinkList))]
 [JsonSerializable(typeof(Page<TopicInfo>))]
 [JsonSerializable(typeof(Page<PartitionInfo>))]
 [JsonSerializable(typeof(NewTopic))]

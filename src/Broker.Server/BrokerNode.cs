@@ -341,6 +341,7 @@ public sealed class BrokerNode
             Partitions = replicas.Partitions,
             DiskSpace = () => new(parts.Storage.Usage.LogCapacity, parts.Storage.Resources.Reserve.RoomForRecords),
             Health = parts.Health,
+            Links = () => control.Links.Links,
             SchemaRegistryUrl = SchemaRegistryUrl,
             Groups = replicas.Groups,
             ShareReplicas = replicas.Queues.Replicas,

@@ -50,6 +50,7 @@ public sealed class FailoverTests(ConsoleFixture fixture) : ConsoleTest(fixture)
     public async Task The_console_works_and_the_load_loses_nothing_whichever_broker_fails()
     {
         await OpenAsync("/raft");
+        await Expect(Field("Links").GetByText(" ms")).ToHaveCountAsync(6);
         await Field("Search partitions").FillAsync("dev-load");
         await Button("Start load").ClickAsync();
         await Expect(Figure("Read back")).Not.ToHaveTextAsync("0");

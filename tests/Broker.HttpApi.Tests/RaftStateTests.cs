@@ -28,7 +28,8 @@ public sealed class RaftStateTests(SecureApiCluster cluster) : IClassFixture<Sec
         await Admin.CreateAsync("hidden");
         await Admin.OkAsync("PUT users/watcher", "{'password':'secret'}");
         ApiClient watcher = cluster.Api.As("watcher", "secret");
-        foreach (string route in (string[])["stats", "raft/metadata", "raft/partitions", "raft/partitions/hidden/0"])
+        string[] routes = ["stats", "raft/links", "raft/metadata", "raft/partitions", "raft/partitions/hidden/0"];
+        foreach (string route in routes)
             (await watcher.SendAsync($"GET {route}")).Problem(403, "CLUSTER_AUTHORIZATION_FAILED");
 
         await cluster.Sdk.Acls.CreateAsync(
@@ -37,6 +38,18 @@ public sealed class RaftStateTests(SecureApiCluster cluster) : IClassFixture<Sec
         Reply list = await watcher.UntilAsync("GET raft/partitions", reply => reply.Status == 200);
         Assert.Equal(0, (int)list.Json["total"]!);
         (await watcher.SendAsync("GET raft/partitions/hidden/0")).Problem(403, "TOPIC_AUTHORIZATION_FAILED");
+    }
+
+    [Fact]
+    public async Task Every_link_is_listed_in_both_directions_with_its_round_trip()
+    {
+        foreach ((string route, string list) in ((string, string)[])[("raft/links", "items"), ("health", "links")])
+        {
+            Reply reply = await Admin.UntilAsync($"GET {route}", each => each.Json[list]!.AsArray().All(
+                link => (bool)link!["up"]! && (double?)link["roundTripMs"] > 0));
+            Assert.Equal(["1", "1", "2", "2", "3", "3"], ApiClient.Column(reply.Json[list], "from"));
+            Assert.Equal(["2", "3", "1", "3", "1", "2"], ApiClient.Column(reply.Json[list], "to"));
+        }
     }
 
     [Fact]

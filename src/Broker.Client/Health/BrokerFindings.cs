@@ -19,6 +19,14 @@ internal sealed class BrokerFindings(IReadOnlyList<BrokerHealth> reports, IReadO
     /// <summary>Brokers that have replicas of any topic, and that some broker regards as down.</summary>
     public IEnumerable<BrokerId> Down => reports.SelectMany(report => report.Down);
 
+    /// <summary>A link from a broker that did not report is described by its other end.</summary>
+    public IEnumerable<BrokerLink> Links => reports
+        .SelectMany(report => report.Links.Select(each => Outbound(report, each)))
+        .Concat(reports.SelectMany(
+            report => report.Links.Select(each => new BrokerLink(each.Peer, report.BrokerId, each.IsInboundUp))))
+        .DistinctBy(link => (link.From, link.To))
+        .OrderBy(link => (link.From, link.To));
+
     public static async Task<BrokerFindings> CollectAsync(
         BrokerClient client, IReadOnlyList<BrokerDescription> brokers, CancellationToken token)
     {
@@ -82,6 +90,15 @@ internal sealed class BrokerFindings(IReadOnlyList<BrokerHealth> reports, IReadO
             return (broker.Id, null, e.Message);
         }
     }
+
+    private static BrokerLink Outbound(BrokerHealth report, DescribeClusterResponse.PeerLink link) =>
+        new(report.BrokerId, link.Peer, link.IsOutboundUp)
+        {
+            RoundTrip = link is { IsOutboundUp: true, RoundTripMicros: >= 0 }
+                ? TimeSpan.FromMicroseconds(link.RoundTripMicros)
+                : null,
+            Relay = link.Relay == BrokerId.None ? null : link.Relay,
+        };
 
     private static HealthProblem Hidden(string condition, string finding) =>
         new(HealthSeverity.Error, $"in topics that you may not describe, {finding}",

@@ -48,6 +48,7 @@ public static class ClusterHealthCheck
             ],
             Failures = [.. findings.Failures()],
             Warnings = [.. findings.Warnings(TwoReplicaTopics(survey))],
+            Links = [.. findings.Links],
             Down = NotAmong(brokers, partitions.SelectMany(each => each.Partition.Replicas).Concat(findings.Down)),
             VotersDown = NotAmong(brokers, voters.Select(voter => voter.Broker)),
             VotesLost = Voteless(responding, voters),
@@ -58,6 +59,16 @@ public static class ClusterHealthCheck
             Draining = ReplicasLeft(draining, topics),
             Features = await FeaturesAsync(client, token).ConfigureAwait(false),
         };
+    }
+
+    /// <summary>Only <see cref="ClusterHealthReport.Links"/>, without the cost of checking every partition.</summary>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
+    public static async Task<IReadOnlyList<BrokerLink>> DescribeLinksAsync(
+        BrokerClient client, CancellationToken token = default)
+    {
+        IReadOnlyList<BrokerDescription> brokers =
+            (await client.Admin.DescribeClusterAsync(token).ConfigureAwait(false)).Brokers;
+        return [.. (await BrokerFindings.CollectAsync(client, brokers, token).ConfigureAwait(false)).Links];
     }
 
     // Counts Raft voters, not assigned replicas: Apache Kafka reports none, and does tolerate a stop with two replicas.

@@ -22,6 +22,12 @@ public sealed class ClusterHealthReport
     /// </summary>
     public IReadOnlyList<HealthProblem> Warnings { get; internal init; } = [];
 
+    /// <summary>
+    /// The links between brokers, ordered by their ids. A link is missing if neither end responded, or both run a
+    /// release before 1.1.0.
+    /// </summary>
+    public IReadOnlyList<BrokerLink> Links { get; internal init; } = [];
+
     /// <summary>Brokers that have replicas and are not alive.</summary>
     public IReadOnlyList<BrokerId> Down { get; internal init; } = [];
 

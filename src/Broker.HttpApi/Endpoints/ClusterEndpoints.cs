@@ -1,5 +1,6 @@
 using Broker.Client.Health;
 using Broker.HttpApi.Errors;
+using Broker.HttpApi.RaftState;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -65,7 +66,9 @@ internal static class ClusterEndpoints
             HealthSeverity.Warning => "warning",
             _ => "healthy",
         };
-        return new HealthInfo(status, Describe(problems), problems.Length, Describe(report.Warnings));
+        return new HealthInfo(
+            status, Describe(problems), problems.Length, Describe(report.Warnings),
+            [.. report.Links.Select(LinkInfo.Of)]);
     }
 
     private static HealthProblemInfo[] Describe(IEnumerable<HealthProblem> problems) =>
@@ -86,7 +89,7 @@ internal sealed record BrokerInfo(int Id, string Address, string? Rack);
 
 internal sealed record HealthInfo(
     string Status, IReadOnlyList<HealthProblemInfo> Problems, int ProblemCount,
-    IReadOnlyList<HealthProblemInfo> Warnings);
+    IReadOnlyList<HealthProblemInfo> Warnings, IReadOnlyList<LinkInfo> Links);
 
 internal sealed record HealthProblemInfo(
     string Severity, string Cause, string Remedy, int? Broker, string? Topic, int? Partition, string? Condition);

@@ -1,4 +1,5 @@
 using Broker.Client;
+using Broker.Client.Health;
 using Broker.Client.Replicas;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
@@ -23,12 +24,20 @@ internal static class RaftEndpoints
     public static void Map(IEndpointRouteBuilder api)
     {
         RouteGroupBuilder raft = api.MapGroup("/raft").WithTags("Raft");
+        raft.MapGet("/links", ListLinksAsync).WithName("listBrokerLinks")
+            .WithSummary("List the links between brokers, with their directions and round trips");
         raft.MapGet("/metadata", GetMetadataAsync).WithName("getMetadataRaftGroup")
             .WithSummary("Describe the metadata group's leader, members and elections");
         raft.MapGet("/partitions", ListAsync).WithName("listRaftGroups")
             .WithSummary("List the Raft groups of partitions");
         raft.MapGet("/partitions/{topic}/{partition}", GetAsync).WithName("getRaftGroup")
             .WithSummary("Describe a partition's leader, replicas and elections");
+    }
+
+    internal static async Task<LinkList> ListLinksAsync(ApiCall call)
+    {
+        call.RequireCluster(AclOperation.Describe);
+        return new([.. (await ClusterHealthCheck.DescribeLinksAsync(call.Client, call.Token)).Select(LinkInfo.Of)]);
     }
 
     internal static async Task<RaftGroup> GetMetadataAsync(ApiCall call)

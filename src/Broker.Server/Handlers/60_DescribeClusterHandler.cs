@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Health;
@@ -84,6 +85,13 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService
             DescribeClusterResponse.HealthCondition entry = response.Health.Conditions.Add();
             (entry.Kind, entry.Message) = (condition.Kind, condition.Message);
             entry.IsFailure = condition.Severity == Severity.Failure;
+        }
+
+        foreach (PeerLinkState link in findings.Links)
+        {
+            DescribeClusterResponse.PeerLink entry = response.Health.Links.Add();
+            (entry.Peer, entry.IsOutboundUp, entry.IsInboundUp) = (link.Peer, link.Outbound, link.Inbound);
+            (entry.RoundTripMicros, entry.Relay) = ((long?)link.RoundTrip?.TotalMicroseconds ?? -1, link.Relay);
         }
     }
 }

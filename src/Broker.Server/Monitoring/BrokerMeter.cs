@@ -26,10 +26,16 @@ internal sealed class BrokerMeter(Meter meter, BrokerId broker) : IDisposable
     public Measurement<long> Measure(long value, params Tag[] tags) =>
         new(value, tags.Prepend(new Tag("broker", broker.Value)));
 
+    public Measurement<double> Measure(TimeSpan value, params Tag[] tags) =>
+        new(value.TotalSeconds, tags.Prepend(new Tag("broker", broker.Value)));
+
     public void Gauge(string name, string? unit, string description, Func<long> read) =>
         Gauges(name, unit, description, () => [Measure(read())]);
 
     public void Gauges(string name, string? unit, string description, Func<IEnumerable<Measurement<long>>> read) =>
+        meter.CreateObservableGauge(name, read, unit, description);
+
+    public void Gauges(string name, string unit, string description, Func<IEnumerable<Measurement<double>>> read) =>
         meter.CreateObservableGauge(name, read, unit, description);
 
     public void Counter(string name, string description, Func<long> read) =>

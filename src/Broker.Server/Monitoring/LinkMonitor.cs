@@ -41,10 +41,10 @@ internal sealed partial class LinkMonitor(
             () => Links.SelectMany(link => (Measurement<long>[])
                 [Measure(link, link.Outbound, "out"), Measure(link, link.Inbound, "in")]));
         meter.Gauges(
-            "broker.peer.round.trip", "us", "The shortest recent round trip to a peer.",
+            "broker.peer.round.trip", "s", "The shortest recent round trip to a peer.",
             () => from link in Links
                   where link is { Outbound: true, RoundTrip: not null }
-                  select meter.Measure((long)link.RoundTrip!.Value.TotalMicroseconds, PeerTag(link)));
+                  select meter.Measure(link.RoundTrip!.Value, PeerTag(link)));
         meter.Counter(
             "broker.peer.relayed", "Requests relayed around a broken link, for this broker or for others.",
             () => topology.RelayedCalls);

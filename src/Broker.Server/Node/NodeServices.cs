@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
@@ -53,6 +54,8 @@ internal sealed class NodeServices
 
     public HealthConditions Health { get; init; } = new();
 
+    public Func<IEnumerable<PeerLinkState>> Links { get; init; } = () => [];
+
     public required Func<DiskSpace> DiskSpace { get; init; }
 
     public required Deadlines Deadlines { get; init; }
@@ -101,7 +104,7 @@ internal sealed class NodeServices
 
     public ClusterService ClusterService => field ??= new(Cluster, Controller, Voters, Authorizer, Audit);
 
-    public HealthService HealthService => field ??= new(Cluster, Partitions, Health, Authorizer);
+    public HealthService HealthService => field ??= new(Cluster, Partitions, Health, Links, Authorizer);
 
     public ConfigService ConfigService =>
         field ??= new(Cluster, LiveOptions, LoggerConfigs, CoordinatorTopics, Authorizer);

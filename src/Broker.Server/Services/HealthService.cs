@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
@@ -12,7 +13,8 @@ namespace Broker.Server.Services;
 
 /// <summary>This broker's contribution to a cluster health check. Uses no disk and no peer. Thread-safe.</summary>
 internal sealed class HealthService(
-    IClusterView cluster, IPartitions partitions, HealthConditions conditions, Authorizer authorizer)
+    IClusterView cluster, IPartitions partitions, HealthConditions conditions,
+    Func<IEnumerable<PeerLinkState>> links, Authorizer authorizer)
 {
     public ((ErrorCode Code, string? Message) Error, HealthFindings? Findings) Describe(CallContext call)
     {
@@ -39,7 +41,7 @@ internal sealed class HealthService(
         }
 
         hosts.RemoveWhere(cluster.IsAlive);
-        return (default, new HealthFindings(conditions.Current(), hosts, leaderless, degraded, twoReplicas));
+        return (default, new(conditions.Current(), [.. links()], hosts, leaderless, degraded, twoReplicas));
     }
 
     private bool IsDegraded(TopicImage topic, int index)
@@ -57,6 +59,7 @@ internal sealed class HealthService(
 /// <param name="Down">Brokers that have replicas and are not alive.</param>
 internal sealed record HealthFindings(
     IReadOnlyList<HealthCondition> Conditions,
+    IReadOnlyList<PeerLinkState> Links,
     IReadOnlyCollection<BrokerId> Down,
     int HiddenLeaderless,
     int HiddenDegraded,

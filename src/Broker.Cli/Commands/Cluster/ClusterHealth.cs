@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client.Health;
@@ -21,6 +22,7 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
     private const int Warned = 3;
 
     private static readonly string[] Columns = ["PARTITION", "LEADER", "NOT IN SYNC", "DOWN", ""];
+    private static readonly string[] LinkColumns = ["FROM", "TO", "STATE", "ROUND TRIP", "RELAY"];
 
     /// <summary>Only an operator can change what is left.</summary>
     public bool IsSettled => ExitCode != Wrong || report.MetadataMismatch.Count > 0;
@@ -32,12 +34,18 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
         _ => Healthy,
     };
 
-    public void Print(OutputFormat format)
+    /// <param name="withLinks">Adds the table of links to the text. JSON always has them.</param>
+    public void Print(OutputFormat format, bool withLinks = false)
     {
         if (format == OutputFormat.Json)
+        {
             Json.Print(ForMachines());
-        else
-            PrintText();
+            return;
+        }
+
+        PrintText();
+        if (withLinks)
+            TextTable.Print(LinkColumns, report.Links.Select(Row));
     }
 
     private JsonObject ForMachines() => new()
@@ -58,6 +66,16 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
         ["levelToFinalize"] = report.LevelToFinalize,
         ["failures"] = report.Failures.Select(ForMachines).ToJson(),
         ["warnings"] = report.Warnings.Select(ForMachines).ToJson(),
+        ["links"] = report.Links.Select(ForMachines).ToJson(),
+    };
+
+    private static JsonObject ForMachines(BrokerLink link) => new()
+    {
+        ["from"] = link.From.Value,
+        ["to"] = link.To.Value,
+        ["up"] = link.IsUp,
+        ["roundTripMs"] = link.RoundTrip?.TotalMilliseconds,
+        ["relay"] = link.Relay?.Value,
     };
 
     private static JsonObject ForMachines(HealthProblem problem) => new()
@@ -91,6 +109,15 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
         string.Join(',', health.NotInSync),
         string.Join(',', health.Partition.Offline),
         string.Join("; ", health.Details()),
+    ];
+
+    private static string[] Row(BrokerLink link) =>
+    [
+        link.From.ToString(),
+        link.To.ToString(),
+        link.IsUp ? "up" : "down",
+        link.RoundTrip?.TotalMilliseconds.ToString("0.00 'ms'", CultureInfo.InvariantCulture) ?? "",
+        link.Relay?.ToString() ?? "",
     ];
 
     private void PrintText()

@@ -34,6 +34,7 @@ public sealed class ClusterCommandTests(CliFixture cli)
         await cluster[3].KillAsync();
         await AssertBlockedAsync("t/0 ", "1");
         (await RunAsync("cluster", "can-stop", "3", "--watch")).Success();
+        Assert.Matches(@"(?m)^1 +2 +up.*\n1 +3 +down", (await RunAsync("cluster", "health", "--links")).Output);
         Assert.Contains("metadata voter", (await RunAsync("cluster", "unregister", "3")).Error);
 
         cluster[3].Start();

@@ -1,4 +1,5 @@
 /** @import { Content } from "../core/dom.js" */
+/** @import { Link } from "./links.js" */
 /** @import { RaftGroup } from "./replicas.js" */
 import { get, path } from "../core/api.js";
 import { h } from "../core/dom.js";
@@ -8,9 +9,11 @@ import { empty, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { heading, link, muted } from "../ui/widgets.js";
 import { timeline, withEarlierElections } from "./elections.js";
+import { linksCard } from "./links.js";
 import { groupStatus, replicaStrip } from "./replicas.js";
 
 const REFRESH_MS = 1000;
+const LINKS_REFRESH_MS = 3000;
 const TERMS_SHOWN = 6;
 
 /** @param {RaftGroup[]} groups @param {(group: RaftGroup) => Content} name */
@@ -43,10 +46,13 @@ export function partitionGroups(lifetime, topic) {
 export function raftPage(lifetime) {
     /** @type {Poll<RaftGroup>} */
     const metadata = new Poll(lifetime, REFRESH_MS, signal => get("/raft/metadata", signal));
+    /** @type {Poll<{ items: Link[] }>} */
+    const links = new Poll(lifetime, LINKS_REFRESH_MS, signal => get("/raft/links", signal));
     const partitions = partitionGroups(lifetime);
     return () => [
         heading("Raft", muted("One group manages the metadata, and each partition is a group of its own.")),
         loaded(metadata, group => groupTable([group], () => link("/raft/metadata", "Metadata"))),
+        loaded(links, linksCard),
         ...partitions(),
     ];
 }

@@ -1,0 +1,11 @@
+using Broker.Client.Health;
+
+namespace Broker.HttpApi.RaftState;
+
+internal sealed record LinkInfo(int From, int To, bool Up, double? RoundTripMs, int? Relay)
+{
+    public static LinkInfo Of(BrokerLink link) =>
+        new(link.From.Value, link.To.Value, link.IsUp, link.RoundTrip?.TotalMilliseconds, link.Relay?.Value);
+}
+
+internal sealed record LinkList(IReadOnlyList<LinkInfo> Items);
