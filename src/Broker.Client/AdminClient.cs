@@ -17,6 +17,8 @@ namespace Broker.Client;
 /// </remarks>
 public sealed class AdminClient : IAdminClient
 {
+    private static readonly TimeSpan ControllerMaxAge = TimeSpan.FromSeconds(1);
+
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;
     private readonly MetadataCache _metadata;
@@ -426,8 +428,10 @@ public sealed class AdminClient : IAdminClient
 
     private async Task<BrokerConnection> ConnectToControllerAsync(CancellationToken token)
     {
-        await DiscoverAsync(token).ConfigureAwait(false);
+        // A former controller that is cut off from its peers still accepts connections, and lets every change time out.
         ClusterSnapshot snapshot = _metadata.Current;
+        if (snapshot.Brokers.Count == 0 || _options.Clock.GetUtcNow() - snapshot.TakenAt > ControllerMaxAge)
+            snapshot = await _metadata.RefreshAsync(token).ConfigureAwait(false);
         return await ConnectAsync(
             snapshot.Brokers.TryGetValue(snapshot.Controller, out HostAndPort controller)
                 ? _metadata.Addresses().Prepend(controller)

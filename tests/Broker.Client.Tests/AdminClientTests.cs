@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Broker.Client.Tests;
@@ -23,6 +24,25 @@ public sealed class AdminClientTests : IAsyncDisposable
         await client.Admin.AddPartitionsAsync("grows", 3, Token);
 
         Assert.Equal([("grows", 3), ("grows", 3)], _asked);
+    }
+
+    [Fact]
+    public async Task A_change_goes_to_the_new_controller_although_the_former_one_still_responds()
+    {
+        await using var former = new ScriptedBroker();
+        var time = new FakeTimeProvider();
+        await using BrokerClient client =
+            await BrokerClient.ConnectAsync(new() { BootstrapServers = [former.Address], Clock = time }, Token);
+        var metadata = new MetadataResponse { ControllerId = new BrokerId(2) };
+        metadata.Brokers.Add(new() { NodeId = new(2), Host = _broker.Address.Host, Port = _broker.Address.Port });
+        former.On<MetadataRequest>(ApiKey.Metadata, _ => metadata);
+        former.On<CreatePartitionsRequest>(ApiKey.CreatePartitions, _ => throw new IOException("it is cut off"));
+        Answer(ErrorCode.None);
+
+        time.Advance(TimeSpan.FromSeconds(2));
+        await client.Admin.AddPartitionsAsync("grows", 3, Token);
+
+        Assert.Single(_asked);
     }
 
     [Theory]
