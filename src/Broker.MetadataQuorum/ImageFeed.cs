@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 
 namespace Broker.MetadataQuorum;
 
@@ -14,6 +15,7 @@ internal sealed class ImageFeed(int keptBytes)
     private TaskCompletionSource _changed = NewSignal();
     private ClusterImage _image = ClusterImage.Empty;
     private MetadataLeadership _leadership = MetadataLeadership.None;
+    private long _leaderTerm;
     private long _tailAfter;
     private int _tailBytes;
 
@@ -27,6 +29,9 @@ internal sealed class ImageFeed(int keptBytes)
                 return _leadership;
         }
     }
+
+    /// <summary>The highest term with a known leader. A failed candidate can have a higher one.</summary>
+    public long LeaderTerm => Volatile.Read(ref _leaderTerm);
 
     /// <summary>Completes with the next change of image or leadership.</summary>
     public Task Changed
@@ -99,6 +104,8 @@ internal sealed class ImageFeed(int keptBytes)
                 return;
 
             _leadership = leadership;
+            if (leadership.Leader != BrokerId.None)
+                Volatile.Write(ref _leaderTerm, Math.Max(_leaderTerm, leadership.Term));
             foreach (IMetadataSubscriber subscriber in _subscribers)
                 subscriber.LeadershipChanged(leadership);
             Signal();

@@ -27,8 +27,10 @@ public sealed class MetadataQuorum
     private readonly VoterAnnouncements _announcements;
     private readonly Task _announcing;
     private readonly Task _succeeding;
+    private readonly VoterMonitor _monitor;
     private readonly CancellationTokenSource _stopping = new();
-    private Follower? _follower;
+    private Task _monitoring = Task.CompletedTask;
+    private volatile Follower? _follower;
     private int _disposed;
 
     private MetadataQuorum(QuorumOptions options, QuorumEnvironment environment)
@@ -36,15 +38,16 @@ public sealed class MetadataQuorum
         _options = options;
         _environment = environment;
         _feed = new ImageFeed(options.FollowedBytes);
-        _foundation = new Foundation(options, environment);
+        _foundation = new Foundation(options, environment, () => _seat!.Roll);
         _seat = new Seat(options, environment, _feed, _foundation);
         _survey = new SeatSurvey(environment, _seat);
         _changes = new VoterChanges(options, environment, _feed, _seat, _survey);
-        _desk = new VoterDesk(options, environment, _feed, _seat, _survey, _changes);
+        _suspension = new VoterSuspension(options, environment, _seat, _survey);
+        _monitor = new VoterMonitor(options, environment, _feed, _seat, _survey, _suspension);
+        _desk = new VoterDesk(options, environment, _feed, _seat, _survey, _changes, _suspension);
         _audit = new ImageAudit(options, environment, _feed);
         _feed.Subscribe(_audit);
         _auditing = _audit.RunAsync(_stopping.Token);
-        _suspension = new VoterSuspension(options, environment, _seat, _survey);
         _suspending = _suspension.RunAsync(_stopping.Token);
         _announcements = new VoterAnnouncements(options, environment, _feed, _seat, _survey);
         _announcing = _announcements.RunAsync(_stopping.Token);
@@ -52,6 +55,9 @@ public sealed class MetadataQuorum
     }
 
     public MetadataLeadership Leadership => _feed.Leadership;
+
+    /// <inheritdoc/>
+    public string? Obstacle => _foundation.Obstacle ?? _monitor.Obstacle;
 
     public ClusterImage Image => _feed.Image;
 
@@ -147,6 +153,7 @@ public sealed class MetadataQuorum
         await _suspending;
         await _announcing;
         await _succeeding;
+        await _monitoring;
         if (_follower is { } follower)
         {
             await follower.DisposeAsync();
@@ -176,7 +183,7 @@ public sealed class MetadataQuorum
             {
                 PeerQuestion.Standing => DescribeStanding(),
                 PeerQuestion.ImageHash => await _audit.RespondAsync(request, cancellation),
-                PeerQuestion.Follow when _seat.IsActive =>
+                PeerQuestion.Follow when _seat.IsActive || _follower?.RelaysFor(peer) is not null =>
                     await NewsAsync(peer, PeerCodec.ReadPoint(request), cancellation),
                 PeerQuestion.Barrier when IsVoter => PeerCodec.Barrier(await LeaderBarrierAsync(cancellation)),
                 PeerQuestion.Seat => await ReportAsync(SeatCodec.ReadQuestion(request), cancellation),
@@ -214,6 +221,7 @@ public sealed class MetadataQuorum
         }
 
         _follower = new Follower(_options, _environment, _feed, _seat, _survey);
+        _monitoring = _monitor.RunAsync(_stopping.Token);
     }
 
     // A member of a cluster must never look empty, not even while it starts or after it has lost its log: voters with
@@ -267,8 +275,8 @@ public sealed class MetadataQuorum
             while (true)
             {
                 Task changed = _feed.Changed;
-                if (_feed.Image.Index > known.Index || _feed.Leadership.Term > known.Leadership.Term
-                    || (_feed.Leadership != known.Leadership && _feed.Leadership.Term == known.Leadership.Term))
+                MetadataLeadership now = LeadershipFor(observer).Leadership;
+                if (_feed.Image.Index > known.Index || (now != known.Leadership && now.Term >= known.Leadership.Term))
                 {
                     break;
                 }
@@ -281,8 +289,15 @@ public sealed class MetadataQuorum
             cancellation.ThrowIfCancellationRequested();
         }
 
-        return _feed.EntriesAfter(known.Index) is { } entries
-            ? PeerCodec.News(_feed.Leadership, entries)
-            : PeerCodec.News(_feed.Leadership, _feed.Image);
+        (MetadataLeadership leadership, int relays) = LeadershipFor(observer);
+        return (known.Index >= _feed.Image.Index ? [] : _feed.EntriesAfter(known.Index)) is { } entries
+            ? PeerCodec.News(leadership, relays, entries)
+            : PeerCodec.News(leadership, relays, _feed.Image);
     }
+
+    // A broker names a leader only while it is receiving the log from that leader, directly or through others.
+    private (MetadataLeadership Leadership, int Relays) LeadershipFor(BrokerId observer) =>
+        (_seat.HearsLeader ? 0 : _follower?.RelaysFor(observer)) is { } relays
+            ? (_feed.Leadership, relays)
+            : (_feed.Leadership with { Leader = BrokerId.None }, 0);
 }

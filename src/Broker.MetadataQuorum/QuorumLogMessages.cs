@@ -55,11 +55,22 @@ internal static partial class QuorumLogMessages
     public static partial void Left(this ILogger log, string voters);
 
     [LoggerMessage(40, LogLevel.Warning,
-        "Suspending this metadata voter because its disk is hung or slow; following the other voters as an observer")]
-    public static partial void Suspended(this ILogger log);
+        "Suspending this metadata voter because its disk is {State}; following the other voters as an observer")]
+    public static partial void Suspended(this ILogger log, string state);
 
     [LoggerMessage(41, LogLevel.Information, "Resuming as a metadata voter")]
     public static partial void Resumed(this ILogger log);
+
+    [LoggerMessage(16, LogLevel.Warning, "No metadata leader: {Cause}{Links}")]
+    public static partial void NoLeader(this ILogger log, string cause, string links);
+
+    [LoggerMessage(17, LogLevel.Warning,
+        "Resigning as metadata leader because a majority of the voters cannot connect to this broker's peer port")]
+    public static partial void ResignsUnreachable(this ILogger log);
+
+    [LoggerMessage(18, LogLevel.Warning,
+        "The metadata voters have changed to {Voters} since the cluster was bootstrapped; joining as an observer")]
+    public static partial void FoundedEarlier(this ILogger log, string voters);
 
     [LoggerMessage(12, LogLevel.Warning, "Broker {Peer} sent a malformed metadata message")]
     public static partial void Unreadable(this ILogger log, BrokerId peer, Exception reason);

@@ -42,6 +42,7 @@ public sealed class BrokerNode
     private volatile TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ControlledShutdown _shutdown;
     private volatile NodeControl? _control;
+    private volatile MeshMetadataChannel? _metadataChannel;
     private volatile NodeReplicas? _replicas;
     private volatile bool _isReady;
     private ITiering? _tiering;
@@ -108,8 +109,11 @@ public sealed class BrokerNode
     /// <summary>Why <see cref="IsCaughtUp"/> is false; otherwise null. Any thread.</summary>
     public string? NotReadyReason => _isReady ? Readiness!.Obstacle
         : Ready.IsCompleted ? "shutting down"
-        : MetadataLeader == BrokerId.None ? "starting, or waiting for a majority of the metadata voters"
+        : MetadataLeader == BrokerId.None ? MetadataObstacle
         : Readiness?.Obstacle ?? "registering with the cluster and recovering logs";
+
+    private string MetadataObstacle =>
+        _metadataChannel?.Obstacle ?? "starting, or waiting for a majority of the metadata voters";
 
     /// <summary>Set before the broker serves clients.</summary>
     internal NodeReadiness? Readiness { get; private set; }
@@ -210,6 +214,7 @@ public sealed class BrokerNode
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
 
         await recovery.RunAsync(peers, stop);
+        _metadataChannel = peers.Channel;
         NodeLog.JoiningMetadata(_logger, _options.Id);
         IMetadataLog log = await _environment.OpenMetadataLog(
             MetadataSeat.For(_options, directory, storage.RootReserve) with { DiskActivity = Disk.Activity },
@@ -292,7 +297,7 @@ public sealed class BrokerNode
     {
         await UntilRegisteredAsync(control, stop);
         while (!await control.View.BarrierAsync(TimeSpan.FromSeconds(5), stop))
-            NodeLog.WaitsForMetadataLeader(_logger);
+            NodeLog.WaitsForMetadataLeader(_logger, parts.Log.Obstacle ?? "it does not respond");
 
         await parts.Clock.StartAsync(parts.Log, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time);
@@ -323,7 +328,7 @@ public sealed class BrokerNode
         while (!await control.Lifecycle.Registered.WithinAsync(TimeSpan.FromSeconds(10), _environment.Time, stop))
         {
             if (MetadataLeader == BrokerId.None)
-                NodeLog.WaitsForMetadataLeader(_logger);
+                NodeLog.WaitsForMetadataLeader(_logger, MetadataObstacle);
         }
     }
 

@@ -14,6 +14,12 @@ public interface IMetadataLog
     /// </summary>
     MetadataLeadership Leadership { get; }
 
+    /// <summary>
+    /// Why no leader is known here, as a short phrase that names no address. Null if a leader is known, or if the cause
+    /// is not.
+    /// </summary>
+    string? Obstacle => null;
+
     /// <summary>The image after the last entry applied here.</summary>
     ClusterImage Image { get; }
 

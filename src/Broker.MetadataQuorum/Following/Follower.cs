@@ -6,12 +6,14 @@ using MessagePack;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Follows the log while this broker has no vote: asks a voter for what comes next, again and again, and another one
-/// where that fails. Nothing is kept on the disk; a start begins with the image of whoever answers. A voter asks only
-/// when nobody leads, and only for the voters: it may have been removed while it was away.
+/// Fetches the log while DotNext does not deliver it: on an observer, and on a voter that is suspended or cannot hear
+/// the leader. The source is any broker that knows the leader. Nothing is stored, so a start begins with an image.
 /// </summary>
 internal sealed class Follower : IAsyncDisposable
 {
+    /// <summary>Bounds how long brokers that fetch from each other in a cycle can report a former leader.</summary>
+    private const int MaxRelays = 3;
+
     private readonly QuorumOptions _options;
     private readonly QuorumEnvironment _environment;
     private readonly ImageFeed _feed;
@@ -19,6 +21,8 @@ internal sealed class Follower : IAsyncDisposable
     private readonly SeatSurvey _survey;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _following;
+    private volatile Upstream? _upstream;
+    private long? _lostAt;
 
     public Follower(
         QuorumOptions options, QuorumEnvironment environment, ImageFeed feed, Seat seat, SeatSurvey survey)
@@ -31,6 +35,13 @@ internal sealed class Follower : IAsyncDisposable
         _following = FollowAsync(_stopping.Token);
     }
 
+    /// <summary>A leader that is missing for this long is not just being elected.</summary>
+    private TimeSpan ElectionTime => 2 * (_seat.Voter?.Links.LongestElectionTimeout ?? _options.LongestElectionTimeout);
+
+    /// <summary>The value of <see cref="News.Relays"/> for a peer; null if it should not rely on this broker.</summary>
+    public int? RelaysFor(BrokerId peer) =>
+        _upstream is { Relays: <= MaxRelays } upstream && upstream.Source != peer ? upstream.Relays : null;
+
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
@@ -42,20 +53,24 @@ internal sealed class Follower : IAsyncDisposable
     {
         try
         {
-            for (int next = 0; ;)
+            await UntilNeededAsync(stopping);
+            for (HashSet<BrokerId> failed = []; ; await Task.Delay(_options.RetryDelay, _environment.Time, stopping))
             {
-                if (_seat.IsActive && _feed.Leadership.Leader != BrokerId.None)
+                if (_seat.HearsLeader)
                 {
-                    await UntilNobodyLeadsAsync(stopping);
+                    _lostAt = null;
+                    await UntilNeededAsync(stopping);
                 }
 
-                BrokerId source = Choose(next);
-                if (source == BrokerId.None || _seat.IsActive || !await FollowAsync(source, stopping))
-                {
-                    await LearnFromAsync(source, stopping);
-                    next++;
-                    await Task.Delay(_options.RetryDelay, _environment.Time, stopping);
-                }
+                BrokerId source = await FindSourceAsync(failed, stopping);
+                if (source == BrokerId.None || await FollowAsync(source, stopping))
+                    failed.Clear();
+                else
+                    failed.Add(source);
+
+                _lostAt ??= _environment.Time.GetTimestamp();
+                if (_environment.Time.GetElapsedTime(_lostAt.Value) >= ElectionTime)
+                    Publish(_feed.Leadership with { Leader = BrokerId.None });
             }
         }
         catch (OperationCanceledException)
@@ -68,79 +83,120 @@ internal sealed class Follower : IAsyncDisposable
         }
     }
 
-    private async Task UntilNobodyLeadsAsync(CancellationToken stopping)
+    // During an ordinary election a voter waits, because other brokers might still report the former leader.
+    private async Task UntilNeededAsync(CancellationToken stopping)
     {
-        while (true)
+        long lastHeard = _environment.Time.GetTimestamp();
+        while (_seat.IsActive)
         {
             Task changed = _feed.Changed;
-            if (!_seat.IsActive || _feed.Leadership.Leader == BrokerId.None)
+            if (_seat.HearsLeader)
+            {
+                // A voter that was resumed can lose a former leader without a change in the feed.
+                await changed.WaitAtMostAsync(10 * _options.RetryDelay, _environment.Time, stopping);
+                lastHeard = _environment.Time.GetTimestamp();
+            }
+            else if (_environment.Time.GetElapsedTime(lastHeard) < ElectionTime)
+            {
+                await Task.Delay(_options.RetryDelay, _environment.Time, stopping);
+            }
+            else
             {
                 return;
             }
-
-            await changed.WaitAsync(stopping);
         }
     }
 
-    // The leader, then the voters, then whoever else may know who they are.
-    private BrokerId Choose(int next)
+    // The first voter to respond that knows the leader, else any broker that does, else a voter, which will soon
+    // know the next one. All are asked at once, because an unreachable broker takes a whole timeout.
+    private async Task<BrokerId> FindSourceAsync(HashSet<BrokerId> failed, CancellationToken stopping)
     {
-        BrokerId leader = _feed.Leadership.Leader;
-        BrokerId[] others = [.. _seat.Roll.Voters
-            .Concat(_options.Voters.Order())
-            .Concat(_feed.Image.Brokers.Keys.Order())
-            .Distinct()
-            .Where(broker => broker != _options.Self)];
-        int turn = next % (others.Length + 1);
-        return turn > 0 ? others[turn - 1]
-            : leader != BrokerId.None && leader != _options.Self ? leader
-            : others.Length > 0 ? others[0]
-            : BrokerId.None;
-    }
-
-    private async ValueTask LearnFromAsync(BrokerId source, CancellationToken stopping)
-    {
-        if (source != BrokerId.None && await _survey.AskAsync(source, _options.RequestTimeout, stopping) is { } report)
+        BrokerId[] voters = [.. _seat.Roll.Voters];
+        BrokerId[] others = [.. _options.Voters.Union(_feed.Image.Brokers.Keys).Except(voters)];
+        BrokerId fallback = BrokerId.None;
+        foreach (BrokerId[] brokers in (BrokerId[][])[voters, others])
         {
-            await _seat.LearnAsync(report.Roll, stopping);
-        }
-    }
-
-    private async ValueTask<bool> FollowAsync(BrokerId source, CancellationToken stopping)
-    {
-        var known = new FollowedPoint(_feed.Leadership, _feed.Image.Index, _options.LongestPoll);
-        byte[] question = PeerCodec.Question(PeerQuestion.Follow, known);
-        ReadOnlyMemory<byte>? answer = await _environment.Channel.CallAsync(
-            source, question, _options.LongestPoll + _options.RequestTimeout, stopping);
-        if (answer is not { IsEmpty: false } bytes)
-        {
-            return false;
-        }
-
-        try
-        {
-            // Until the others elect a successor, they still name a leader that has been suspended.
-            News news = PeerCodec.ReadNews(bytes);
-            if (_seat.HasVote && news.Leadership.Leader == _options.Self)
+            List<Task<(BrokerId, SeatReport?)>> pending =
+                [.. brokers.Except([_options.Self, .. failed]).Select(AskAsync)];
+            while (pending.Count > 0)
             {
-                return false;
+                Task<(BrokerId, SeatReport?)> first = await Task.WhenAny(pending);
+                pending.Remove(first);
+                (BrokerId broker, SeatReport? report) = await first;
+                if (report is null)
+                    continue;
+                _seat.Learn(report.Roll);
+                if (IsCurrent(report.Leadership))
+                    return broker;
+                if (report.Votes && fallback == BrokerId.None)
+                    fallback = broker;
+            }
+        }
+
+        return fallback;
+
+        async Task<(BrokerId, SeatReport?)> AskAsync(BrokerId broker) =>
+            (broker, await _survey.AskAsync(broker, _options.RequestTimeout, stopping));
+    }
+
+    // Returns when the source fails, or has known no leader for the time of an election. False if it never knew one.
+    private async Task<bool> FollowAsync(BrokerId source, CancellationToken stopping)
+    {
+        bool hasServed = false;
+        MetadataLeadership reported = MetadataLeadership.None;
+        long lastUseful = _environment.Time.GetTimestamp();
+        while (!_seat.HearsLeader && await FetchAsync(source, reported, stopping) is { } news)
+        {
+            reported = news.Leadership;
+            Apply(news);
+            bool wasUseful = _upstream is not null;
+            _upstream = IsCurrent(reported) ? new Upstream(source, news.Relays + 1) : null;
+            if (_upstream is not null)
+            {
+                (_lostAt, hasServed) = (null, true);
+                Publish(reported);
+            }
+            else if (reported.Leader == BrokerId.None && reported.Term >= _feed.Leadership.Term)
+            {
+                Publish(reported);
             }
 
-            Take(news);
-            return true;
+            if (wasUseful || _upstream is not null)
+                lastUseful = _environment.Time.GetTimestamp();
+            else if (_environment.Time.GetElapsedTime(lastUseful) >= ElectionTime)
+                break;
+        }
+
+        _upstream = null;
+        return hasServed;
+    }
+
+    // Until the others elect a successor, they still name a leader that has been suspended or restarted.
+    private bool IsCurrent(MetadataLeadership reported) =>
+        reported.Leader != BrokerId.None && reported.Leader != _options.Self && reported.Term >= _feed.LeaderTerm;
+
+    private async ValueTask<News?> FetchAsync(BrokerId source, MetadataLeadership reported, CancellationToken stopping)
+    {
+        // A source that has not reported a leader yet must not hold the request for long.
+        TimeSpan poll = _upstream is null && ElectionTime < _options.LongestPoll ? ElectionTime : _options.LongestPoll;
+        byte[] request = PeerCodec.Question(PeerQuestion.Follow, new FollowedPoint(reported, _feed.Image.Index, poll));
+        ReadOnlyMemory<byte>? response = await _environment.Channel.CallAsync(
+            source, request, _options.LongestPoll + _options.RequestTimeout, stopping);
+        try
+        {
+            return response is { IsEmpty: false } bytes ? PeerCodec.ReadNews(bytes) : null;
         }
         catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException)
         {
             _environment.Log.Unreadable(source, e);
-            return false;
+            return null;
         }
     }
 
-    private void Take(News news)
+    private void Apply(News news)
     {
-        if (_seat.IsActive)
+        if (_seat.HearsLeader)
         {
-            // It got one meanwhile; its own log tells from here on.
             return;
         }
 
@@ -154,11 +210,14 @@ internal sealed class Follower : IAsyncDisposable
         {
             _feed.Apply(RecordCodec.Decode(new ReadOnlySequence<byte>(entry.Bytes)), entry.Bytes, entry.Index);
         }
+    }
 
-        if (news.Leadership.Term >= _feed.Leadership.Term)
-        {
-            _feed.Lead(news.Leadership);
-        }
+    private void Publish(MetadataLeadership leadership)
+    {
+        if (_seat.Voter is { HasVote: true } voter)
+            voter.Gate.Relay(leadership);
+        else
+            _feed.Lead(leadership);
     }
 
     private void RequireSameCluster(ClusterImage image)
@@ -170,4 +229,6 @@ internal sealed class Follower : IAsyncDisposable
                 $"The metadata quorum belongs to cluster {image.ClusterId}, not {known}. Check metadata.voters.");
         }
     }
+
+    private sealed record Upstream(BrokerId Source, int Relays);
 }

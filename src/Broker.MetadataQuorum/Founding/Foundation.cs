@@ -10,6 +10,7 @@ namespace Broker.MetadataQuorum;
 //   some founded, and all of them with it      -> it founds with them (they were only faster)
 //   some founded without this incarnation, or  -> it has no vote: its predecessor may have voted, and what it voted is
 //   follow a cluster that exists                  gone
+//   the voters have changed since              -> the same; the configured voters may all be gone
 //   somebody does not answer                   -> it asks again
 // Before the first vote the founders are noted down, beside the log and not in it.
 
@@ -20,10 +21,13 @@ internal sealed class Foundation
     private readonly QuorumEnvironment _environment;
     private readonly FounderFile _file;
     private readonly LogFiles _logFiles;
+    private readonly Func<VoterRoll> _knownVoters;
     private volatile Standing _standing;
+    private volatile string? _obstacle;
 
-    public Foundation(QuorumOptions options, QuorumEnvironment environment)
+    public Foundation(QuorumOptions options, QuorumEnvironment environment, Func<VoterRoll> knownVoters)
     {
+        _knownVoters = knownVoters;
         _options = options;
         _environment = environment;
         _file = new FounderFile(environment.Files, options);
@@ -32,6 +36,9 @@ internal sealed class Foundation
     }
 
     public Standing Standing => _standing;
+
+    /// <summary>Why the cluster cannot be bootstrapped yet; null once that is decided.</summary>
+    public string? Obstacle => _obstacle;
 
     /// <summary>True if this broker votes; its log's directory is then ready.</summary>
     public async ValueTask<bool> DecideAsync(CancellationToken cancellation)
@@ -52,6 +59,7 @@ internal sealed class Foundation
             _environment.Log.VoteLost($"its bootstrap record is unreadable: {damage.Message}");
         }
 
+        _obstacle = null;
         if (!votes)
         {
             _standing = _standing with { Kind = StandingKind.Follower };
@@ -145,6 +153,12 @@ internal sealed class Foundation
                 }
             }
 
+            if (_knownVoters() is { Version: > 0 } roll)
+            {
+                _environment.Log.FoundedEarlier(roll.ToString());
+                return null;
+            }
+
             BrokerId[] missing =
                 [.. _options.Voters.Where(voter => voter != _options.Self && !answers.ContainsKey(voter)).Order()];
             if (missing.Length == 0)
@@ -157,6 +171,7 @@ internal sealed class Foundation
             string waiting = string.Join(", ", missing);
             if (waiting != told)
             {
+                _obstacle = $"bootstrapping the cluster needs all metadata voters; no response from {waiting}";
                 _environment.Log.WaitsForFounders(told = waiting);
             }
 

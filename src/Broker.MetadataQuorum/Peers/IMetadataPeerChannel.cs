@@ -9,7 +9,7 @@ namespace Broker.MetadataQuorum;
 public interface IMetadataPeerChannel
 {
     /// <summary>Opens a connection of its own to a voter, for raw bytes both ways; the caller disposes it.</summary>
-    /// <exception cref="IOException">The voter can't be reached.</exception>
+    /// <exception cref="IOException">The voter can't be reached within the channel's own timeout.</exception>
     ValueTask<Stream> OpenAsync(BrokerId voter, CancellationToken cancellation);
 
     /// <summary>Asks a peer. Null if it can't be reached or does not answer in time; only cancelling throws.</summary>

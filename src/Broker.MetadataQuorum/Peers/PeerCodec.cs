@@ -68,8 +68,8 @@ internal static class PeerCodec
         return new Standing(kind, incarnation, cluster, [.. founders]);
     }
 
-    public static byte[] News(MetadataLeadership leadership, IReadOnlyList<FollowedEntry> entries) =>
-        Write(4, (ref MessagePackWriter writer) =>
+    public static byte[] News(MetadataLeadership leadership, int relays, IReadOnlyList<FollowedEntry> entries) =>
+        Write(5, (ref MessagePackWriter writer) =>
         {
             WriteLeadership(ref writer, leadership);
             writer.WriteNil();
@@ -79,20 +79,23 @@ internal static class PeerCodec
                 writer.Write(entry.Index);
                 writer.Write(entry.Bytes.Span);
             }
+
+            writer.Write(relays);
         });
 
-    public static byte[] News(MetadataLeadership leadership, ClusterImage image) =>
-        Write(4, (ref MessagePackWriter writer) =>
+    public static byte[] News(MetadataLeadership leadership, int relays, ClusterImage image) =>
+        Write(5, (ref MessagePackWriter writer) =>
         {
             WriteLeadership(ref writer, leadership);
             writer.Write(ImageCodec.Encode(image));
             writer.WriteArrayHeader(0);
+            writer.Write(relays);
         });
 
     public static News ReadNews(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);
-        Expect(ref reader, 4);
+        int values = Expect(ref reader, 4);
         var leadership = new MetadataLeadership(new BrokerId(reader.ReadInt32()), reader.ReadInt64());
         ClusterImage? image = reader.ReadBytes() is { } snapshot ? ImageCodec.Decode(snapshot) : null;
         var entries = new FollowedEntry[reader.ReadArrayHeader() / 2];
@@ -101,7 +104,7 @@ internal static class PeerCodec
             entries[i] = new FollowedEntry(reader.ReadInt64(), reader.ReadBytes().GetValueOrDefault().ToArray());
         }
 
-        return new News(leadership, image, [.. entries]);
+        return new News(leadership, image, [.. entries], values > 4 ? reader.ReadInt32() : 0);
     }
 
     /// <summary>The barrier's index, or −1 from a broker that does not lead.</summary>
@@ -147,11 +150,9 @@ internal static class PeerCodec
             : throw new MessagePackSerializationException("A UUID must have 16 bytes.");
     }
 
-    public static void Expect(ref MessagePackReader reader, int values)
-    {
-        if (reader.ReadArrayHeader() < values)
-        {
-            throw new MessagePackSerializationException($"A message must have {values} values.");
-        }
-    }
+    /// <summary>Reads an array header of at least this many values, and returns their number.</summary>
+    public static int Expect(ref MessagePackReader reader, int values) =>
+        reader.ReadArrayHeader() is var count && count >= values
+            ? count
+            : throw new MessagePackSerializationException($"A message must have {values} values.");
 }

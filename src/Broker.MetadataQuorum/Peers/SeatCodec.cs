@@ -21,25 +21,38 @@ internal static class SeatCodec
         return ReadRoll(ref reader);
     }
 
-    public static byte[] Report(SeatReport report) => PeerCodec.Write(6, (ref MessagePackWriter writer) =>
+    public static byte[] Report(SeatReport report) => PeerCodec.Write(9, (ref MessagePackWriter writer) =>
     {
         writer.Write(report.Votes);
         writer.Write(report.LogEnd);
         PeerCodec.WriteGuid(ref writer, report.Incarnation.Value);
         PeerCodec.WriteLeadership(ref writer, report.Leadership);
         WriteRoll(ref writer, report.Roll);
+        writer.Write(report.Term);
+        writer.Write(report.IsImpaired);
+        writer.WriteArrayHeader(report.Reached?.Count ?? 0);
+        foreach (BrokerId voter in report.Reached ?? [])
+        {
+            writer.Write(voter.Value);
+        }
     });
 
     public static SeatReport ReadReport(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);
-        PeerCodec.Expect(ref reader, 6);
-        return new SeatReport(
+        int values = PeerCodec.Expect(ref reader, 6);
+        var report = new SeatReport(
             reader.ReadBoolean(),
             reader.ReadInt64(),
             new Incarnation(PeerCodec.ReadGuid(ref reader)),
             new MetadataLeadership(new BrokerId(reader.ReadInt32()), reader.ReadInt64()),
             ReadRoll(ref reader));
+        return values < 9 ? report : report with
+        {
+            Term = reader.ReadInt64(),
+            IsImpaired = reader.ReadBoolean(),
+            Reached = ReadBrokers(ref reader, reader.ReadArrayHeader()),
+        };
     }
 
     public static byte[] Offer(SeatOffer offer) => PeerCodec.Write(5, (ref MessagePackWriter writer) =>
@@ -119,13 +132,17 @@ internal static class SeatCodec
     private static VoterRoll ReadRoll(ref MessagePackReader reader)
     {
         int voters = reader.ReadArrayHeader() - 1;
-        long version = reader.ReadInt64();
+        return new VoterRoll(reader.ReadInt64(), ReadBrokers(ref reader, voters));
+    }
+
+    private static ImmutableSortedSet<BrokerId> ReadBrokers(ref MessagePackReader reader, int count)
+    {
         ImmutableSortedSet<BrokerId>.Builder ids = ImmutableSortedSet.CreateBuilder<BrokerId>();
-        for (int i = 0; i < voters; i++)
+        for (int i = 0; i < count; i++)
         {
             ids.Add(new BrokerId(reader.ReadInt32()));
         }
 
-        return new VoterRoll(version, ids.ToImmutable());
+        return ids.ToImmutable();
     }
 }

@@ -24,6 +24,9 @@ internal sealed class Seat : IAsyncDisposable
     private volatile Voter? _voter;
     private volatile VoterRoll _roll;
     private Task _leaving = Task.CompletedTask;
+    private Task _adopting = Task.CompletedTask;
+    private bool _isAdopting;
+    private bool _isDisposed;
 
     public Seat(QuorumOptions options, QuorumEnvironment environment, ImageFeed feed, Foundation foundation)
     {
@@ -42,8 +45,11 @@ internal sealed class Seat : IAsyncDisposable
 
     public bool HasVote => _voter is { HasVote: true };
 
-    /// <summary>Has a vote and is not suspended, so the image comes from the local log.</summary>
+    /// <summary>Has a vote and is not suspended.</summary>
     public bool IsActive => _voter is { HasVote: true, Gate.IsSuspended: false };
+
+    /// <summary>Has a vote and is in contact with the leader, so the image comes from the local log.</summary>
+    public bool HearsLeader => _voter is { HasVote: true, Gate.HearsLeader: true };
 
     public VoterRoll Roll => _roll;
 
@@ -51,6 +57,7 @@ internal sealed class Seat : IAsyncDisposable
     /// <exception cref="StorageException">It is, and nobody else votes.</exception>
     public async ValueTask OpenAsync(CancellationToken cancellation)
     {
+        await _gate.WaitAsync(cancellation);
         try
         {
             // The stored voters, not the configured ones, decide whether a corrupt log can be repaired.
@@ -79,6 +86,13 @@ internal sealed class Seat : IAsyncDisposable
 
             _foundation.GiveUp(damage.Message);
         }
+        finally
+        {
+            _gate.Release();
+        }
+
+        // A newer voter set may have arrived before there was a voter to adopt it.
+        await LearnAsync(_roll, cancellation);
     }
 
     /// <summary>Gets ready for a place among the voters. Null if it is, else why not.</summary>
@@ -96,14 +110,20 @@ internal sealed class Seat : IAsyncDisposable
         await _gate.WaitAsync(cancellation);
         try
         {
-            if (_voter is { HasVote: true } stale)
+            // A late offer must not lead to a vote with an empty log, under a newer voter set that lists this broker.
+            if (_roll.Version > offer.Roll.Version)
             {
-                if (stale.Roll.Version > offer.Roll.Version)
-                {
-                    return $"it has a newer voter set: {stale.Roll}";
-                }
+                return $"it has a newer voter set: {_roll}";
+            }
 
+            if (_voter is { HasVote: true })
+            {
                 return "its removal from the voters is still in progress: try again";
+            }
+
+            if (_isDisposed)
+            {
+                return "it is shutting down";
             }
 
             if (_voter is null)
@@ -119,30 +139,71 @@ internal sealed class Seat : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes what another broker says of the voters, if it is newer.</summary>
+    /// <summary>Accepts another broker's voter set if it is newer. Never waits for the disk.</summary>
+    public void Learn(VoterRoll roll)
+    {
+        Note(roll);
+        lock (_learning)
+        {
+            if (!_isAdopting && _voter?.Roll.Version < _roll.Version)
+                (_isAdopting, _adopting) = (true, AdoptAsync());
+        }
+    }
+
+    /// <summary>Like <see cref="Learn"/>, and waits until it is in force here, unless the disk is impaired.</summary>
     public async ValueTask LearnAsync(VoterRoll roll, CancellationToken cancellation)
     {
-        if (roll.Version <= _roll.Version)
-        {
-            return;
-        }
-
-        if (_voter is { } voter)
-        {
-            await voter.AdoptAsync(roll, cancellation);
-        }
-
-        Note(roll);
-        await _leaving;
+        Learn(roll);
+        if (_voter is not { Gate.IsSuspended: true })
+            await _adopting.WaitAsync(cancellation);
     }
 
     public async ValueTask DisposeAsync()
     {
+        await _adopting;
         await _leaving;
-        if (_voter is { } voter)
+        await _gate.WaitAsync();
+        try
         {
-            await voter.DisposeAsync();
+            _isDisposed = true;
+            if (_voter is { } voter)
+                await voter.DisposeAsync();
         }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    // The gate keeps this apart from a voter that is starting or stopping, which would miss the change.
+    private async Task AdoptAsync()
+    {
+        await Task.Yield();
+        VoterRoll roll = _roll;
+        await _gate.WaitAsync();
+        try
+        {
+            if (!_isDisposed && _voter is { } voter)
+                await voter.AdoptAsync(roll = _roll, CancellationToken.None);
+        }
+        catch (StorageFullException)
+        {
+            // The next survey tries again.
+        }
+        catch (Exception e)
+        {
+            _environment.Fail(e);
+        }
+        finally
+        {
+            _gate.Release();
+        }
+
+        await _leaving;
+        lock (_learning)
+            _isAdopting = false;
+        if (_roll.Version > roll.Version)
+            Learn(_roll);
     }
 
     private async ValueTask BeginAsync(SeatOffer offer, CancellationToken cancellation)
@@ -178,7 +239,7 @@ internal sealed class Seat : IAsyncDisposable
         await _gate.WaitAsync();
         try
         {
-            if (_voter is { } voter)
+            if (!_isDisposed && _voter is { } voter)
             {
                 _environment.Log.Left(_roll.ToString());
                 _voter = null;

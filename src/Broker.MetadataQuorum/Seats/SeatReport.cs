@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 
@@ -10,4 +11,16 @@ namespace Broker.MetadataQuorum;
 /// <param name="Leadership">Who leads, as far as it knows.</param>
 /// <param name="Roll">The newest voters that it knows of.</param>
 internal sealed record SeatReport(
-    bool Votes, long LogEnd, Incarnation Incarnation, MetadataLeadership Leadership, VoterRoll Roll);
+    bool Votes, long LogEnd, Incarnation Incarnation, MetadataLeadership Leadership, VoterRoll Roll)
+{
+    /// <summary>The term in its log, which can be higher than that of the last leader.</summary>
+    public long Term { get; init; } = Leadership.Term;
+
+    /// <summary>Its disk is hung, slow or full.</summary>
+    public bool IsImpaired { get; init; }
+
+    /// <summary>The voters that it has a direct link to. Null from release 1.0.0, which does not report them.</summary>
+    public ImmutableSortedSet<BrokerId>? Reached { get; init; }
+
+    public bool Reaches(BrokerId voter) => Reached?.Contains(voter) ?? true;
+}

@@ -17,7 +17,7 @@ internal sealed class Succession(QuorumOptions options, QuorumEnvironment enviro
     private TimeSpan FirstDelay => options.RetryDelay / 5;
 
     /// <summary>Each further voter leaves this much time to the one before it, whose log may be too short.</summary>
-    private TimeSpan Spacing => options.ShortestElectionTimeout / 4;
+    private TimeSpan Spacing => (seat.Voter?.Links.ShortestElectionTimeout ?? options.ShortestElectionTimeout) / 4;
 
     /// <summary>
     /// On a leader that has just resigned: returns when another voter leads. Tries twice, because an append that was
@@ -27,7 +27,10 @@ internal sealed class Succession(QuorumOptions options, QuorumEnvironment enviro
     {
         await NominateAsync(voter, term, cancellation);
         Task elected = UntilAnotherLeadsAsync(cancellation);
-        await Task.WhenAny(elected, Task.Delay(options.ShortestElectionTimeout / 3, environment.Time, cancellation));
+
+        // An election takes a few round trips, and the second attempt must not interrupt it.
+        TimeSpan wait = (options.ShortestElectionTimeout / 3) + (4 * voter.Links.RoundTrip);
+        await Task.WhenAny(elected, Task.Delay(wait, environment.Time, cancellation));
         if (!elected.IsCompleted)
             await NominateAsync(voter, term, cancellation);
         await elected;
@@ -43,7 +46,7 @@ internal sealed class Succession(QuorumOptions options, QuorumEnvironment enviro
             await voter.Timer.ExpireAsync();
         else
             voter.Timer.ForgetLeader();
-        return PeerCodec.Barrier(voter.LogEnd);
+        return voter.Timer.IsPaused ? [] : PeerCodec.Barrier(voter.LogEnd);
     }
 
     public void PeerGone(BrokerId broker)
@@ -92,7 +95,7 @@ internal sealed class Succession(QuorumOptions options, QuorumEnvironment enviro
         {
             var point = new FollowedPoint(new MetadataLeadership(options.Self, term), 0, TimeSpan.Zero);
             ReadOnlyMemory<byte>? response = await environment.Channel.CallAsync(
-                other, PeerCodec.Question(question, point), options.ShortestElectionTimeout / 2, cancellation);
+                other, PeerCodec.Question(question, point), voter.Links.Grace, cancellation);
             return response is { IsEmpty: false } bytes ? PeerCodec.ReadBarrier(bytes) : -1;
         }
     }

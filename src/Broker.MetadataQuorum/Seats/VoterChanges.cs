@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Storage;
 using DotNext.Net.Cluster.Consensus.Raft;
 
 namespace Broker.MetadataQuorum;
@@ -36,11 +37,15 @@ internal sealed class VoterChanges(
                 ? VoterOutcome.NotLeader
                 : await ChangeAsync(voter, change, cancellation);
         }
-        catch (NotLeaderException)
+        catch (StorageFullException full)
+        {
+            return Refused(full.Message);
+        }
+        catch (Exception e) when (e is NotLeaderException or StaleTermException)
         {
             return Unknown("the metadata leader changed during the request");
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or IOException)
         {
             return Unknown("the request timed out, or this broker is shutting down");
         }
@@ -96,7 +101,8 @@ internal sealed class VoterChanges(
 
         return await voter.AddAsync(broker, cancellation)
             ? await SettleAsync(voter, broker, cancellation)
-            : Refused($"broker {broker} did not catch up with the metadata log and remains an observer: try again");
+            : Refused($"broker {broker} did not catch up with the metadata log and remains an observer: "
+                + (voter.Links.FailureOf(broker) ?? "try again"));
     }
 
     private async ValueTask<VoterOutcome> RemoveAsync(Voter voter, BrokerId broker, CancellationToken cancellation)

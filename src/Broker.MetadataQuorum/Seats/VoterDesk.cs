@@ -11,7 +11,8 @@ internal sealed class VoterDesk(
     ImageFeed feed,
     Seat seat,
     SeatSurvey survey,
-    VoterChanges changes) : IMetadataVoters
+    VoterChanges changes,
+    VoterSuspension suspension) : IMetadataVoters
 {
     public IReadOnlyCollection<BrokerId> Voters => seat.Roll.Voters;
 
@@ -29,7 +30,7 @@ internal sealed class VoterDesk(
             brokers.Where(broker => broker != options.Self), options.RequestTimeout, cancellation);
         foreach (SeatReport told in reports.Values)
         {
-            await seat.LearnAsync(told.Roll, cancellation);
+            seat.Learn(told.Roll);
         }
 
         reports[options.Self] = Report();
@@ -49,7 +50,12 @@ internal sealed class VoterDesk(
         Math.Max(seat.Voter?.LogEnd ?? 0, feed.Image.Index),
         options.Registered,
         feed.Leadership,
-        seat.Roll);
+        seat.Roll)
+    {
+        Term = seat.Voter?.Term ?? 0,
+        IsImpaired = suspension.IsImpaired,
+        Reached = seat.Voter?.Links.Reached,
+    };
 
     private async ValueTask<VoterOutcome> ChangeAsync(
         VoterChange change, TimeSpan patience, CancellationToken cancellation)

@@ -1,12 +1,13 @@
+using System.Collections.Immutable;
 using System.Threading.Channels;
 using Broker.Model;
 
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Suspends this broker's vote while its disk is hung or slow and the healthy voters form a majority. The broker
-/// follows the log in memory meanwhile, like an observer. Followers are suspended too: their image would go stale, and
-/// elections would wait for their votes.
+/// Suspends this broker's vote while its disk is hung, slow or full and the other voters form a healthy majority. The
+/// broker follows the log in memory meanwhile, like an observer. Followers are suspended too: their image would go
+/// stale, and elections would wait for their votes.
 /// </summary>
 internal sealed class VoterSuspension(
     QuorumOptions options, QuorumEnvironment environment, Seat seat, SeatSurvey survey)
@@ -14,10 +15,20 @@ internal sealed class VoterSuspension(
     /// <summary>One late response must not bring a hung voter back.</summary>
     private const int FailedSurveysToResume = 3;
 
-    private readonly Channel<IReadOnlySet<BrokerId>> _updates = Channel.CreateBounded<IReadOnlySet<BrokerId>>(
-        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+    private readonly Channel<bool> _reviews = Channel.CreateBounded<bool>(1);
+    private volatile IReadOnlySet<BrokerId> _avoided = ImmutableHashSet<BrokerId>.Empty;
 
-    public void Avoid(IReadOnlySet<BrokerId> brokers) => _updates.Writer.TryWrite(brokers);
+    public bool IsImpaired => IsAvoided || seat.Voter is { IsDiskFull: true };
+
+    private bool IsAvoided => _avoided.Contains(options.Self);
+
+    public void Avoid(IReadOnlySet<BrokerId> brokers)
+    {
+        _avoided = brokers;
+        Review();
+    }
+
+    public void Review() => _reviews.Writer.TryWrite(true);
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -25,17 +36,15 @@ internal sealed class VoterSuspension(
         {
             while (true)
             {
-                IReadOnlySet<BrokerId> avoided = await _updates.Reader.ReadAsync(stopping);
-                for (int failed = 0; avoided.Contains(options.Self);)
+                await _reviews.Reader.ReadAsync(stopping);
+                for (int failed = 0; IsAvoided || (seat.Voter is { IsDiskFull: true } voter && !voter.HasRoom());)
                 {
-                    failed = await HaveOthersMajorityAsync(avoided, stopping) ? 0 : failed + 1;
+                    failed = await HaveOthersMajorityAsync(stopping) ? 0 : failed + 1;
                     if (failed == 0)
                         await SuspendAsync();
                     else if (failed >= FailedSurveysToResume)
                         Resume();
                     await Task.Delay(options.ShortestElectionTimeout, environment.Time, stopping);
-                    if (_updates.Reader.TryRead(out IReadOnlySet<BrokerId>? newer))
-                        avoided = newer;
                 }
 
                 Resume();
@@ -51,21 +60,21 @@ internal sealed class VoterSuspension(
         }
     }
 
-    private async Task<bool> HaveOthersMajorityAsync(IReadOnlySet<BrokerId> avoided, CancellationToken stopping)
+    private async Task<bool> HaveOthersMajorityAsync(CancellationToken stopping)
     {
         if (!seat.HasVote)
             return false;
         VoterRoll roll = seat.Roll;
         SortedDictionary<BrokerId, SeatReport> reports =
-            await survey.AskAsync(roll.Voters.Except(avoided), options.RequestTimeout, stopping);
-        return reports.Values.Count(report => report.Votes) > roll.Voters.Count / 2;
+            await survey.AskAsync(roll.Voters.Except(_avoided).Remove(options.Self), options.RequestTimeout, stopping);
+        return HealthyMajority.IsAmong(reports, roll);
     }
 
     private Task SuspendAsync()
     {
         if (seat.Voter?.Gate is not { IsSuspended: false } gate)
             return Task.CompletedTask;
-        environment.Log.Suspended();
+        environment.Log.Suspended(IsAvoided ? "hung or slow" : "full");
         return gate.SuspendAsync();
     }
 

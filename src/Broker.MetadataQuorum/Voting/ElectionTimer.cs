@@ -5,40 +5,60 @@ using DotNext.Net.Cluster.Consensus.Raft;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Shortens DotNext's waits when the leader is known to be gone. DotNext has no API for that, so this writes two of its
-/// private fields, and LeadershipTransferTests fails if an update renames them. Both affect only when an election
+/// Controls when DotNext starts an election: at once when the leader is known to be gone, later when the voters are far
+/// apart, and not at all while this voter should not lead. DotNext has no API for the first two, so this writes two of
+/// its private fields, and LeadershipTransferTests fails if an update renames them. Both affect only when an election
 /// starts: they would matter to safety only with leader leases, which are off.
 /// </summary>
-internal sealed class ElectionTimer(RaftCluster cluster)
+/// <param name="range">The range that this voter's election timeout should be in now.</param>
+internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest, TimeSpan Longest)> range, int seed)
 {
     private readonly Lock _gate = new();
+    private readonly Random _random = new(seed);
     private int? _normalTimeout;
-    private int _isExpiring;
+    private int _isRestarting;
+    private bool _isOutdated;
+    private volatile bool _isPaused;
+
+    /// <summary>While paused, this node votes and replicates, but does not campaign.</summary>
+    public bool IsPaused => _isPaused;
+
+    public TimeSpan SinceLeaderHeard => Timestamp.VolatileRead(in Fields<RaftClusterMember>.LastHeard(cluster)).Elapsed;
 
     /// <summary>Lets this node vote although it heard from the leader within its election timeout.</summary>
     public void ForgetLeader() => Timestamp.VolatileWrite(ref Fields<RaftClusterMember>.LastHeard(cluster), default);
 
     /// <summary>Makes a follower start a pre-vote. If that fails, it continues with its normal timeout.</summary>
-    public async Task ExpireAsync()
+    public Task ExpireAsync()
     {
         ForgetLeader();
-        if (Interlocked.Exchange(ref _isExpiring, 1) != 0)
-            return;
+        return RestartAsync(isExpired: true, CancellationToken.None);
+    }
 
-        try
+    /// <summary>Makes this node a follower whose timeout starts now.</summary>
+    public Task RestartAsync(CancellationToken cancellation) => RestartAsync(isExpired: false, cancellation);
+
+    /// <summary>Brings the timeout into its range. One caller at a time, as for <see cref="PauseAsync"/>.</summary>
+    public async Task AdjustAsync(CancellationToken cancellation)
+    {
+        lock (_gate)
+            _isOutdated |= _normalTimeout is null && Clamp();
+
+        // Without a leader, a restart would only delay the election.
+        if (_isOutdated && cluster.Leader is { IsRemote: true } && SinceLeaderHeard < cluster.ElectionTimeout / 2)
         {
-            // A new follower state reads the timeout once. A node that is in standby already is resigning or stopping.
-            if (await cluster.EnableStandbyModeAsync(CancellationToken.None))
-                await ResumeExpiredAsync();
+            _isOutdated = false;
+            await RestartAsync(cancellation);
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
-        {
-            // The node has stopped.
-        }
-        finally
-        {
-            Volatile.Write(ref _isExpiring, 0);
-        }
+    }
+
+    public async Task PauseAsync(bool pauses, CancellationToken cancellation)
+    {
+        if (pauses)
+            await cluster.EnableStandbyModeAsync(cancellation);
+        else if (_isPaused)
+            await cluster.RevertToNormalModeAsync(cancellation);
+        _isPaused = pauses;
     }
 
     /// <summary>Must be called before a candidacy, which takes the same field as the deadline for its votes.</summary>
@@ -49,16 +69,54 @@ internal sealed class ElectionTimer(RaftCluster cluster)
             if (_normalTimeout is { } normal)
                 Volatile.Write(ref Fields<RaftClusterMember>.Milliseconds(cluster), normal);
             _normalTimeout = null;
+            Clamp();
         }
     }
 
-    private async Task ResumeExpiredAsync()
+    // DotNext draws a timeout from its configured range again after each failed election.
+    private bool Clamp()
     {
-        lock (_gate)
-            _normalTimeout = Interlocked.Exchange(ref Fields<RaftClusterMember>.Milliseconds(cluster), 1);
+        (TimeSpan shortest, TimeSpan longest) = range();
+        (int lower, int upper) = ((int)shortest.TotalMilliseconds, (int)longest.TotalMilliseconds);
+        ref int timeout = ref Fields<RaftClusterMember>.Milliseconds(cluster);
+        if (timeout >= lower && timeout <= upper)
+            return false;
+        Volatile.Write(ref timeout, _random.Next(lower, upper + 1));
+        return true;
+    }
+
+    private async Task RestartAsync(bool isExpired, CancellationToken cancellation)
+    {
+        if (Interlocked.Exchange(ref _isRestarting, 1) != 0)
+            return;
+
         try
         {
-            await cluster.RevertToNormalModeAsync(CancellationToken.None);
+            // A new follower state reads the timeout once. A node in standby is paused, resigning or stopping.
+            if (await cluster.EnableStandbyModeAsync(cancellation))
+                await ResumeAsync(isExpired, cancellation);
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        {
+            // The node has stopped.
+        }
+        finally
+        {
+            Volatile.Write(ref _isRestarting, 0);
+        }
+    }
+
+    private async Task ResumeAsync(bool isExpired, CancellationToken cancellation)
+    {
+        if (isExpired)
+        {
+            lock (_gate)
+                _normalTimeout = Interlocked.Exchange(ref Fields<RaftClusterMember>.Milliseconds(cluster), 1);
+        }
+
+        try
+        {
+            await cluster.RevertToNormalModeAsync(cancellation);
         }
         finally
         {

@@ -21,13 +21,12 @@ internal static class EngineOptions
         QuorumEnvironment environment,
         VoterStore voters,
         VoterListener listener,
-        VoterGate gate,
+        VoterConnector connector,
         CancellationToken stopping)
     {
         (TimeSpan shortest, TimeSpan longest) = VoterPatience.Of(
             options.Self, voters.Roll.Voters, options.ShortestElectionTimeout, options.LongestElectionTimeout);
-        return new RaftCluster.CustomTransportConfiguration(
-            VoterAddress.Of(options.Self), listener, new VoterConnector(environment, options.RequestTimeout, gate))
+        return new RaftCluster.CustomTransportConfiguration(VoterAddress.Of(options.Self), listener, connector)
         {
             ConfigurationStorage = voters,
             ColdStart = false,
@@ -40,8 +39,12 @@ internal static class EngineOptions
             // Of this voter's own time; it is the same period for all.
             HeartbeatThreshold = 0.3 * (options.ShortestElectionTimeout / shortest),
 
-            // For a voter that waits for its disk. VoterStream gives up on an unreachable one after a single timeout.
+            // For a voter that waits for its disk. VoterLinks gives up on an unreachable one much earlier.
             RequestTimeout = 30 * options.RequestTimeout,
+            ConnectTimeout = 30 * options.RequestTimeout,
+
+            // A new voter receives one of LogSender's batches per round.
+            WarmupRounds = 1000,
             LoggerFactory = new EngineLoggers(environment.Loggers, stopping),
         };
     }

@@ -1,4 +1,4 @@
-using Broker.Storage;
+using System.Threading.Channels;
 
 namespace Broker.MetadataQuorum;
 
@@ -9,14 +9,21 @@ namespace Broker.MetadataQuorum;
 /// </summary>
 internal sealed class ImageRenewal(ImageStateMachine machine, QuorumOptions options, QuorumEnvironment environment)
 {
+    private readonly Channel<bool> _requests = Channel.CreateBounded<bool>(1);
+
+    /// <summary>Writes the image without waiting for the interval. Never blocks.</summary>
+    public void Request() => _requests.Writer.TryWrite(true);
+
     public async Task RunAsync(CancellationToken stopping)
     {
         try
         {
+            using ITimer timer = environment.Time.CreateTimer(
+                _ => Request(), null, options.RenewalInterval, options.RenewalInterval);
             while (true)
             {
-                await Task.Delay(options.RenewalInterval, environment.Time, stopping);
-                Renew();
+                await _requests.Reader.ReadAsync(stopping);
+                machine.Renew();
             }
         }
         catch (OperationCanceledException)
@@ -26,18 +33,6 @@ internal sealed class ImageRenewal(ImageStateMachine machine, QuorumOptions opti
         catch (Exception e)
         {
             environment.Fail(e);
-        }
-    }
-
-    private void Renew()
-    {
-        try
-        {
-            machine.Renew();
-        }
-        catch (StorageFullException)
-        {
-            // What is there is as good as before, and the next time may find room.
         }
     }
 }

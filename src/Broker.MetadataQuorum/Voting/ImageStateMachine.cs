@@ -107,9 +107,19 @@ internal sealed class ImageStateMachine : IStateMachine
     private void SaveIfLevel()
     {
         ClusterImage image = _feed.Image;
-        if (_last.Index > 0 && image.Index == _last.Index)
+        if (_last.Index == 0 || image.Index != _last.Index)
+        {
+            return;
+        }
+
+        try
         {
             Save(new SnapshotEntry(_last.Index, _last.Term, ImageCodec.Encode(image)));
+        }
+        catch (Storage.StorageFullException)
+        {
+            // The log and the previous snapshot are still complete. The next attempt may find free space.
+            _entriesSinceSnapshot = _entriesPerSnapshot / 2;
         }
     }
 

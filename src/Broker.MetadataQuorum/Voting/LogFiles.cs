@@ -98,7 +98,14 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
     }
 
     /// <summary>Call once, after the log has been opened with these bounds.</summary>
-    public PromiseStore OpenPromises(LogBounds bounds) => new(files, directory, bounds, Failed);
+    public PromiseStore OpenPromises(LogBounds bounds)
+    {
+        // DotNext raises both bounds to the snapshot's index without writing them, and a cut waits to see them.
+        var promises = new PromiseStore(files, directory, bounds, Failed);
+        if (LogBounds.Decode(WholeFile.Read(files, Checkpoint)).GetValueOrDefault() != bounds)
+            WholeFile.Overwrite(files, Checkpoint, bounds.Encode());
+        return promises;
+    }
 
     private (long Committed, long Last) ReadCheckpoint() =>
         LogBounds.Decode(WholeFile.Read(files, Checkpoint)) is { } bounds

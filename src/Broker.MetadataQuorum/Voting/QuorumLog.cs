@@ -22,7 +22,8 @@ namespace Broker.MetadataQuorum;
 //     does not meet;
 //   - what is on the disk is checked before any of it is applied: DotNext does both at the same time;
 //   - term, vote and last index also go to the promises file before a peer sees them, for LogVerifier;
-//   - a snapshot that a voter took is not counted as if it held what the leader counts at that moment.
+//   - entries after a snapshot are dropped if they belong to another history: DotNext keeps them;
+//   - replication goes through LogSender.
 // One append at a time; the gate also keeps DotNext's flusher to one waiter, which is all that it can have.
 
 /// <summary>The metadata group's log: DotNext's, with every answer behind a flush.</summary>
@@ -35,6 +36,8 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     private readonly PromiseStore _promises;
     private long _lastDurable;
     private long _leadsIn = -1;
+    private long _failedToLeadIn = -1;
+    private volatile bool _isFull;
 
     public QuorumLog(
         Options options, IStateMachine machine, LogFiles files, DiskReserve reserve, VoterStore voters)
@@ -57,6 +60,18 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     /// <summary>Called when this voter is about to become a candidate.</summary>
     public Action Campaigning { get; set; } = () => { };
 
+    /// <summary>Called when a follower has committed more than this log's snapshot contains.</summary>
+    public Action SnapshotRejected { get; init; } = () => { };
+
+    /// <summary>An append was refused for lack of disk space, and none has been found since.</summary>
+    public bool IsFull => _isFull;
+
+    /// <summary>
+    /// The last term whose first entry this voter could not append after it won the election; −1 if none. DotNext then
+    /// stays a candidate without a timer.
+    /// </summary>
+    public long FailedToLeadIn => Volatile.Read(ref _failedToLeadIn);
+
     /// <summary>The term of the last entry with which this voter began to lead; −1 before.</summary>
     public long LeadsIn => Volatile.Read(ref _leadsIn);
 
@@ -75,6 +90,13 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         }
 
         return applied;
+    }
+
+    /// <summary>Measures the free disk space, and updates <see cref="IsFull"/>.</summary>
+    public bool HasRoom()
+    {
+        _isFull = !_reserve.EnsureSlice();
+        return !_isFull;
     }
 
     /// <summary>A group of one has no election: its voter begins a new term by itself.</summary>
@@ -146,6 +168,11 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
 
             return index;
         }
+        catch (StorageFullException) when (entry.Term != LeadsIn)
+        {
+            Volatile.Write(ref _failedToLeadIn, entry.Term);
+            throw;
+        }
         finally
         {
             _gate.Release();
@@ -160,11 +187,9 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         try
         {
             RequireRoom();
-            if (!entry.IsSnapshot)
-            {
-                await CutAsync(startIndex, token);
-            }
-
+            await (entry.IsSnapshot
+                ? DropConflictingTailAsync(startIndex, entry.Term, token)
+                : CutAsync(startIndex, token));
             await AppendAsync(entry, startIndex, token);
             if (entry.IsSnapshot)
             {
@@ -186,11 +211,11 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         await _gate.WaitAsync(token);
         try
         {
-            RequireRoom();
             for (long index = startIndex; await entries.MoveNextAsync(); index++)
             {
                 if (!await HoldsAsync(index, entries.Current.Term, token))
                 {
+                    RequireRoom();
                     await CutAsync(index, token);
                     await AppendInSectionsAsync(new RemainingEntries<TEntry>(entries), index, token);
                     return;
@@ -206,10 +231,29 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     /// <summary>What a leader sends.</summary>
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
-        reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> sender
-            && new SnapshotSender(sender) is ILogEntryConsumer<IRaftLogEntry, TResult> honest
-                ? ReadAsync(honest, startIndex, endIndex, token)
+        reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> follower
+            && new LogSender(this, follower).SendAsync(startIndex, endIndex, token) is Task<TResult> sending
+                ? new ValueTask<TResult>(sending)
                 : ReadAsync(reader, startIndex, endIndex, token);
+
+    // DotNext can shorten its log only by overwriting, so the entry at the snapshot's index is replaced with a copy.
+    private async ValueTask DropConflictingTailAsync(long index, long term, CancellationToken token)
+    {
+        if (index >= LastEntryIndex)
+        {
+            return;
+        }
+
+        CopiedEntry own;
+        using (LogEntryReader reader = await ReadAsync(index, index, token))
+            own = new CopiedEntry(reader[0]);
+        if (own.Term != term)
+        {
+            await CutAsync(index, token);
+            await AppendAsync(own, index, CancellationToken.None);
+            await MakeDurableAsync();
+        }
+    }
 
     private async ValueTask AppendInSectionsAsync<TEntry>(
         RemainingEntries<TEntry> entries, long first, CancellationToken token)
@@ -244,7 +288,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
 
     private void RequireRoom()
     {
-        if (!_reserve.EnsureSlice())
+        if (!HasRoom())
         {
             throw new StorageFullException(
                 "no disk space for the metadata log: the reserve is exhausted; free disk space");

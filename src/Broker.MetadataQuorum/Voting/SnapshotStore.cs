@@ -17,7 +17,15 @@ internal sealed class SnapshotStore(IFileSystem files, string directory)
         BinaryPrimitives.WriteInt64LittleEndian(content, snapshot.Index);
         BinaryPrimitives.WriteInt64LittleEndian(content.AsSpan(sizeof(long)), snapshot.Term);
         snapshot.Image.Span.CopyTo(content.AsSpan(HeaderSize));
-        SealedFile.Replace(files, PathOf(snapshot.Index), content);
+        try
+        {
+            SealedFile.Replace(files, PathOf(snapshot.Index), content);
+        }
+        catch (StorageFullException)
+        {
+            DeleteDrafts();
+            throw;
+        }
     }
 
     /// <exception cref="MetadataLogDamagedException">

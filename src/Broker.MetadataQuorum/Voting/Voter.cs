@@ -21,11 +21,14 @@ internal sealed class Voter : IAsyncDisposable
     private readonly VoterStore _voters;
     private readonly ImageStateMachine _machine;
     private readonly QuorumLog _log;
-    private readonly RaftCluster _cluster;
+    private readonly RaftNode _cluster;
+    private readonly ImageRenewal _renewal;
     private readonly CommitNews _news;
     private readonly SemaphoreSlim _proposing = new(1, 1);
     private readonly Lock _publishing = new();
     private readonly CancellationTokenSource _stopping = new();
+    private CancellationTokenSource _nextCampaign = new();
+    private long _restartedIn = -1;
     private Task _leading = Task.CompletedTask;
     private Task _watching = Task.CompletedTask;
     private Task _telling = Task.CompletedTask;
@@ -42,7 +45,15 @@ internal sealed class Voter : IAsyncDisposable
         _environment = environment;
         _feed = feed;
         Gate = new VoterGate(feed);
-        _voters = new VoterStore(environment.Files, VotersPath(options)) { Saved = votersSaved };
+        _voters = new VoterStore(environment.Files, VotersPath(options))
+        {
+            Saved = (before, now) =>
+            {
+                Links!.Update();
+                votersSaved(before, now);
+            },
+        };
+        Links = new VoterLinks(options, environment, Gate, _voters);
         _voters.Load();
         new LogVerifier(environment.Files, options.Directory).Run();
         _machine = new ImageStateMachine(
@@ -52,23 +63,35 @@ internal sealed class Voter : IAsyncDisposable
             Failed = environment.Fail,
         };
         files.WriteAgain();
-        _log = OpenLog(options, _machine, files, _voters);
-        _cluster = new RaftCluster(
-            EngineOptions.Cluster(options, environment, _voters, _listener, Gate, _stopping.Token))
+        _renewal = new ImageRenewal(_machine, options, environment);
+        _log = OpenLog(files);
+        var connector = new VoterConnector(Links, Gate, environment.Time, () => _cluster!.Leads);
+        _cluster = new RaftNode(
+            EngineOptions.Cluster(options, environment, _voters, _listener, connector, _stopping.Token))
         {
             AuditTrail = _log,
         };
         _cluster.LeaderChanged += OnLeaderChanged;
+        _cluster.ReplicationCompleted += OnHeartbeat;
         _news = new CommitNews(_cluster);
-        Timer = new ElectionTimer(_cluster);
-        _log.Campaigning = Timer.RestoreTimeout;
+        Timer = new ElectionTimer(
+            _cluster,
+            () => VoterPatience.Of(
+                options.Self, Roll.Voters, Links.ShortestElectionTimeout, Links.LongestElectionTimeout),
+            environment.Random.Next());
+        _log.Campaigning = OnCampaigning;
     }
 
     public VoterGate Gate { get; }
 
+    public VoterLinks Links { get; }
+
     public ElectionTimer Timer { get; }
 
     public long Term => _log.Term;
+
+    /// <inheritdoc cref="QuorumLog.IsFull"/>
+    public bool IsDiskFull => _log.IsFull;
 
     /// <summary>The voters by which this one goes.</summary>
     public VoterRoll Roll => _voters.Roll;
@@ -112,20 +135,48 @@ internal sealed class Voter : IAsyncDisposable
             throw Damaged(_options, e);
         }
 
+        Links.Update();
         _watching = WatchAsync();
         _leading = LeadAsync();
         _telling = _news.RunAsync(_stopping.Token);
-        _renewing = new ImageRenewal(_machine, _options, _environment).RunAsync(_stopping.Token);
+        _renewing = _renewal.RunAsync(_stopping.Token);
     }
 
     public void Accept(BrokerId peer, Stream stream)
     {
-        stream = new VoterStream(stream, peer, _options.RequestTimeout, _environment, isInbound: true);
+        var inbound = new InboundStream(stream, peer, Links.Scale * _options.RequestTimeout, _environment.Time);
         if (Gate.IsSuspended)
-            stream.Dispose();
+            inbound.Dispose();
         else
-            _listener.Offer(Gate.Admit(new VoterConnection(stream, $"from {peer}")));
+            _listener.Offer(Gate.Admit(new VoterConnection(inbound, $"from {peer}")), inbound);
     }
+
+    /// <inheritdoc cref="QuorumLog.HasRoom"/>
+    public bool HasRoom() => _log.HasRoom();
+
+    /// <summary>Periodic upkeep of the links and the election timer. One caller at a time.</summary>
+    /// <param name="isEligible">Whether this voter may campaign.</param>
+    public async Task MaintainAsync(bool isEligible, CancellationToken cancellation)
+    {
+        Links.Update();
+        if (_log.FailedToLeadIn is var failed && failed > _restartedIn)
+        {
+            _restartedIn = failed;
+            if (failed == Term)
+                await Timer.RestartAsync(cancellation);
+        }
+
+        await Timer.PauseAsync(!isEligible, cancellation);
+        await Timer.AdjustAsync(cancellation);
+
+        // In standby, DotNext notices a silent leader only if it has heard that leader in standby.
+        if (Timer.IsPaused && Timer.SinceLeaderHeard > Links.LongestElectionTimeout)
+            Gate.Lead(new MetadataLeadership(BrokerId.None, Term));
+    }
+
+    /// <inheritdoc cref="RaftNode.AdoptTermAsync"/>
+    public Task AdoptTermAsync(BrokerId voter, long term, CancellationToken cancellation) =>
+        _cluster.AdoptTermAsync(voter, term, cancellation);
 
     public async ValueTask<ProposeOutcome> ProposeAsync(
         long term, IReadOnlyList<MetadataRecord> records, CancellationToken cancellation)
@@ -181,7 +232,7 @@ internal sealed class Voter : IAsyncDisposable
         // an entry that this one has, nobody but this one can be elected.
         long term = _feed.Leadership.Term;
         await StandByAsync(cancellation);
-        using var patience = new CancellationTokenSource(2 * _options.LongestElectionTimeout, _environment.Time);
+        using var patience = new CancellationTokenSource(2 * Links.LongestElectionTimeout, _environment.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
         try
         {
@@ -201,6 +252,8 @@ internal sealed class Voter : IAsyncDisposable
     {
         await _stopping.CancelAsync();
         _cluster.LeaderChanged -= OnLeaderChanged;
+        _cluster.ReplicationCompleted -= OnHeartbeat;
+        await Links.DisposeAsync();
         await _cluster.StopAsync(CancellationToken.None);
         await _leading;
         await _telling;
@@ -217,7 +270,7 @@ internal sealed class Voter : IAsyncDisposable
     /// <summary>As leader: brings the broker's log up to this one's, then commits it as a voter.</summary>
     /// <returns>False if its log did not catch up; nothing was changed.</returns>
     public Task<bool> AddAsync(BrokerId broker, CancellationToken cancellation) =>
-        _cluster.AddMemberAsync(VoterAddress.Of(broker), cancellation);
+        Links.JoinAsync(broker, () => _cluster.AddMemberAsync(VoterAddress.Of(broker), cancellation), cancellation);
 
     /// <summary>As leader: commits the voters without it.</summary>
     public Task<bool> RemoveAsync(BrokerId broker, CancellationToken cancellation) =>
@@ -291,7 +344,7 @@ internal sealed class Voter : IAsyncDisposable
     // Holds back proposals and replicates the log first, for a limited time, so that a successor has all of it.
     private async Task StandByAsync(CancellationToken cancellation)
     {
-        using var timeout = new CancellationTokenSource(_options.ShortestElectionTimeout, _environment.Time);
+        using var timeout = new CancellationTokenSource(Links.ShortestElectionTimeout, _environment.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         bool isEntered = await EnterAsync(linked.Token);
         try
@@ -325,7 +378,7 @@ internal sealed class Voter : IAsyncDisposable
         {
             while (true)
             {
-                CancellationToken leading = await _cluster.WaitForLeadershipAsync(_stopping.Token);
+                CancellationToken leading = await WaitForLeadershipAsync();
                 long term = _log.LeadsIn;
                 if (await FoundAsync(term, leading))
                 {
@@ -348,6 +401,31 @@ internal sealed class Voter : IAsyncDisposable
         }
     }
 
+    // DotNext waits until the first entry of a term is applied, even after that leadership has ended. If the log was
+    // truncated meanwhile, this voter's next term would never reach that index.
+    private async Task<CancellationToken> WaitForLeadershipAsync()
+    {
+        while (true)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(
+                _stopping.Token, Volatile.Read(ref _nextCampaign).Token);
+            try
+            {
+                return await _cluster.WaitForLeadershipAsync(either.Token);
+            }
+            catch (OperationCanceledException) when (either.IsCancellationRequested)
+            {
+                _stopping.Token.ThrowIfCancellationRequested();
+            }
+        }
+    }
+
+    private void OnCampaigning()
+    {
+        Timer.RestoreTimeout();
+        _ = Interlocked.Exchange(ref _nextCampaign, new CancellationTokenSource()).CancelAsync();
+    }
+
     // The first leader of all mints the cluster's id; nothing else can be committed before.
     private async ValueTask<bool> FoundAsync(long term, CancellationToken leading)
     {
@@ -363,19 +441,19 @@ internal sealed class Voter : IAsyncDisposable
         return !leading.IsCancellationRequested;
     }
 
-    private static QuorumLog OpenLog(
-        QuorumOptions options, ImageStateMachine machine, LogFiles files, VoterStore voters)
+    private QuorumLog OpenLog(LogFiles files)
     {
         try
         {
-            return new QuorumLog(EngineOptions.Log(options), machine, files, options.Reserve, voters)
+            return new QuorumLog(EngineOptions.Log(_options), _machine, files, _options.Reserve, _voters)
             {
-                Checked = machine.Trust,
+                Checked = _machine.Trust,
+                SnapshotRejected = _renewal.Request,
             };
         }
         catch (Exception e) when (e is IntegrityException or WriteAheadLog.UnsupportedCheckpointVersionException)
         {
-            throw Damaged(options, e);
+            throw Damaged(_options, e);
         }
     }
 
@@ -412,6 +490,13 @@ internal sealed class Voter : IAsyncDisposable
         {
             PublishRemoteLeader();
         }
+    }
+
+    // DotNext reports no change when the same leader is elected again.
+    private void OnHeartbeat(RaftCluster<RaftClusterMember> cluster, RaftClusterMember leader)
+    {
+        if (HasVote)
+            PublishRemoteLeader();
     }
 
     // Reads and publishes in one step: the end of a leadership must not overwrite the news of its successor.

@@ -19,6 +19,22 @@ internal sealed class VoterGate(ImageFeed feed)
 
     public bool IsSuspended => _suspended.IsCancellationRequested;
 
+    /// <summary>This voter leads, or receives the leader's heartbeats.</summary>
+    public bool HearsLeader
+    {
+        get
+        {
+            lock (_gate)
+                return !IsSuspended && _latest.Leadership.Leader != BrokerId.None;
+        }
+    }
+
+    public void ThrowIfSuspended()
+    {
+        if (IsSuspended)
+            throw new IOException("This voter is suspended.");
+    }
+
     /// <summary>Ties the connection's life to the gate: it is aborted as soon as the voter is suspended.</summary>
     public VoterConnection Admit(VoterConnection connection)
     {
@@ -34,9 +50,22 @@ internal sealed class VoterGate(ImageFeed feed)
         {
             if (ended.IsCancellationRequested)
                 return;
+
+            // Still hearing no leader must not replace one that another broker has reported meanwhile.
+            bool isNews = leadership.Leader != BrokerId.None || HearsLeader;
             _latest = (leadership, ended);
-            if (!IsSuspended)
+            if (isNews && !IsSuspended)
                 feed.Lead(leadership, ended);
+        }
+    }
+
+    /// <summary>Publishes the leadership that another broker reports, unless DotNext knows the leader itself.</summary>
+    public void Relay(MetadataLeadership leadership)
+    {
+        lock (_gate)
+        {
+            if (!HearsLeader)
+                feed.Lead(leadership);
         }
     }
 
@@ -55,7 +84,7 @@ internal sealed class VoterGate(ImageFeed feed)
         lock (_gate)
         {
             _suspended = new CancellationTokenSource();
-            if (_latest.Leadership.Term >= feed.Leadership.Term)
+            if (HearsLeader && _latest.Leadership.Term >= feed.LeaderTerm)
                 feed.Lead(_latest.Leadership, _latest.Ended);
         }
     }

@@ -231,7 +231,8 @@ public static class Settings
 
     public static readonly Setting<TimeSpan> MetadataElectionMin = SettingKind.Milliseconds(
         "metadata.election.min.ms", 300, 20, 600_000,
-        "The minimum election timeout of the metadata quorum.");
+        "The minimum election timeout of the metadata quorum. Both limits are multiplied automatically until this "
+        + "one is at least three round trips between the voters.");
 
     public static readonly Setting<TimeSpan> MetadataElectionMax = SettingKind.Milliseconds(
         "metadata.election.max.ms", 600, 30, 600_000,

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.MetadataQuorum;
 using Broker.Model;
 using Broker.Replication;
@@ -5,14 +6,18 @@ using Broker.Replication;
 namespace Broker.Server.Node;
 
 /// <summary>The metadata group's connections and questions, over the connections between brokers.</summary>
-/// <param name="addressOf">Where a broker listens for its peers; null if that is not known.</param>
-internal sealed class MeshMetadataChannel(PeerMesh mesh, Func<BrokerId, HostAndPort?> addressOf) : IMetadataPeerChannel
+internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerBook book) : IMetadataPeerChannel
 {
     private static readonly PeerMethod Question = PeerMethods.MetadataQuorum;
 
+    private volatile IMetadataLog? _log;
+
+    /// <summary>The quorum's <see cref="IMetadataLog.Obstacle"/>, also while it is still being opened.</summary>
+    public string? Obstacle => _log?.Obstacle;
+
     public async ValueTask<Stream> OpenAsync(BrokerId voter, CancellationToken cancellation)
     {
-        HostAndPort address = addressOf(voter)
+        HostAndPort address = book.Require(voter)
             ?? throw new IOException($"The peer address of broker {voter} is unknown.");
         try
         {
@@ -27,12 +32,14 @@ internal sealed class MeshMetadataChannel(PeerMesh mesh, Func<BrokerId, HostAndP
     public async ValueTask<ReadOnlyMemory<byte>?> CallAsync(
         BrokerId peer, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
     {
+        book.Require(peer);
         PeerReply reply = await mesh.CallAsync(peer, Question, request, timeout, cancellation);
         return reply.IsOk ? reply.Body : null;
     }
 
     public void Serve(IMetadataPeerService service)
     {
+        _log = service as IMetadataLog;
         mesh.Handle(
             Question, (caller, body, cancellation) => service.AnswerAsync(caller.Broker, body, cancellation));
         mesh.AcceptStreams((peer, stream) => service.Accept(peer.Broker, stream));

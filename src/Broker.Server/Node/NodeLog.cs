@@ -14,8 +14,8 @@ internal static partial class NodeLog
     [LoggerMessage(2302, LogLevel.Information, "Broker {Broker} joined cluster {Cluster}.")]
     public static partial void Joined(ILogger logger, BrokerId broker, ClusterId cluster);
 
-    [LoggerMessage(2303, LogLevel.Information, "Waiting for a metadata leader: a majority of the voters must be up.")]
-    public static partial void WaitsForMetadataLeader(ILogger logger);
+    [LoggerMessage(2303, LogLevel.Information, "Waiting for a metadata leader: {Cause}.")]
+    public static partial void WaitsForMetadataLeader(ILogger logger, string cause);
 
     [LoggerMessage(2304, LogLevel.Information, "Broker {Broker} is ready with {Partitions} replicas.")]
     public static partial void Ready(ILogger logger, BrokerId broker, int partitions);

@@ -42,7 +42,7 @@ internal sealed class NodePeers : IAsyncDisposable
         _book = new PeerBook(Mesh, options.MetadataVoters);
         _discovery = new PeerDiscovery(Mesh, _book, Admission, environment.Time);
         _advertised = options.PeerAdvertised;
-        Channel = new MeshMetadataChannel(Mesh, _book.AddressOf);
+        Channel = new MeshMetadataChannel(Mesh, _book);
     }
 
     public PeerMesh Mesh { get; }

@@ -31,6 +31,25 @@ internal sealed class PeerBook(PeerMesh mesh, IReadOnlyList<MetadataVoter> confi
         return null;
     }
 
+    /// <summary>
+    /// Returns the address of a broker that the metadata quorum needs. A voter that is neither configured nor in this
+    /// broker's image yet is dialled at the address that it announced.
+    /// </summary>
+    public HostAndPort? Require(BrokerId broker)
+    {
+        if (AddressOf(broker) is { } known)
+            return known;
+
+        lock (_gate)
+        {
+            if (_routes.Count < MaxRoutes || _routes.ContainsKey(broker))
+                RouteOf(broker).Require();
+            Publish();
+        }
+
+        return AddressOf(broker);
+    }
+
     public void Update(ClusterImage image)
     {
         lock (_gate)

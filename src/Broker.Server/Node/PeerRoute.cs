@@ -9,8 +9,11 @@ namespace Broker.Server.Node;
 /// <remarks>A <c>session</c> argument is the process connected at <see cref="Current"/>, or null.</remarks>
 internal sealed class PeerRoute(HostAndPort? configured)
 {
-    /// <summary>Ticks of one second that an address is tried for: enough to connect and shake hands.</summary>
+    /// <summary>Ticks of one second that an address is tried for at first.</summary>
     public const int AttemptTicks = 3;
+
+    /// <summary>The time doubles after each round of all addresses, because connecting may just be slow.</summary>
+    public const int MaxAttemptTicks = 12;
 
     /// <summary>Ticks that a process at a new address has to register before the old address is tried again.</summary>
     public const int RegistrationTicks = 15;
@@ -21,9 +24,10 @@ internal sealed class PeerRoute(HostAndPort? configured)
     private HostAndPort? _relayed;
     private ProcessIncarnation? _liveProcess;
     private int _failedTicks;
+    private int _attemptTicks = AttemptTicks;
     private int _unregisteredTicks;
 
-    /// <summary>Null until the peer is configured or registered: an announcement alone makes no member.</summary>
+    /// <summary>Null until the peer is configured, registered or required: an announcement alone makes no member.</summary>
     public HostAndPort? Current { get; private set; } = configured;
 
     /// <summary>Records the peer's registration; <paramref name="liveProcess"/> is null if it is fenced.</summary>
@@ -48,9 +52,13 @@ internal sealed class PeerRoute(HostAndPort? configured)
     /// <summary>Records the address at which a third broker is connected to the peer.</summary>
     public void Relay(HostAndPort address) => _relayed = address;
 
+    /// <summary>Dials the peer, if any address is known, because it is a metadata voter.</summary>
+    public void Require() => Use(Current ?? _announced ?? _relayed);
+
     public void Tick(ProcessIncarnation? session)
     {
         _failedTicks = session is null ? _failedTicks + 1 : 0;
+        _attemptTicks = session is null ? _attemptTicks : AttemptTicks;
         bool isUnregistered = session is not null && _liveProcess is not null && session != _liveProcess;
         _unregisteredTicks = isUnregistered ? _unregisteredTicks + 1 : 0;
         if (_unregisteredTicks >= RegistrationTicks)
@@ -58,11 +66,14 @@ internal sealed class PeerRoute(HostAndPort? configured)
             // A second process with the same broker id must not hide the registered one for good.
             Use(_registered);
         }
-        else if (_failedTicks >= AttemptTicks && Current is { } failed)
+        else if (_failedTicks >= _attemptTicks && Current is { } failed)
         {
             HostAndPort[] candidates =
                 [.. new[] { _configured, _announced, _relayed, _registered }.OfType<HostAndPort>().Distinct()];
-            Use(candidates[(Array.IndexOf(candidates, failed) + 1) % candidates.Length]);
+            int next = (Array.IndexOf(candidates, failed) + 1) % candidates.Length;
+            if (next == 0 && candidates.Length > 1)
+                _attemptTicks = Math.Min(2 * _attemptTicks, MaxAttemptTicks);
+            Use(candidates[next]);
         }
     }
 

@@ -72,11 +72,21 @@ public sealed class LeadershipTransferTests
         for (int id = 1; id <= voters; id++)
             quorum.Start(id);
         await quorum.UntilAsync(() => quorum.Brokers.All(broker => broker.IsOpen));
+        foreach (TestBroker broker in quorum.Brokers)
+        {
+            while ((await ReportAsync(quorum, broker)).Reached!.Count < voters - 1)
+                await Task.Delay(5, quorum.Token);
+        }
+
         await AskToCampaignAsync(quorum, quorum[voters], term: 0);
         await quorum.CommitAsync(Records.Numbered(1));
         await quorum.UntilAllAsync(image => Records.Number(image) == 1);
         return quorum;
     }
+
+    private static async Task<SeatReport> ReportAsync(TestQuorum quorum, TestBroker voter) => SeatCodec.ReadReport(
+        await ((IMetadataPeerService)voter.Quorum).AnswerAsync(
+            voter.Id, SeatCodec.Question(new VoterRoll(VoterRoll.Configured, [])), quorum.Token));
 
     private static ValueTask<ReadOnlyMemory<byte>> AskToCampaignAsync(TestQuorum quorum, TestBroker voter, long term)
     {

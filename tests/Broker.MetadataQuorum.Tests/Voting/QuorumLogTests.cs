@@ -98,6 +98,36 @@ public sealed class QuorumLogTests : IDisposable
         Assert.Equal(2, after.Committed);
     }
 
+    [Theory]
+    [InlineData(1, 5)]
+    [InlineData(2, 3)]
+    public async Task Entries_after_a_snapshot_are_kept_only_if_the_log_matches_it(long snapshotTerm, long last)
+    {
+        await using var log = new TestLog(Home);
+        await log.BeginTermAsync(2);
+        await log.FollowAsync(1, 1, 1, 1, 1, 1);
+
+        await log.InstallAsync(3, snapshotTerm);
+
+        Assert.Equal(last, log.Last);
+        await using TestLog after = await log.AfterCrashAsync();
+        Assert.Equal(last, after.Last);
+    }
+
+    [Fact]
+    public async Task A_log_that_was_opened_with_a_snapshot_beyond_its_checkpoint_can_be_truncated()
+    {
+        await using var log = new TestLog(Home);
+        await log.BeginTermAsync(1);
+        await log.FollowAsync(1, 1, 1, 1, 1, 1);
+
+        log.Files.OpenPromises(new LogBounds(3, 5));
+        await log.Files.CutAsync(5, 5, 3, TestContext.Current.CancellationToken);
+
+        await using TestLog after = await log.AfterCrashAsync();
+        Assert.Equal((3, 4), (after.Committed, after.Last));
+    }
+
     [Fact]
     public async Task An_entry_of_a_term_that_is_over_is_refused()
     {

@@ -86,6 +86,9 @@ internal sealed class TestLog : IAsyncDisposable
         await Seen.AppendAsync(new LogEntryProducer<IRaftLogEntry>(entries), first, skipCommitted: true);
     }
 
+    public async Task InstallAsync(long index, long term) =>
+        await Seen.AppendAsync(new SnapshotEntry(index, term, []), index);
+
     public async Task CommitAsync(long index) => await Seen.CommitAsync(index);
 
     public Task AppliedAsync(long index) =>

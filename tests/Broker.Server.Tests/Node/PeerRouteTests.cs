@@ -52,5 +52,27 @@ public sealed class PeerRouteTests
         Assert.Equal(At("announced"), route.Current);
     }
 
+    [Fact]
+    public void An_unknown_broker_is_dialled_once_the_metadata_quorum_needs_it()
+    {
+        var route = new PeerRoute(null);
+        route.Announce(At("announced"), session: null);
+        route.Require();
+        Assert.Equal(At("announced"), route.Current);
+    }
+
+    [Fact]
+    public void Each_round_of_addresses_allows_more_time_to_connect()
+    {
+        List<string> tried = [];
+        for (int i = 0; i < 6 * PeerRoute.AttemptTicks; i++)
+        {
+            tried.Add(_route.Current!.Value.Host);
+            _route.Tick(session: null);
+        }
+
+        Assert.All(tried.TakeLast(2 * PeerRoute.AttemptTicks), host => Assert.Equal("registered", host));
+    }
+
     private static HostAndPort At(string host) => new(host, 9192);
 }

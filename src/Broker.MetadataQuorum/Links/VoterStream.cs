@@ -1,17 +1,14 @@
-using Broker.Model;
-
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// A stream to another voter that times out only if that broker is unreachable. DotNext's own timeout cannot tell that
-/// from a voter that is flushing, so a leader would lose its quorum whenever the disks are slow. Owns the inner stream.
+/// A stream between two voters whose pending reads and writes can be abandoned. DotNext has only one timeout for a
+/// whole request, which must be long enough for a slow disk. Owns the inner stream.
 /// </summary>
-/// <param name="isInbound">The peer sends the requests, and may be silent between two of them for any time.</param>
-internal sealed class VoterStream(
-    Stream inner, BrokerId peer, TimeSpan timeout, QuorumEnvironment environment, bool isInbound = false) : Stream
+/// <param name="interval">
+/// How often a pending operation is checked. Checks are counted, so a pause of this process adds only one interval.
+/// </param>
+internal abstract class VoterStream(Stream inner, TimeSpan interval, TimeProvider time) : Stream
 {
-    private bool _isReceiving;
-
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -30,17 +27,18 @@ internal sealed class VoterStream(
     {
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<int> read = inner.ReadAsync(buffer, abort.Token).AsTask();
-        if (_isReceiving || !isInbound)
+        if (ExpectsData)
             await WaitAsync(read, abort);
-        _isReceiving = true;
-        return await read;
+        int count = await read;
+        OnRead(buffer.Span[..count]);
+        return count;
     }
 
     public override async ValueTask WriteAsync(
         ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        _isReceiving = false;
+        OnWrite(buffer.Span);
         Task write = inner.WriteAsync(buffer, abort.Token).AsTask();
         await WaitAsync(write, abort);
         await write;
@@ -65,29 +63,27 @@ internal sealed class VoterStream(
         base.Dispose(disposing);
     }
 
+    /// <summary>False while the peer may be silent for any time.</summary>
+    protected abstract bool ExpectsData { get; }
+
+    protected abstract void OnRead(ReadOnlySpan<byte> bytes);
+
+    protected abstract void OnWrite(ReadOnlySpan<byte> bytes);
+
+    /// <summary>Whether an operation that has been pending for this long is to fail.</summary>
+    protected abstract bool Abandons(TimeSpan waited);
+
     // Returns or throws only after the operation has ended, because it uses the caller's buffer.
     private async Task WaitAsync(Task operation, CancellationTokenSource abort)
     {
-        while (!operation.IsCompleted && !await EndsWithinAsync(operation, timeout / 2))
+        for (TimeSpan waited = interval; !await operation.EndsWithinAsync(interval, time); waited += interval)
         {
-            Task<bool> reachable = IsReachableAsync();
-            if (await EndsWithinAsync(operation, timeout / 2) || (reachable.IsCompletedSuccessfully && await reachable))
+            if (!Abandons(waited))
                 continue;
             await abort.CancelAsync();
             await Task.WhenAny(operation);
             if (!operation.IsCompletedSuccessfully)
-                throw new IOException($"Metadata voter {peer} is not responding.");
+                throw new IOException("The metadata voter is not responding.");
         }
     }
-
-    private async Task<bool> EndsWithinAsync(Task operation, TimeSpan time)
-    {
-        var expired = new TaskCompletionSource();
-        using (environment.Time.CreateTimer(_ => expired.SetResult(), null, time, Timeout.InfiniteTimeSpan))
-            await Task.WhenAny(operation, expired.Task);
-        return operation.IsCompleted;
-    }
-
-    private async Task<bool> IsReachableAsync() => await environment.Channel.CallAsync(
-        peer, PeerCodec.Question(PeerQuestion.Standing), timeout / 2, CancellationToken.None) is { IsEmpty: false };
 }

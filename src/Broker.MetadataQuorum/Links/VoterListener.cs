@@ -7,11 +7,14 @@ namespace Broker.MetadataQuorum;
 /// <summary>Hands connections that came in over the peer channel to DotNext; refuses them beyond a bound.</summary>
 internal sealed class VoterListener : IConnectionListenerFactory, IConnectionListener
 {
-    private const int Waiting = 16;
+    private const int Waiting = 64;
+
+    /// <summary>A voter uses three. The others were cut by a broken link, which never reports their end.</summary>
+    private const int ConnectionsPerPeer = 8;
 
     private readonly Channel<VoterConnection> _incoming = Channel.CreateBounded<VoterConnection>(Waiting);
     private readonly Lock _gate = new();
-    private readonly HashSet<VoterConnection> _open = [];
+    private readonly Dictionary<VoterConnection, InboundStream> _open = [];
     private bool _closed;
 
     public EndPoint EndPoint { get; private set; } = new DnsEndPoint("unbound", 0);
@@ -23,19 +26,22 @@ internal sealed class VoterListener : IConnectionListenerFactory, IConnectionLis
     }
 
     /// <summary>Takes the connection over; closes it if there is no room or no listener any more.</summary>
-    public void Offer(VoterConnection connection)
+    public void Offer(VoterConnection connection, InboundStream stream)
     {
+        VoterConnection? excess = connection;
         lock (_gate)
         {
             if (!_closed && _incoming.Writer.TryWrite(connection))
             {
-                _open.Add(connection);
+                _open.Add(connection, stream);
                 connection.ConnectionClosed.UnsafeRegister(_ => Forget(connection), null);
-                return;
+                excess = _open.Where(open => open.Value.Peer == stream.Peer)
+                    .OrderByDescending(open => open.Value.LastUsed)
+                    .ElementAtOrDefault(ConnectionsPerPeer).Key;
             }
         }
 
-        connection.Abort();
+        excess?.Abort();
     }
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
@@ -59,7 +65,7 @@ internal sealed class VoterListener : IConnectionListenerFactory, IConnectionLis
         {
             _closed = true;
             _incoming.Writer.TryComplete();
-            open = [.. _open];
+            open = [.. _open.Keys];
             _open.Clear();
         }
 
