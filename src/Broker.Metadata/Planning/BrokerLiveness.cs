@@ -64,6 +64,10 @@ public sealed class BrokerLiveness
         return records;
     }
 
+    /// <summary>Whether the registered process sends heartbeats that ask for it to be fenced.</summary>
+    internal bool IsRunningImpaired(ClusterImage image, BrokerId broker, TimeSpan now) =>
+        image.Brokers.TryGetValue(broker, out BrokerRegistration? found) && IsImpaired(found) && IsAlive(found, now);
+
     private bool AreMostSound(ClusterImage image, TimeSpan now) =>
         image.Brokers.Values.Where(broker => IsAlive(broker, now)).Sum(broker => IsImpaired(broker) ? -1 : 1) > 0;
 

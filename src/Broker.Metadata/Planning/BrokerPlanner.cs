@@ -12,7 +12,14 @@ public static class BrokerPlanner
     /// acknowledge and vote in its name.
     /// </summary>
     /// <param name="seen">The process of that broker with which there is a connection, if there is one.</param>
-    public static Plan Register(ClusterImage image, BrokerWish wish, ProcessIncarnation? seen = null)
+    public static Plan Register(ClusterImage image, BrokerWish wish, ProcessIncarnation? seen = null) =>
+        Register(image, wish, seen, isRunning: false);
+
+    /// <summary>Removes the registration of a broker that is stopped and has no replicas.</summary>
+    public static Plan Unregister(ClusterImage image, BrokerId broker) => Unregister(image, broker, isRunning: false);
+
+    /// <param name="isRunning">The registered process runs, even if it is fenced.</param>
+    internal static Plan Register(ClusterImage image, BrokerWish wish, ProcessIncarnation? seen, bool isRunning)
     {
         BrokerRegistered details = wish.Details;
         if (!wish.Cluster.IsEmpty && wish.Cluster != image.ClusterId)
@@ -37,7 +44,8 @@ public static class BrokerPlanner
             return Plan.Of(details);
         }
 
-        if (old.Incarnation != details.Incarnation && old.IsAlive)
+        isRunning |= old.IsAlive;
+        if (old.Incarnation != details.Incarnation && isRunning)
         {
             return Plan.Refuse(
                 RefusalReason.DuplicateBroker,
@@ -46,7 +54,7 @@ public static class BrokerPlanner
                 + "or stop that broker first to replace it.");
         }
 
-        if (old.IsAlive && old.Process != details.Process && seen == old.Process)
+        if (isRunning && old.Process != details.Process && seen == old.Process)
         {
             return Plan.Refuse(
                 RefusalReason.DuplicateBroker,
@@ -58,8 +66,8 @@ public static class BrokerPlanner
         return old.IsAlive && IsSame(old.Details, details) ? Plan.Nothing : Plan.Of(details);
     }
 
-    /// <summary>Removes the registration of a broker that is stopped and has no replicas.</summary>
-    public static Plan Unregister(ClusterImage image, BrokerId broker)
+    /// <param name="isRunning">The registered process runs, even if it is fenced.</param>
+    internal static Plan Unregister(ClusterImage image, BrokerId broker, bool isRunning)
     {
         if (!image.Brokers.ContainsKey(broker))
         {
@@ -82,7 +90,7 @@ public static class BrokerPlanner
                 $"Broker {broker} still has {replicas} replica(s). Drain it or reassign its partitions first.");
         }
 
-        return image.IsAlive(broker)
+        return isRunning || image.IsAlive(broker)
             ? Plan.Refuse(RefusalReason.InvalidRequest, $"Broker {broker} is running. Stop it first.")
             : Plan.Of(new BrokerUnregistered(broker));
     }

@@ -26,15 +26,21 @@ internal sealed class CallRelay
 
     public long Calls => Interlocked.Read(ref _calls);
 
+    private bool RequiresProof => _mesh.Context.Authenticator is { RequiresProof: true };
+
     public ValueTask<PeerReply> CallAsync(
         BrokerId via, BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout,
         CancellationToken token) =>
-        SendAsync(via, new Envelope(_mesh.Self, peer, method, timeout, PeerTopology.MaxHops, body), token);
+        SendAsync(via, new Envelope(_mesh.Self, peer, method, timeout, PeerTopology.MaxHops, false, body), token);
 
     private async ValueTask<PeerReply> ServeAsync(Envelope call, CancellationToken token)
     {
         if (call.Target == _mesh.Self.Broker)
         {
+            // What the handshake would have refused must not arrive by way of a broker that is less strict.
+            if (Handshake.ClusterMismatch(_mesh.Self, call.Origin) is not null || (RequiresProof && call.IsUnverified))
+                return new PeerReply(PeerCallStatus.Unavailable, default);
+
             return _directory.HandlerOf(call.Method) is { } handler
                 ? new PeerReply(PeerCallStatus.Ok, await handler(call.Origin, call.Body, token))
                 : new PeerReply(PeerCallStatus.UnknownMethod, default);
@@ -42,8 +48,9 @@ internal sealed class CallRelay
 
         BrokerId via = _mesh.Topology.RelayTo(call.Target);
         BrokerId next = via == BrokerId.None ? call.Target : via;
+        bool isUnverified = call.IsUnverified || _mesh.Context.Authenticator is { RequiresProof: false };
         return call.HopsLeft > 1
-            ? await SendAsync(next, call with { HopsLeft = call.HopsLeft - 1 }, token)
+            ? await SendAsync(next, call with { HopsLeft = call.HopsLeft - 1, IsUnverified = isUnverified }, token)
             : new PeerReply(PeerCallStatus.Unavailable, default);
     }
 
@@ -60,8 +67,9 @@ internal sealed class CallRelay
         };
     }
 
+    /// <param name="IsUnverified">A broker on the route admits peers without the secret.</param>
     private sealed record Envelope(
-        PeerIdentity Origin, BrokerId Target, PeerMethod Method, TimeSpan Timeout, int HopsLeft,
+        PeerIdentity Origin, BrokerId Target, PeerMethod Method, TimeSpan Timeout, int HopsLeft, bool IsUnverified,
         ReadOnlyMemory<byte> Body)
     {
         public static Envelope Decode(ReadOnlyMemory<byte> bytes)
@@ -73,6 +81,7 @@ internal sealed class CallRelay
                 new PeerMethod(reader.ReadInt32()),
                 TimeSpan.FromMilliseconds(reader.ReadInt64()),
                 reader.ReadInt32(),
+                reader.ReadBoolean(),
                 bytes[(int)reader.Consumed..]);
         }
 
@@ -85,6 +94,7 @@ internal sealed class CallRelay
             writer.Write(Method.Number);
             writer.Write((long)Timeout.TotalMilliseconds);
             writer.Write(HopsLeft);
+            writer.Write(IsUnverified);
             writer.Flush();
             bytes.Write(Body.Span);
             return bytes.WrittenMemory;

@@ -14,17 +14,39 @@ internal sealed class LaneRelay(PeerMesh mesh)
     /// <summary>The limit of the routing lane.</summary>
     private const int MaxFrameBytes = 128 << 20;
 
+    private int _fallbacks;
+
     private TimeSpan HopTimeout => mesh.Context.Options.ConnectTimeout + mesh.Context.Options.HandshakeTimeout;
 
     /// <exception cref="PeerConnectionException">The broker is unreachable or refused the connection.</exception>
     public async Task<IPeerConnection> OpenAsync(
         BrokerId target, HostAndPort address, PeerLane lane, int hopsLeft, CancellationToken token)
     {
-        var dialer = new PeerDialer(mesh.Context);
-        if (hopsLeft <= 1 || mesh.DirectLinkWith(mesh.Topology.RelayTo(target)) is not { } via)
-            return (await dialer.DialAsync(target, address, lane, token)).Connection;
+        if (hopsLeft > 1 && mesh.DirectLinkWith(mesh.Topology.RelayTo(target)) is { } via)
+            return await OpenThroughAsync(via, target, lane, hopsLeft, token);
 
-        IPeerConnection connection = (await dialer.DialAsync(via.Peer, via.Address, PeerLane.Relay, token)).Connection;
+        try
+        {
+            return (await new PeerDialer(mesh.Context).DialAsync(target, address, lane, token)).Connection;
+        }
+        catch (PeerConnectionException failure) when (
+            failure.Error != PeerConnectionError.Protocol && hopsLeft > 1 && mesh.CanCallDirectly(target))
+        {
+            // A stateful firewall can block new connections and keep the established link, which then has no route.
+            PeerLinkState[] others = [.. mesh.DirectLinks.Where(link => link.IsTwoWay && link.Peer != target)];
+            if (others.Length == 0)
+                throw;
+
+            PeerLinkState next = others[(uint)Interlocked.Increment(ref _fallbacks) % others.Length];
+            return await OpenThroughAsync(next, target, lane, hopsLeft: 2, token);
+        }
+    }
+
+    private async Task<IPeerConnection> OpenThroughAsync(
+        PeerLinkState via, BrokerId target, PeerLane lane, int hopsLeft, CancellationToken token)
+    {
+        IPeerConnection connection =
+            (await new PeerDialer(mesh.Context).DialAsync(via.Peer, via.Address, PeerLane.Relay, token)).Connection;
         using var expiry = new CancellationTokenSource(HopTimeout * (hopsLeft - 1), mesh.Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, token);
         try

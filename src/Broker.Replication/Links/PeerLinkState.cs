@@ -19,8 +19,8 @@ public sealed record PeerLinkState(BrokerId Peer, HostAndPort Address, bool Outb
     public PeerConnectionException? Failure { get; init; }
 
     /// <summary>
-    /// Whether the peer's process seems to have stopped: it refuses connections, and its last one did not fall silent
-    /// first, as it does behind most firewalls.
+    /// Whether the peer's process seems to have stopped: it closed or refused a connection and cannot be dialled. A
+    /// connection that falls silent instead shows nothing: the cause may be the network.
     /// </summary>
     public bool HasStopped { get; init; }
 

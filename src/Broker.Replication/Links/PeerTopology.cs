@@ -56,6 +56,9 @@ public sealed class PeerTopology
     /// <summary>Null if the broker is not a peer.</summary>
     public PeerLinkState? LinkWith(BrokerId peer) => _mesh.DirectLinkWith(peer) is { } link ? WithRelay(link) : null;
 
+    /// <summary>The same as <see cref="PeerLinkState.Outbound"/>, but cheap enough for every request.</summary>
+    public bool CanDial(BrokerId peer) => _mesh.CanCallDirectly(peer);
+
     /// <summary>The peers with which a broker has both connections; null if it has not reported lately.</summary>
     public IReadOnlySet<BrokerId>? TwoWayPeersOf(BrokerId broker) =>
         broker == _mesh.Self.Broker ? TwoWay(_mesh.DirectLinks) : ReportOf(broker)?.TwoWay;

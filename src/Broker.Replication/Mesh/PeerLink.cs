@@ -19,6 +19,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
     private readonly AsyncSignal _hurry = new();
     private volatile PeerChannel? _channel;
     private volatile bool _fellSilent;
+    private volatile bool _hadSession;
     private PeerIdentity? _known;
     private Task _running = Task.CompletedTask;
     private volatile PeerConnectionException? _failure;
@@ -44,8 +45,8 @@ internal sealed class PeerLink : IPeerChannelReceiver
     public PeerConnectionException? Failure => _failure;
 
     /// <inheritdoc cref="PeerLinkState.HasStopped"/>
-    public bool HasStopped =>
-        _failure?.Error is PeerConnectionError.Refused or PeerConnectionError.Reset && !_fellSilent;
+    public bool HasStopped => _failure is { } failure && !_fellSilent
+        && (_hadSession || failure.Error is PeerConnectionError.Refused or PeerConnectionError.Reset);
 
     public void Start() => _running = RunAsync();
 
@@ -153,7 +154,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
             ReportGone(before);
 
         _known = remote;
-        (_failure, _fellSilent) = (null, false);
+        (_failure, _fellSilent, _hadSession) = (null, false, true);
         var channel = new PeerChannel(connection, remote, _context, this);
         _channel = channel;
         if (_stop.IsCancellationRequested)

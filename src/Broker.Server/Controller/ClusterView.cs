@@ -22,9 +22,11 @@ internal sealed class ClusterView(
 
     public FormerLeaders FormerLeaders { get; } = new();
 
+    public UnreportedLeaders UnreportedLeaders { get; } = new();
+
     public ClusterImage Image => watch.Image;
 
-    public bool IsCutOff => reach is { IsCutOff: true };
+    public bool MayMissChanges => reach is { MayMissChanges: true };
 
     public BrokerId Controller
     {
@@ -42,15 +44,17 @@ internal sealed class ClusterView(
     public LeaderView LeaderOf(TopicImage topic, int partition)
     {
         PartitionImage image = topic.Partitions[partition];
-        var known = new LeaderView(image.Leader, image.Term);
         var id = new PartitionId(topic.Id, partition);
-        if (ownReplica(id) is { } own
+        LeaderView known = UnreportedLeaders.Newest(id, new LeaderView(image.Leader, image.Term));
+        LeaderView? replica = ownReplica(id);
+        if (replica is { } own
             && (own.Epoch > known.Epoch || (own.Epoch == known.Epoch && known.Leader == BrokerId.None)))
         {
             known = own;
         }
 
-        return IsAlive(known.Leader) && !FormerLeaders.Contains(known.Leader, id, known.Epoch)
+        bool isAlive = IsAlive(known.Leader) || (replica == known && IsConnected(known.Leader));
+        return isAlive && !FormerLeaders.Contains(known.Leader, id, known.Epoch)
             ? known
             : known with { Leader = BrokerId.None };
     }
@@ -77,11 +81,12 @@ internal sealed class ClusterView(
     public bool IsOffline(TopicImage topic, int partition) =>
         !CanBeReached(LeaderOf(topic, partition).Leader) || !MayElect(topic.Partitions[partition]);
 
-    public IReadOnlyList<BrokerId> PossibleLeaders(TopicImage topic, int partition)
+    public IReadOnlyList<LeaderView> PossibleLeaders(TopicImage topic, int partition)
     {
         PartitionImage image = topic.Partitions[partition];
-        if (reach is null || (!reach.IsCutOff && MayElect(image))
-            || (ownReplica(new PartitionId(topic.Id, partition)) is { } own && IsAlive(own.Leader)))
+        var id = new PartitionId(topic.Id, partition);
+        if (reach is null || (!reach.IsCutOff && MayElect(image)) || !IsOffline(topic, partition)
+            || (ownReplica(id) is { } own && (IsAlive(own.Leader) || IsConnected(own.Leader))))
         {
             return [];
         }
@@ -89,7 +94,15 @@ internal sealed class ClusterView(
         // A firewall can refuse connections too, so a broker that is cut off does not take that for a crash.
         BrokerId[] others =
             [.. image.Replicas.Where(each => each != self && (reach.IsCutOff || !reach.HasStopped(each)))];
-        return others.Length > image.Replicas.Length / 2 ? [.. others.OrderBy(each => each != image.Leader)] : [];
+        if (others.Length <= image.Replicas.Length / 2)
+            return [];
+
+        // A leader that steps down hints at another replica with the next epoch, and clients then ignore older ones.
+        // With more than three replicas, that replica may be in the minority too.
+        Term epoch = LeaderOf(topic, partition).Epoch;
+        if (image.Replicas.Length > 3 && FormerLeaders.Contains(image.Leader, id, epoch))
+            epoch = epoch.Next();
+        return [.. others.OrderBy(each => each != image.Leader).Select(each => new LeaderView(each, epoch))];
     }
 
     public bool IsAlive(BrokerId broker) =>
@@ -126,6 +139,9 @@ internal sealed class ClusterView(
 
     private bool CanBeReached(BrokerId broker) =>
         broker == self || (IsAlive(broker) && (!silent.Contains(broker) || IsRelayed(broker)));
+
+    // A broker that cannot call the controller is fenced, but its Raft groups may work.
+    private bool IsConnected(BrokerId broker) => reach is not null && (broker == self || reach.CanDial(broker));
 
     // A firewall that rejects connections looks like the end of the process.
     private bool IsGone(BrokerRegistration broker) =>

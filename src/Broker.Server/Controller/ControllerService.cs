@@ -184,12 +184,19 @@ internal sealed class ControllerService
             return _liveness.Decide(image, Now);
     }
 
+    private bool IsRunningImpaired(ClusterImage image, BrokerId broker)
+    {
+        lock (_gate)
+            return _liveness.IsRunningImpaired(image, broker, Now);
+    }
+
     private async Task<ControllerReply> RegisterAsync(RegisterBroker request, CancellationToken cancellation)
     {
         BrokerRegistered details = request.Wish.Details;
         ControllerReply reply = await _decisions.DecideAsync(
             image => Decision.Of(
-                BrokerPlanner.Register(image, request.Wish, _sight.Seen(details.Broker)),
+                BrokerPlanner.Register(
+                    image, request.Wish, _sight.Seen(details.Broker), IsRunningImpaired(image, details.Broker)),
                 new ControllerReply(ControllerStatus.Done)),
             cancellation);
         if (reply.Status == ControllerStatus.Done)
@@ -221,10 +228,10 @@ internal sealed class ControllerService
         return new ControllerReply(ControllerStatus.Done) { Index = image.Index };
     }
 
-    private static Decision Unregister(ClusterImage image, UnregisterBroker request) => Decision.Of(
+    private Decision Unregister(ClusterImage image, UnregisterBroker request) => Decision.Of(
         request.MayBeDone && !image.Brokers.ContainsKey(request.Broker)
             ? Plan.Nothing
-            : BrokerPlanner.Unregister(image, request.Broker),
+            : BrokerPlanner.Unregister(image, request.Broker, IsRunningImpaired(image, request.Broker)),
         new ControllerReply(ControllerStatus.Done));
 
     private static Decision Raise(ClusterImage image, RaiseFeatureLevel request)

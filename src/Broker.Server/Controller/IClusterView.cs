@@ -30,14 +30,14 @@ public interface IClusterView
     /// <summary>Whether the partition has no reachable leader, or no reachable majority.</summary>
     bool IsOffline(TopicImage topic, int partition) => LeaderOf(topic, partition).Leader == BrokerId.None;
 
-    /// <summary>Whether no metadata leader has responded for a broker session, so the image may be stale.</summary>
-    bool IsCutOff => false;
+    /// <summary>Whether the metadata quorum may be committing changes beyond a network partition.</summary>
+    bool MayMissChanges => false;
 
     /// <summary>
     /// The other replicas, if one of them may lead the partition on the far side of a network partition, the last known
-    /// leader first. Empty if this broker would learn of a leader.
+    /// leader first. Empty unless the partition is offline and this broker would not learn of a leader.
     /// </summary>
-    IReadOnlyList<BrokerId> PossibleLeaders(TopicImage topic, int partition) => [];
+    IReadOnlyList<LeaderView> PossibleLeaders(TopicImage topic, int partition) => [];
 
     /// <summary>
     /// Registered and running: not fenced, and its process not known to be gone. A broker that was fenced at its own

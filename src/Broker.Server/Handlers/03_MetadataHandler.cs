@@ -60,7 +60,7 @@ internal sealed class MetadataHandler(
         FillBrokers(response, context.Listener, leaders);
 
         // The topic may be newer than this broker's metadata. A closed connection makes the client ask another broker.
-        if (cluster.IsCutOff && topics.Any(IsUnknown) && search?.Continue(time) > 0)
+        if (cluster.MayMissChanges && topics.Any(IsUnknown) && search?.Continue(time) > 0)
             context.Session.End();
         return true;
     }

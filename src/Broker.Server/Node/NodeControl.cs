@@ -80,8 +80,8 @@ internal sealed class NodeControl
             disk.IsAvoided, Reach);
         Links = new LinkMonitor(peers.Mesh.Topology, View, Reach, options, time, logger);
         Links.Register(parts.Health, parts.Metrics.Meter);
-        Announcer = new FormerLeaderAnnouncer(
-            peers.Mesh, Watch, View.FormerLeaders, id => hosted()?.Find(id)?.Leader, time);
+        Announcer = new LeadershipAnnouncer(
+            peers.Mesh, Watch, View.FormerLeaders, View.UnreportedLeaders, id => hosted()?.Find(id)?.Leader, time);
         Watch.Changed += Announcer.Changed;
         Reporter = new LeadershipReporter(id => ReportOf(hosted()?.Find(id))) { Led = () => hosted()?.Led() ?? [] };
         Watch.LeaderTold += (partition, leader) => Reporter.Told(partition, leader == identity.Broker);
@@ -126,7 +126,7 @@ internal sealed class NodeControl
 
     public LeadershipReporter Reporter { get; }
 
-    public FormerLeaderAnnouncer Announcer { get; }
+    public LeadershipAnnouncer Announcer { get; }
 
     public BrokerLifecycle Lifecycle { get; }
 

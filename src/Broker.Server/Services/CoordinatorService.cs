@@ -36,7 +36,7 @@ internal sealed class CoordinatorService(
                 return new(ErrorCode.CoordinatorNotAvailable, reason);
 
             int index = KeyPartitions.Of(key, topic.Partitions.Count);
-            if (search?.Next(cluster.PossibleLeaders(topic, index), time) is { } next
+            if (search?.Next(cluster.PossibleLeaders(topic, index), time) is { Leader: var next }
                 && finder.TryFindAddress(next, call.Listener, out NodeAddress candidate))
             {
                 return new(ErrorCode.None, null) { Node = next, Address = candidate.Address };

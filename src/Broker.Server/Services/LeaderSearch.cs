@@ -1,4 +1,4 @@
-using Broker.Model;
+using Broker.Server.Partitions;
 
 namespace Broker.Server.Services;
 
@@ -33,13 +33,13 @@ internal sealed class LeaderSearch
     }
 
     /// <summary>
-    /// Like <see cref="Continue"/>, and returns the replica whose turn it is. Returns none in the turns in which the
+    /// Like <see cref="Continue"/>, and returns the replica whose turn it is. Returns null in the turns in which the
     /// client gets this broker's own view, and if there are no candidates.
     /// </summary>
-    public BrokerId Next(IReadOnlyList<BrokerId> candidates, TimeProvider time) =>
+    public LeaderView? Next(IReadOnlyList<LeaderView> candidates, TimeProvider time) =>
         candidates.Count > 0 && Continue(time) % (candidates.Count + 1) is > 0 and var turn
             ? candidates[turn - 1]
-            : BrokerId.None;
+            : null;
 
     /// <summary>The client gets records from this broker, and should stay.</summary>
     public void End()

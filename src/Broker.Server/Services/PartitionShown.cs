@@ -25,9 +25,8 @@ internal readonly record struct PartitionShown(
         IClusterView cluster, TopicImage topic, int index, LeaderSearch search, TimeProvider time)
     {
         PartitionShown shown = Of(cluster, topic, index);
-        return cluster.PossibleLeaders(topic, index) is { Count: > 0 } candidates && cluster.IsOffline(topic, index)
-            && search.Next(candidates, time) is var next && next != BrokerId.None
-            ? shown with { Leader = shown.Leader with { Leader = next }, Error = ErrorCode.None }
+        return search.Next(cluster.PossibleLeaders(topic, index), time) is { } next
+            ? shown with { Leader = next, Error = ErrorCode.None }
             : shown;
     }
 

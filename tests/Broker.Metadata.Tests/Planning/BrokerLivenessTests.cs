@@ -34,10 +34,14 @@ public sealed class BrokerLivenessTests
         _liveness.Heard(Two, _image.Brokers[Two].Process, TimeSpan.Zero, isImpaired: true);
         MetadataRecord record = Assert.Single(_liveness.Decide(_image, TimeSpan.Zero));
         Assert.Equal(new BrokerFenced(Two, _image.Brokers[Two].Process), record);
+        ClusterImage fenced = _image.Then(record);
+        Assert.True(_liveness.IsRunningImpaired(fenced, Two, TimeSpan.Zero));
+        Assert.False(_liveness.IsRunningImpaired(fenced, Two, Timeout));
+        Assert.NotNull(BrokerPlanner.Unregister(fenced, Two, isRunning: true).Refusal);
 
         var three = new BrokerId(3);
         _liveness.Heard(three, _image.Brokers[three].Process, TimeSpan.Zero, isImpaired: true);
-        Assert.IsType<BrokerUnfenced>(Assert.Single(_liveness.Decide(_image.Then(record), TimeSpan.Zero)));
+        Assert.IsType<BrokerUnfenced>(Assert.Single(_liveness.Decide(fenced, TimeSpan.Zero)));
     }
 
     [Fact]

@@ -21,6 +21,7 @@ public sealed class ClusterViewTests
     private readonly FakeTimeProvider _time = new();
     private readonly MetadataGroupFake _group = new();
     private readonly GoneProcesses _gone = new();
+    private readonly Reach _reach = new();
     private readonly SilentBrokers _silent;
     private readonly ClusterView _view;
     private LeaderView? _own = new(Leader, Epoch);
@@ -32,7 +33,7 @@ public sealed class ClusterViewTests
         var watch = new MetadataWatch(log, _time);
         watch.Begin();
         var settling = new LeaderSettling(Self, _ => true, (_, _, _) => Task.CompletedTask, _time);
-        _view = new ClusterView(Self, watch, _gone, _silent, settling, _ => _own);
+        _view = new ClusterView(Self, watch, _gone, _silent, settling, _ => _own, reach: _reach);
         _group.Commit(new ClusterCreated(ClusterId.New(new Random(1)), FeatureLevel.Newest));
         foreach (BrokerId broker in (BrokerId[])[Self, Second, Leader, new BrokerId(4)])
         {
@@ -67,7 +68,7 @@ public sealed class ClusterViewTests
     public void A_live_broker_whose_leadership_has_ended_is_not_named_until_it_is_elected_again()
     {
         _own = null;
-        _view.FormerLeaders.Replace(Leader, [new EndedLeadership(Topic.Id.Value, 0, Epoch.Value)]);
+        _view.FormerLeaders.Replace(Leader, [new Leadership(Topic.Id.Value, 0, Epoch.Value)]);
         Assert.Equal(new LeaderView(BrokerId.None, Epoch), _view.ReaderOf(Topic, 0));
         Assert.True(_view.IsOffline(Topic, 0));
 
@@ -154,6 +155,33 @@ public sealed class ClusterViewTests
         Assert.Equal(Self, _view.Controller);
     }
 
+    [Fact]
+    public void A_fenced_leader_is_named_by_the_replicas_that_follow_it()
+    {
+        _group.Commit(new BrokerFenced(Leader, ProcessOf(Leader)));
+        Assert.Equal(BrokerId.None, _view.LeaderOf(Topic, 0).Leader);
+
+        _reach.Dialled.Add(Leader);
+        Assert.Equal(new LeaderView(Leader, Epoch), _view.LeaderOf(Topic, 0));
+    }
+
+    [Theory]
+    [InlineData(3, 4)]
+    [InlineData(4, 5)]
+    public void An_isolated_broker_offers_the_other_replicas_in_an_epoch_that_clients_accept(int replicas, int epoch)
+    {
+        AddTopic("wide", [.. ((BrokerId[])[Leader, Self, Second, new(4)])[..replicas]]);
+        TopicImage wide = _view.Image.FindTopic("wide")!;
+        _own = new LeaderView(BrokerId.None, Epoch);
+        Assert.Empty(_view.PossibleLeaders(wide, 0));
+
+        _reach.IsCutOff = true;
+        _view.FormerLeaders.Replace(Leader, [new Leadership(wide.Id.Value, 0, Epoch.Value)]);
+        Assert.Equal(
+            ((int[])[3, 2, 4])[..(replicas - 1)].Select(id => new LeaderView(new BrokerId(id), new Term(epoch))),
+            _view.PossibleLeaders(wide, 0));
+    }
+
     private static ProcessIncarnation ProcessOf(BrokerId broker) => new(new Guid(broker.Value, 2, 2, new byte[8]));
 
     private static PeerIdentity PeerOf(BrokerId broker) => new(ClusterId.Empty, broker, default, ProcessOf(broker));
@@ -177,5 +205,24 @@ public sealed class ClusterViewTests
     {
         Disconnect(broker);
         ((IPeerObserver)_gone).ProcessGone(broker, ProcessOf(broker));
+    }
+
+    private sealed class Reach : IReachability
+    {
+        public HashSet<BrokerId> Dialled { get; } = [];
+
+        public bool IsCutOff { get; set; }
+
+        public bool MayMissChanges => IsCutOff;
+
+        public bool CanDial(BrokerId peer) => Dialled.Contains(peer);
+
+        public bool HasStopped(BrokerId peer) => false;
+
+        public bool IsRelayed(BrokerId broker, ProcessIncarnation process) => false;
+
+        public bool IsHeard(BrokerId broker, ProcessIncarnation process) => false;
+
+        public bool IsImpaired(BrokerId broker, ProcessIncarnation process) => false;
     }
 }

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Partitions;
 using Broker.Server.Services;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -7,7 +8,7 @@ namespace Broker.Server.Tests.Services;
 
 public sealed class LeaderSearchTests
 {
-    private static readonly BrokerId[] Replicas = [new(2), new(3)];
+    private static readonly LeaderView[] Replicas = [new(new(2), Term.Zero), new(new(3), Term.Zero)];
 
     private readonly FakeTimeProvider _time = new();
     private readonly LeaderSearch _search = new();
@@ -37,7 +38,7 @@ public sealed class LeaderSearchTests
         .. Enumerable.Range(0, count).Select(_ =>
         {
             _time.Advance(TimeSpan.FromSeconds(everySeconds));
-            return _search.Next(Replicas, _time).Value;
+            return _search.Next(Replicas, _time)?.Leader.Value ?? -1;
         }),
     ];
 }

@@ -6,8 +6,8 @@ using Broker.Simulation.Invariants.Clients;
 namespace Broker.Simulation.Clients;
 
 /// <summary>
-/// Routes as librdkafka does on old API versions: it knows one bootstrap broker, gets no leader hints, sends Metadata
-/// only to brokers that it is already connected to, and stays with a leader until that one returns an error.
+/// Routes as librdkafka does: it knows one bootstrap broker, sends Metadata only to brokers that it is already
+/// connected to, and stays with a leader until that one returns an error.
 /// </summary>
 internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, ClientInvariantSet invariants)
 {
@@ -17,10 +17,14 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
     private readonly SortedSet<BrokerId> _connected = [];
     private readonly SortedSet<BrokerId> _known = [bootstrap];
     private readonly SortedDictionary<PartitionId, BrokerId> _leaders = [];
+    private readonly SortedDictionary<PartitionId, int> _epochs = [];
     private readonly SortedDictionary<PartitionId, long> _positions = [];
     private BrokerId _controller = BrokerId.None;
 
     public KafkaClient Client => client;
+
+    /// <summary>It ignores leaders of older epochs (KIP-320), and follows the hints of Produce (KIP-951).</summary>
+    public bool KnowsEpochs { get; init; }
 
     /// <summary>Retries until a batch is acknowledged, and returns its offset.</summary>
     public async Task<long> WriteAsync(PartitionLedger partition)
@@ -35,14 +39,17 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
             topic.Name = partition.Topic.Name;
             ProduceRequest.PartitionProduceData data = topic.PartitionData.Add();
             (data.Index, data.Records) = (partition.Id.Index, batch.Bytes);
-            if ((await SendAsync(leader, request, 7))?.Responses[0].PartitionResponses[0]
-                is { ErrorCode: ErrorCode.None } result)
+            ProduceResponse.PartitionProduceResponse? result =
+                (await SendAsync(leader, request, (short)(KnowsEpochs ? 10 : 7)))?.Responses[0].PartitionResponses[0];
+            if (result is { ErrorCode: ErrorCode.None })
             {
                 invariants.Acknowledged(partition, batch, new Offset(result.BaseOffset));
                 return result.BaseOffset;
             }
 
             await BackOffAsync(partition);
+            if (result?.CurrentLeader is { } hint && hint.LeaderEpoch > _epochs.GetValueOrDefault(partition.Id))
+                (_leaders[partition.Id], _epochs[partition.Id]) = (hint.LeaderId, hint.LeaderEpoch);
         }
     }
 
@@ -114,6 +121,10 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
                 foreach (MetadataResponse.MetadataResponsePartition each in metadata.Topics[0].Partitions)
                 {
                     var id = new PartitionId(partition.Id.Topic, each.PartitionIndex);
+                    if (KnowsEpochs && each.LeaderEpoch < _epochs.GetValueOrDefault(id))
+                        continue;
+
+                    _epochs[id] = each.LeaderEpoch;
                     if (metadata.Brokers.Any(broker => broker.NodeId == each.LeaderId))
                         _leaders[id] = each.LeaderId;
                     else
@@ -132,7 +143,7 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
     {
         var request = new MetadataRequest { Topics = new(), AllowAutoTopicCreation = false };
         request.Topics.Add().Name = topic;
-        MetadataResponse? response = await SendAsync(AnyBroker(), request, 4);
+        MetadataResponse? response = await SendAsync(AnyBroker(), request, (short)(KnowsEpochs ? 9 : 4));
         if (response is not null)
         {
             _known.UnionWith(response.Brokers.Select(broker => broker.NodeId));

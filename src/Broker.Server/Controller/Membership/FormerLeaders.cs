@@ -10,15 +10,15 @@ namespace Broker.Server.Controller.Membership;
 /// </summary>
 internal sealed class FormerLeaders
 {
-    private ImmutableDictionary<BrokerId, HashSet<EndedLeadership>> _byBroker =
-        ImmutableDictionary<BrokerId, HashSet<EndedLeadership>>.Empty;
+    private ImmutableDictionary<BrokerId, HashSet<Leadership>> _byBroker =
+        ImmutableDictionary<BrokerId, HashSet<Leadership>>.Empty;
 
     public bool Contains(BrokerId broker, PartitionId partition, Term term) =>
-        _byBroker.TryGetValue(broker, out HashSet<EndedLeadership>? ended)
-        && ended.Contains(new EndedLeadership(partition.Topic.Value, partition.Index, term.Value));
+        _byBroker.TryGetValue(broker, out HashSet<Leadership>? ended)
+        && ended.Contains(new Leadership(partition.Topic.Value, partition.Index, term.Value));
 
-    public void Replace(BrokerId broker, IReadOnlyCollection<EndedLeadership> ended) => ImmutableInterlocked.Update(
+    public void Replace(BrokerId broker, IReadOnlyCollection<Leadership> ended) => ImmutableInterlocked.Update(
         ref _byBroker, all => ended.Count == 0 ? all.Remove(broker) : all.SetItem(broker, [.. ended]));
 }
 
-internal readonly record struct EndedLeadership(Guid Topic, int Partition, int Term);
+internal readonly record struct Leadership(Guid Topic, int Partition, int Term);

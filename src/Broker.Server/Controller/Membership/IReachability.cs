@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Replication;
 
 namespace Broker.Server.Controller.Membership;
 
@@ -8,10 +9,13 @@ internal interface IReachability
     /// <summary>No metadata leader has responded for a broker session, so the image may be stale.</summary>
     bool IsCutOff { get; }
 
+    /// <summary>In addition, most voters are silent, or most brokers are out of reach in any way.</summary>
+    bool MayMissChanges { get; }
+
     /// <summary>Whether the connection that this broker dialled to the peer works.</summary>
     bool CanDial(BrokerId peer);
 
-    /// <summary>Whether the peer's address refuses connections because, as it seems, no process runs there.</summary>
+    /// <inheritdoc cref="PeerLinkState.HasStopped"/>
     bool HasStopped(BrokerId peer);
 
     /// <summary>Whether the process responds through another broker.</summary>

@@ -30,7 +30,8 @@ internal sealed class Reachability(
     private readonly int _sessionSamples = Math.Max(SamplesToUnfence, (int)Math.Ceiling(session / Interval));
     private int _samplesWithoutLeader;
     private volatile int _samplesLeftOut;
-    private volatile bool _isInMinority;
+    private volatile bool _mayMissQuorum;
+    private volatile bool _missesMostRunning;
     private int _samplesOutOfQuorum;
     private int _samplesSinceImpaired = SamplesToUnfence;
 
@@ -39,11 +40,13 @@ internal sealed class Reachability(
 
     public bool IsCutOff => Volatile.Read(ref _samplesWithoutLeader) >= _sessionSamples;
 
+    public bool MayMissChanges => IsCutOff && _mayMissQuorum;
+
     /// <summary>This broker has no two-way link, although other brokers have them with each other.</summary>
     public bool IsLeftOut => _samplesLeftOut >= _sessionSamples;
 
     /// <summary>This broker reaches no metadata leader, and a majority may be working without it.</summary>
-    public bool IsIsolated => IsCutOff && _isInMinority;
+    public bool IsIsolated => IsCutOff && _missesMostRunning;
 
     /// <summary>Whether this broker cannot serve as a replica, and so asks to be fenced.</summary>
     public bool AsksForFence => IsLeftOut || hasHungDisk();
@@ -58,7 +61,7 @@ internal sealed class Reachability(
 
     public void MetadataLeaderResponded() => Volatile.Write(ref _samplesWithoutLeader, 0);
 
-    public bool CanDial(BrokerId peer) => topology.LinkWith(peer) is { Outbound: true };
+    public bool CanDial(BrokerId peer) => topology.CanDial(peer);
 
     public bool HasStopped(BrokerId peer) => topology.LinkWith(peer) is { HasStopped: true };
 
@@ -78,8 +81,7 @@ internal sealed class Reachability(
         }
     }
 
-    private static bool IsOutOfReach(PeerLinkState link) =>
-        !link.IsTwoWay && link.Relay == BrokerId.None && !link.HasStopped;
+    private static bool IsOutOfReach(PeerLinkState link) => !link.IsTwoWay && link.Relay == BrokerId.None;
 
     private void Sample()
     {
@@ -91,16 +93,19 @@ internal sealed class Reachability(
         bool isLeftOut = !links.Any(link => link.IsTwoWay)
             && links.Any(link => topology.TwoWayPeersOf(link.Peer)?.Any(other => other != self) == true);
         _samplesLeftOut = isLeftOut ? Math.Min(_samplesLeftOut + 1, _sessionSamples) : 0;
-        _isInMinority = 2 * links.Count(IsOutOfReach) > 1 + links.Length;
+        BrokerId[] silent = [.. links.Where(link => IsOutOfReach(link) && !link.HasStopped).Select(link => link.Peer)];
+        BrokerId[] all = [.. voters()];
+        _missesMostRunning = 2 * silent.Length > 1 + links.Length;
+        _mayMissQuorum = 2 * all.Count(silent.Contains) > all.Length
+            || 2 * links.Count(IsOutOfReach) > 1 + links.Length;
         _samplesSinceImpaired = AsksForFence ? 0 : Math.Min(_samplesSinceImpaired + 1, SamplesToUnfence);
         topology.IsImpaired = _samplesSinceImpaired < SamplesToUnfence;
-        SampleQuorum();
+        SampleQuorum(all);
     }
 
     // The metadata leader dials its followers, so it can keep its term although they cannot call it.
-    private void SampleQuorum()
+    private void SampleQuorum(BrokerId[] all)
     {
-        BrokerId[] all = [.. voters()];
         bool HasMajority(BrokerId voter) =>
             topology.TwoWayPeersOf(voter) is { } peers && 1 + all.Count(peers.Contains) > all.Length / 2;
 

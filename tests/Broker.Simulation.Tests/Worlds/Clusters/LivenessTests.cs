@@ -113,6 +113,25 @@ public sealed class LivenessTests
         Assert.Equal(["direct", "relayed"], routed.ReadAll(entry, single).Select(RoutedWorld.ValueOf));
     }
 
+    [Fact]
+    public void Without_the_metadata_quorum_a_broker_without_a_replica_finds_the_new_leader()
+    {
+        using var routed = new RoutedWorld(brokers: 5);
+        ClusterWorld world = routed.World;
+        Destination topic = routed.Create("orders", isQueue: false);
+        BrokerId leader = routed.LeaderOf(topic);
+        BrokerId entry = world.Seats.Select(seat => seat.Id).Except(world.ReplicasOf(new(topic.Id, 0))).First();
+        routed.Produce(entry, topic, "before");
+
+        foreach (BrokerSeat seat in world.Seats)
+            world.Metadata.CutOff(seat.Id);
+        world.Seat(leader).Kill();
+        routed.Produce(entry, topic, "after");
+
+        Assert.Equal(leader, routed.LeaderOf(topic));
+        Assert.Equal(["before", "after"], routed.ReadAll(entry, topic).Select(RoutedWorld.ValueOf));
+    }
+
     /// <param name="faults">Takes the metadata leader and the two other brokers.</param>
     private static void Check(Func<int, int, int, PermanentFaults> faults) => TrySeeds(
         Calm with { PermanentFaults = leader => faults(leader, (leader % 3) + 1, ((leader + 1) % 3) + 1) },

@@ -12,16 +12,17 @@ using Xunit;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;
 
-/// <summary>Three whole simulated brokers without faults or clients, for code that uses their routers.</summary>
+/// <summary>Whole simulated brokers without faults or clients, for code that uses their routers.</summary>
 internal sealed class RoutedWorld : IDisposable
 {
     public static readonly CallContext Caller =
         new(Principal.Anonymous, "10.0.0.1", "test", "", default) { Timeout = TimeSpan.FromSeconds(20) };
 
-    public RoutedWorld(int seed = 1, bool isTiered = false, long reserveBytes = 0)
+    public RoutedWorld(int seed = 1, bool isTiered = false, long reserveBytes = 0, int brokers = 3)
     {
         World = new ClusterWorld(seed, new WorldOptions
         {
+            Brokers = brokers,
             HasNemesis = false,
             HasClients = false,
             HasTiering = isTiered,

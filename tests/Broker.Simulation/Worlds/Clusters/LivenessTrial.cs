@@ -73,7 +73,8 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
 
         // These clients compare what they read with what was acknowledged, which an isolated broker does not know.
         world.Workload.UseOnly(world.Seats.Select(seat => seat.Id).Where(faults.IsWithQuorum));
-        await WithinAsync(world.Workload.Verify(), () => $"{world.Workload.Doing} does not finish", Deadline);
+        if (faults.AreMajoritiesConnected(world))
+            await WithinAsync(world.Workload.Verify(), () => $"{world.Workload.Doing} does not finish", Deadline);
         world.Workload.UseOnly(world.Seats.Select(seat => seat.Id));
         CheckReports();
         await CheckRestAsync();
@@ -147,7 +148,7 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         world.Workload.Adopt(ledger);
         await ExchangeAsync(
             [.. brokers.Select(broker => NewPair("newest", broker))],
-            [.. ledger.Partitions.Where(partition => faults.IsAvailable(topic.Partitions[partition.Id.Index]))]);
+            [.. ledger.Partitions.Where(partition => faults.IsConnected(topic.Partitions[partition.Id.Index]))]);
     }
 
     private IEnumerable<string> Complaints() =>
@@ -172,7 +173,10 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         new(NewClient($"{name}-producer", bootstrap), NewClient($"{name}-consumer", bootstrap));
 
     private StockClient NewClient(string name, BrokerId bootstrap) =>
-        new(world.Workload.Add($"{name}-{++_clients}-via-{bootstrap}"), bootstrap, world.Invariants);
+        new(world.Workload.Add($"{name}-{++_clients}-via-{bootstrap}"), bootstrap, world.Invariants)
+        {
+            KnowsEpochs = _queue.Chance(0.5),
+        };
 
     private sealed record Pair(StockClient Producer, StockClient Consumer);
 }

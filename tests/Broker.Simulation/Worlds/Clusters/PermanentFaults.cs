@@ -33,14 +33,18 @@ public sealed record PermanentFaults(
 {
     public int Brokers { get; init; } = 3;
 
+    private static BrokerId[] Voters => [.. Enumerable.Range(1, ClusterWorld.Voters).Select(id => new BrokerId(id))];
+
+    internal bool HasQuorum => HealthyPairs(Voters).Any();
+
     /// <summary>Draws faults that leave a healthy majority to the voters and to every partition.</summary>
     internal static PermanentFaults Draw(ClusterWorld world)
     {
         while (true)
         {
             PermanentFaults faults = DrawAny(world.Queue, world.Seats.Count);
-            if ((faults.Links.Count > 0 || faults.Fault != BrokerFault.None)
-                && world.Metadata.Image.Topics.Values.SelectMany(topic => topic.Partitions).All(faults.IsAvailable))
+            if ((faults.Links.Count > 0 || faults.Fault != BrokerFault.None) && faults.HasQuorum
+                && PartitionsOf(world).All(faults.IsAvailable))
             {
                 return faults;
             }
@@ -67,16 +71,25 @@ public sealed record PermanentFaults(
     /// <summary>Whether the broker has a chain of two-way links to a healthy majority of the three voters.</summary>
     internal bool IsWithQuorum(BrokerId broker)
     {
-        BrokerId[] voters = [.. Enumerable.Range(1, ClusterWorld.Voters).Select(id => new BrokerId(id))];
         BrokerId[] all = [.. Enumerable.Range(1, Brokers).Select(id => new BrokerId(id))];
-        List<BrokerId> reached = [.. HealthyPairs(voters)];
+        List<BrokerId> reached = [.. HealthyPairs(Voters)];
         for (int i = 0; i < reached.Count; i++)
             reached.AddRange([.. all.Except(reached).Where(each => AreLinked(each, reached[i]))]);
         return reached.Contains(broker);
     }
 
-    /// <summary>Whether two of a partition's three replicas are a healthy majority that reaches the quorum.</summary>
-    internal bool IsAvailable(PartitionImage partition) => HealthyPairs(partition.Replicas).Any(IsWithQuorum);
+    /// <summary>
+    /// Whether two of a partition's three replicas are a healthy majority. If resets cut them off from the quorum,
+    /// nothing tells them from stopped brokers, so clients are not sent to them.
+    /// </summary>
+    internal bool IsAvailable(PartitionImage partition) => HealthyPairs(partition.Replicas)
+        .Any(replica => IsWithQuorum(replica) || Links.All(link => link.Fault != LinkFault.Rejected));
+
+    /// <summary>Whether the brokers of all healthy majorities can call each other, as transactions need.</summary>
+    internal bool AreMajoritiesConnected(ClusterWorld world) => PartitionsOf(world).All(IsConnected);
+
+    /// <summary>Whether the partition has a healthy majority that reaches the quorum.</summary>
+    internal bool IsConnected(PartitionImage partition) => HealthyPairs(partition.Replicas).Any(IsWithQuorum);
 
     internal void Apply(ClusterWorld world)
     {
@@ -101,17 +114,22 @@ public sealed record PermanentFaults(
             victim!.Pace.HungUntil = long.MaxValue;
     }
 
+    private static IEnumerable<PartitionImage> PartitionsOf(ClusterWorld world) =>
+        world.Metadata.Image.Topics.Values.SelectMany(topic => topic.Partitions);
+
     private static PermanentFaults DrawAny(EventQueue queue, int brokers)
     {
         double share = 0.1 * queue.Random.Next(0, 7);
         int kinds = queue.Random.Next(4);
-        int isolated = queue.Chance(0.25) ? 1 + queue.Random.Next(brokers) : 0;
+
+        // One bit for each broker on the far side of a complete partition.
+        int side = queue.Chance(0.3) ? queue.Random.Next(1, 1 << brokers) << 1 : 0;
         List<(int, int, LinkFault)> links = [];
         for (int from = 1; from <= brokers; from++)
         {
             for (int to = 1; to <= brokers; to++)
             {
-                if (from != to && (isolated == 0 ? queue.Chance(share) : from == isolated || to == isolated))
+                if (from != to && (side == 0 ? queue.Chance(share) : ((side >> from) & 1) != ((side >> to) & 1)))
                     links.Add((from, to, (LinkFault)(kinds < 3 ? kinds : queue.Random.Next(3))));
             }
         }

@@ -1,0 +1,100 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Partitions;
+
+namespace Broker.Server.Controller.Membership;
+
+/// <summary>
+/// Keeps every broker's <see cref="FormerLeaders"/> and <see cref="UnreportedLeaders"/> up to date with this broker's
+/// leaderships. It calls the peers directly, because the metadata quorum may be down too. Older releases reject the
+/// calls as unknown.
+/// </summary>
+/// <param name="ownReplica">The leader that this broker's replica knows; null if the replica is not running.</param>
+internal sealed partial class LeadershipAnnouncer(
+    PeerMesh mesh, MetadataWatch watch, FormerLeaders former, UnreportedLeaders unreported,
+    Func<PartitionId, LeaderView?> ownReplica, TimeProvider time)
+{
+    // Repeats reach peers that were disconnected or have restarted.
+    private const int RoundsPerRepeat = 3;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly Subject _ended = new(PeerMethods.FormerLeader, former.Replace);
+    private readonly Subject _begun = new(PeerMethods.UnreportedLeader, unreported.Replace);
+    private bool _hasChanges = true;
+
+    /// <summary>The image or a replica's status has changed. Any thread.</summary>
+    public void Changed() => Volatile.Write(ref _hasChanges, true);
+
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        Serve(_ended);
+        Serve(_begun);
+        for (long round = 0; ; round++)
+        {
+            await Task.Delay(Interval, time, cancellation);
+            (Leadership[] ended, Leadership[] begun) =
+                Interlocked.Exchange(ref _hasChanges, false) ? Find() : (_ended.Previous, _begun.Previous);
+            await Waiting.AllAsync(
+                [UpdateAsync(_ended, ended, round, cancellation), UpdateAsync(_begun, begun, round, cancellation)]);
+        }
+    }
+
+    private void Serve(Subject subject) => mesh.Handle(subject.Method, (caller, body, _) =>
+    {
+        subject.Store(caller.Broker, JsonSerializer.Deserialize(body.Span, Json.Default.Leaderships) ?? []);
+        return new(ReadOnlyMemory<byte>.Empty);
+    });
+
+    private (Leadership[] Ended, Leadership[] Begun) Find()
+    {
+        List<Leadership> ended = [], begun = [];
+        BrokerId self = mesh.Self.Broker;
+        foreach (TopicImage topic in watch.Image.Topics.Values)
+        {
+            for (int index = 0; index < topic.Partitions.Count; index++)
+            {
+                PartitionImage partition = topic.Partitions[index];
+                if (partition.Leader != self && !partition.Replicas.Contains(self))
+                    continue;
+
+                LeaderView? own = ownReplica(new PartitionId(topic.Id, index));
+                if (partition.Leader == self && (own?.Leader ?? BrokerId.None) == BrokerId.None)
+                    ended.Add(new Leadership(topic.Id.Value, index, partition.Term.Value));
+                else if (own is { } current && current.Leader == self && current.Epoch > partition.Term)
+                    begun.Add(new Leadership(topic.Id.Value, index, current.Epoch.Value));
+            }
+        }
+
+        return ([.. ended], [.. begun]);
+    }
+
+    private async Task UpdateAsync(Subject subject, Leadership[] current, long round, CancellationToken cancellation)
+    {
+        // An ordinary election ends and is reported within one round, and is not announced.
+        Leadership[] lasting = [.. current.Intersect(subject.Previous)];
+        bool isDue = !lasting.SequenceEqual(subject.Announced) || (lasting.Length > 0 && round % RoundsPerRepeat == 0);
+        (subject.Previous, subject.Announced) = (current, lasting);
+        if (!isDue)
+            return;
+
+        subject.Store(mesh.Self.Broker, lasting);
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(lasting, Json.Default.Leaderships);
+        await Waiting.AllAsync([.. watch.Image.Brokers.Keys.Where(peer => peer != mesh.Self.Broker).Select(SendAsync)]);
+
+        async Task SendAsync(BrokerId peer) => await mesh.CallAsync(peer, subject.Method, body, Interval, cancellation);
+    }
+
+    private sealed record Subject(PeerMethod Method, Action<BrokerId, IReadOnlyCollection<Leadership>> Store)
+    {
+        public Leadership[] Previous { get; set; } = [];
+
+        public Leadership[] Announced { get; set; } = [];
+    }
+
+    [JsonSerializable(typeof(Leadership[]), TypeInfoPropertyName = "Leaderships")]
+    private sealed partial class Json : JsonSerializerContext;
+}
