@@ -39,7 +39,7 @@ internal sealed class MetadataHandler(
             await metadata.DescribeAsync(call, wanted, request.AllowAutoTopicCreation);
 
         LeaderSearch? search = request.ElectedLeadersOnly ? null : context.Session.LeaderSearch;
-        HashSet<BrokerId> leaders = [];
+        HashSet<BrokerId> named = [];
         response.ClusterId = cluster.Image.ClusterId.IsEmpty ? null : cluster.Image.ClusterId.ToString();
         response.ControllerId = cluster.Controller;
         if (request.IncludeClusterAuthorizedOperations)
@@ -52,16 +52,19 @@ internal sealed class MetadataHandler(
             if (described.Topic is not { } topic)
                 continue;
 
-            FillTopic(entry, topic, search, leaders);
+            FillTopic(entry, topic, search, named);
             if (request.IncludeTopicAuthorizedOperations)
                 entry.TopicAuthorizedOperations = authorizer.OperationsOn(call, Resource.Topic(topic.Name));
         }
 
-        FillBrokers(response, context.Listener, leaders);
-
         // The topic may be newer than this broker's metadata. A closed connection makes the client ask another broker.
         if (cluster.MayMissChanges && topics.Any(IsUnknown) && search?.Continue(time) > 0)
+        {
+            named.UnionWith(cluster.Image.Brokers.Keys.Where(cluster.Image.IsAlive));
             context.Session.End();
+        }
+
+        FillBrokers(response, context.Listener, named);
         return true;
     }
 
@@ -71,10 +74,10 @@ internal sealed class MetadataHandler(
     private static bool IsUnknown(DescribedTopic topic) =>
         topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId;
 
-    private void FillBrokers(MetadataResponse response, string listener, HashSet<BrokerId> leaders)
+    private void FillBrokers(MetadataResponse response, string listener, HashSet<BrokerId> named)
     {
         foreach ((BrokerRegistration broker, HostAndPort address) in
-            BrokerAddresses.AliveLately(cluster, listener, leaders))
+            BrokerAddresses.AliveLately(cluster, listener, named))
         {
             MetadataResponse.MetadataResponseBroker entry = response.Brokers.Add();
             entry.NodeId = broker.Id;
@@ -86,7 +89,7 @@ internal sealed class MetadataHandler(
 
     /// <param name="search">Null if the client wants elected leaders only.</param>
     private void FillTopic(
-        MetadataResponse.MetadataResponseTopic entry, TopicImage topic, LeaderSearch? search, HashSet<BrokerId> leaders)
+        MetadataResponse.MetadataResponseTopic entry, TopicImage topic, LeaderSearch? search, HashSet<BrokerId> named)
     {
         entry.IsInternal = InternalTopics.IsInternal(topic.Name);
         for (int i = 0; i < topic.Partitions.Count; i++)
@@ -94,7 +97,7 @@ internal sealed class MetadataHandler(
             PartitionShown shown = search is null
                 ? PartitionShown.Of(cluster, topic, i, electedLeadersOnly: true)
                 : PartitionShown.Of(cluster, topic, i, search, time);
-            leaders.Add(shown.Leader.Leader);
+            named.Add(shown.Leader.Leader);
             MetadataResponse.MetadataResponsePartition partition = entry.Partitions.Add();
             partition.PartitionIndex = i;
             partition.ErrorCode = shown.Error;

@@ -35,10 +35,10 @@ internal static class BrokerAddresses
     /// that has not tried to reach its dead coordinator by the time it is told of no such broker may never ask for
     /// another one.
     /// </summary>
-    /// <param name="leaders">Listed in any case, because the response names them.</param>
+    /// <param name="named">Listed in any case, because the response sends the client to them.</param>
     public static IEnumerable<(BrokerRegistration Broker, HostAndPort Address)> AliveLately(
-        IClusterView cluster, string listener, IReadOnlySet<BrokerId> leaders) =>
-        Where(broker => leaders.Contains(broker) || cluster.WasAliveLately(broker), cluster, listener);
+        IClusterView cluster, string listener, IReadOnlySet<BrokerId> named) =>
+        Where(broker => named.Contains(broker) || cluster.WasAliveLately(broker), cluster, listener);
 
     private static IEnumerable<(BrokerRegistration Broker, HostAndPort Address)> Where(
         Func<BrokerId, bool> isMeant, IClusterView cluster, string listener)
