@@ -87,10 +87,12 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         }
     }
 
-    /// <summary>Whether the budget is nearly full, and the owner holds much compared with what is left.</summary>
-    public bool IsPressedBy(string owner) =>
-        (IsNearlyFull || total?.IsNearlyFull == true)
-        && HeldBy(owner) >= Math.Min(Limit / 32, ((Limit - Used) / 16) + (Limit / 80));
+    /// <summary>Whether a limit is near, and the owner holds much compared with what is left.</summary>
+    /// <param name="inPartition">What the owner holds in one partition.</param>
+    public bool IsPressedBy(string owner, long inPartition) =>
+        (LimitsPartitions && IsNear(inPartition, PartitionLimit))
+        || ((IsNear(Used, Limit) || total?.IsNearlyFull == true)
+            && HeldBy(owner) >= Math.Min(Limit / 32, ((Limit - Used) / 16) + (Limit / 80)));
 
     /// <param name="owner">Null for state that its caller measures.</param>
     /// <param name="bytes">Negative to free memory.</param>

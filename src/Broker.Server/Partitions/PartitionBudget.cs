@@ -27,7 +27,7 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
     private TransactionIndex Transactions => partition.Transactions;
 
     private bool IsPressing => _aborted.Bytes >= GuaranteedAborted * AbortedBytes
-        && resources.Budgets.AbortedTransactions.IsPressedBy(partition.Topic);
+        && resources.Budgets.AbortedTransactions.IsPressedBy(partition.Topic, _aborted.Bytes);
 
     public void Recount()
     {

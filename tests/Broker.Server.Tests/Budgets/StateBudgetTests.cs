@@ -30,6 +30,15 @@ public sealed class StateBudgetTests
     }
 
     [Fact]
+    public void A_partition_near_its_limit_must_trim_its_aborts_however_large_the_heap()
+    {
+        StateBudget budget = new StateBudgets(heapBytes: 1L << 40).AbortedTransactions;
+
+        Assert.True(budget.IsPressedBy("topic", 90L << 20));
+        Assert.False(budget.IsPressedBy("topic", 70L << 20));
+    }
+
+    [Fact]
     public void Cluster_state_is_refused_above_its_budget() => Assert.Contains(
         "is full", _budgets.Replicas.AdmitMeasured("a", _budgets.Replicas.Limit + 1, false, used: 0, () => 0));
 
