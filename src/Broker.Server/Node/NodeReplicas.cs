@@ -244,7 +244,6 @@ internal sealed class NodeReplicas : IAsyncDisposable
         markers.Serve();
         return new TransactionCoordinators(control.View, new TransactionResources
         {
-            Options = options.Transactions,
             Budgets = control.Budgets,
             WriteTimeout = options.Offsets.CommitTimeout,
             Deadlines = parts.Listeners.Deadlines,

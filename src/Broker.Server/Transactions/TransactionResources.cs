@@ -9,8 +9,6 @@ namespace Broker.Server.Transactions;
 /// <summary>What all transaction coordinators of a broker share.</summary>
 internal sealed record TransactionResources
 {
-    public required TransactionOptions Options { get; init; }
-
     /// <summary>After so long the outcome of a write is told as not known.</summary>
     public required TimeSpan WriteTimeout { get; init; }
 

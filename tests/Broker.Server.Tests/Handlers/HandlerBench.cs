@@ -62,7 +62,6 @@ internal sealed class HandlerBench : IDisposable
             }),
             Transactions = new TransactionCoordinators(Cluster, new TransactionResources
             {
-                Options = TestOptions.With(arguments).Transactions,
                 WriteTimeout = TimeSpan.FromSeconds(5),
                 Deadlines = Deadlines,
                 NextProducerId = Controller.NextProducerIdAsync,

@@ -102,7 +102,6 @@ internal sealed class TransactionCoordinatorBench : IDisposable
         Partition partition = BenchParts.PlainPartition(Deadlines, _diskReads, Time);
         var coordinator = new TransactionCoordinator(partition, new TransactionResources
         {
-            Options = TestOptions.With().Transactions,
             WriteTimeout = TimeSpan.FromSeconds(5),
             Deadlines = Deadlines,
             NextProducerId = _ => ValueTask.FromResult<ProducerId?>(new ProducerId(_producers++)),
