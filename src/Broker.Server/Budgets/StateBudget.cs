@@ -1,6 +1,5 @@
 using System.Text;
 using Broker.Server.Configuration;
-using Broker.Server.Security;
 
 namespace Broker.Server.Budgets;
 
@@ -201,8 +200,10 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
 
     private string Refuse(string state, string owner)
     {
-        string message = $"The memory budget for {definition.Contents} {state}, and '{AuditLog.Escape(owner)}' has "
-            + $"used its share. {Remedy}";
+        // Clients choose the owner's name, and the message is logged.
+        string name = string.Concat(owner.Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'));
+        string message =
+            $"The memory budget for {definition.Contents} {state}, and '{name}' has used its share. {Remedy}";
         Interlocked.Increment(ref _refusals);
         Refused?.Invoke(message);
         return message;

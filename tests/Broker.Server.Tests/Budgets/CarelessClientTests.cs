@@ -133,6 +133,11 @@ public sealed class CarelessClientTests
     {
         await using TestCluster cluster = await StartAsync(brokers, budget);
         StateFlood flood = await PrepareAsync(cluster);
+
+        // The metadata is measured after a delay, and counts in the total.
+        BrokerNode node = cluster[1].Node;
+        int replicas = node.Cluster!.Image.Topics.Values.Sum(topic => topic.Partitions.Count);
+        await Eventually.HoldsAsync(() => node.Budgets!.Replicas.Used >= replicas * (16L << 10));
         Assert.NotEqual(0, await flood.FillAsync(2, kind));
 
         Assert.Equal(ErrorCode.None, await flood.AddOtherAsync(kind));
