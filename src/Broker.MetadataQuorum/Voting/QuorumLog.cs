@@ -67,8 +67,8 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     public bool IsFull => _isFull;
 
     /// <summary>
-    /// The last term whose first entry this voter could not append after it won the election; −1 if none. DotNext then
-    /// stays a candidate without a timer.
+    /// The last term whose first entry this voter could not append after it won the election; −1 if none. DotNext
+    /// then stays a candidate without a timer.
     /// </summary>
     public long FailedToLeadIn => Volatile.Read(ref _failedToLeadIn);
 

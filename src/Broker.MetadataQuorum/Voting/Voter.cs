@@ -171,7 +171,7 @@ internal sealed class Voter : IAsyncDisposable
 
         // In standby, DotNext notices a silent leader only if it has heard that leader in standby.
         if (Timer.IsPaused && Timer.SinceLeaderHeard > Links.LongestElectionTimeout)
-            Gate.Lead(new MetadataLeadership(BrokerId.None, Term));
+            Gate.Lead(new MetadataLeadership(BrokerId.None, Term), CancellationToken.None);
     }
 
     /// <inheritdoc cref="RaftNode.AdoptTermAsync"/>

@@ -27,7 +27,7 @@ internal sealed class PeerRoute(HostAndPort? configured)
     private int _attemptTicks = AttemptTicks;
     private int _unregisteredTicks;
 
-    /// <summary>Null until the peer is configured, registered or required: an announcement alone makes no member.</summary>
+    /// <summary>Null until the peer is configured, registered or required: an announcement is not enough.</summary>
     public HostAndPort? Current { get; private set; } = configured;
 
     /// <summary>Records the peer's registration; <paramref name="liveProcess"/> is null if it is fenced.</summary>

@@ -145,9 +145,9 @@ internal sealed class QuorumSearch : IAsyncDisposable
         _voterSets = [.. _voterSets.SelectMany(set => new[] { set, adds ? set.Add(id) : set.Remove(id) })
             .Where(set => !set.IsEmpty).DistinctBy(set => string.Join(' ', set))];
         TimeSpan timeout = TimeSpan.FromSeconds(3) + Network.Setup + (10 * Network.RoundTrip);
-        Task<VoterOutcome> change = Task.Run(() => (adds
-            ? leader.AddAsync(new BrokerId(id), timeout, CancellationToken.None)
-            : leader.RemoveAsync(new BrokerId(id), timeout, CancellationToken.None)).AsTask());
+        Task<VoterOutcome> change = Task.Run(async () => adds
+            ? await leader.AddAsync(new BrokerId(id), timeout, CancellationToken.None)
+            : await leader.RemoveAsync(new BrokerId(id), timeout, CancellationToken.None));
         await Task.WhenAny(change, Task.Delay(timeout));
         BrokerId[] voters = [.. leader.Voters];
         if (change is { IsCompletedSuccessfully: true, Result.Status: VoterStatus.Done }
