@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Client;
@@ -18,6 +16,9 @@ internal sealed class RdkafkaLibrary(ClientOptions connection, TimeSpan? patienc
     private const int SessionMs = 6_000;
 
     public string Name => "librdkafka";
+
+    /// <summary>How long a fetch waits for records. The library's own default is 500.</summary>
+    public int FetchWaitMs { get; init; } = 100;
 
     public string? LacksGroups => null;
 
@@ -47,7 +48,7 @@ internal sealed class RdkafkaLibrary(ClientOptions connection, TimeSpan? patienc
 
                 // An offset that is not there is to be seen, not to be jumped over.
                 AutoOffsetReset = AutoOffsetReset.Error,
-                FetchWaitMaxMs = 100,
+                FetchWaitMaxMs = FetchWaitMs,
             },
             from,
             TimeSpan.FromMilliseconds(OperationMs));
@@ -64,7 +65,7 @@ internal sealed class RdkafkaLibrary(ClientOptions connection, TimeSpan? patienc
                 IsolationLevel = IsolationLevel.ReadCommitted,
                 SessionTimeoutMs = SessionMs,
                 HeartbeatIntervalMs = SessionMs / 6,
-                FetchWaitMaxMs = 100,
+                FetchWaitMaxMs = FetchWaitMs,
             },
             topics));
 
@@ -104,17 +105,4 @@ internal sealed class RdkafkaLibrary(ClientOptions connection, TimeSpan? patienc
                 ["sasl.username"] = user,
                 ["sasl.password"] = password,
             };
-
-    /// <summary>
-    /// Makes Confluent.Kafka use the librdkafka of its own package: the build for Debian wants a libsasl2 that Debian
-    /// does not have, and the loader would then take the system's librdkafka, which is years older.
-    /// </summary>
-    [ModuleInitializer]
-    internal static void UseBundled()
-    {
-        string bundled = Path.Combine(
-            AppContext.BaseDirectory, "runtimes", "linux-x64", "native", "centos8-librdkafka.so");
-        NativeLibrary.SetDllImportResolver(typeof(Library).Assembly, (name, _, _) =>
-            name == "librdkafka" && File.Exists(bundled) ? NativeLibrary.Load(bundled) : 0);
-    }
 }

@@ -134,7 +134,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private async Task<bool> IsReadyAsync(Node node)
+    public async Task<bool> IsReadyAsync(Node node)
     {
         try
         {

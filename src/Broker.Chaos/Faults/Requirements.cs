@@ -65,7 +65,7 @@ internal static class Requirements
     private static bool AreInstalled(params string[] programs) =>
         programs.All(program => Tool.Exists(program, Tool.SystemPath));
 
-    private static bool CanOpenTun()
+    public static bool CanOpenTun()
     {
         try
         {

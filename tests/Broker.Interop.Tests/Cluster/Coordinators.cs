@@ -11,9 +11,9 @@ internal static class Coordinators
     private const int Partitions = 50;
 
     /// <summary>By the hash that Java gives a string.</summary>
-    public static int PartitionOf(string name)
+    public static int PartitionOf(string name, int partitions = Partitions)
     {
         int hash = name.Aggregate(0, (sum, unit) => unchecked((31 * sum) + unit));
-        return (hash & int.MaxValue) % Partitions;
+        return (hash & int.MaxValue) % partitions;
     }
 }

@@ -19,11 +19,15 @@ internal sealed class FileUpload : IDisposable
     private int _records;
 
     /// <param name="host">Null is the test's own network.</param>
-    public FileUpload(NetworkNamespace? host, string bootstrap, string topic, byte[] content)
+    /// <param name="options">More arguments for kcat.</param>
+    public FileUpload(NetworkNamespace? host, string bootstrap, string topic, byte[] content, params string[] options)
     {
         Requires.Programs("kcat");
         string[] arguments =
-            ["-P", "-E", "-b", bootstrap, "-t", topic, "-p", "0", "-D", Delimiter, "-X", "enable.idempotence=true"];
+        [
+            "-P", "-E", "-b", bootstrap, "-t", topic, "-p", "0", "-D", Delimiter, "-X", "enable.idempotence=true",
+            .. options,
+        ];
         _kcat = host?.Start(["kcat", .. arguments]) ?? Process.Start(
             new ProcessStartInfo("kcat", arguments) { RedirectStandardInput = true, RedirectStandardError = true })!;
         _errors = _kcat.StandardError.ReadToEndAsync();
