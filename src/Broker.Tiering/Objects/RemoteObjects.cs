@@ -37,7 +37,7 @@ internal static class RemoteObjects
         {
             First = indexes[0].First,
             RetainedSince = indexes.Max(index => index.RetainedSince),
-            Aborted = [.. indexes.SelectMany(index => index.Aborted).Distinct().OrderBy(aborted => aborted.Last)],
+            Aborted = [.. AbortedLists.Join(indexes.SelectMany(index => index.Aborted))],
         });
     }
 
@@ -80,7 +80,7 @@ internal static class RemoteObjects
             LastIndex = lastIndex,
             LastTerm = lastTerm,
             RetainedSince = missing.RetainedSince,
-            Aborted = [.. aborted.Distinct().OrderBy(each => each.Last)],
+            Aborted = [.. AbortedLists.Join(aborted)],
         });
     }
 

@@ -103,11 +103,11 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
             if (value is not SharedBuffer frames)
                 break;
 
-            Offset? listedBelow = into.Entries > 0 ? into.NextOffset : null;
+            Offset listedBelow = into.Entries > 0 ? into.NextOffset : range.From;
             isFull = !TryTakeAll(frames, place.Index.Blocks[place.Block].Position - chunk.Key.Position, request, into);
             frames.Release();
             if (aborted is not null && into.Entries > 0)
-                AddAborted(place.Index, range.From, listedBelow, into.NextOffset, aborted);
+                AddAborted(place.Index, listedBelow, into.NextOffset, aborted);
             next = Offset.Max(next, isFull ? request.NextOffset : chunk.Blocks.Span[^1].Next);
             if (!isFull)
                 _chunks.Release(chunk.Key);
@@ -118,6 +118,9 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
             bool mustWait = outcome.Download is not null && into.Entries == 0;
             ReadAhead(log, next, end, _streams.Advance(log.Id, range.From, next, mustWait));
         }
+
+        if (aborted is { Count: > 1 })
+            aborted = AbortedLists.Join(aborted);
 
         // The reader meets a fault or a download after these records with its next read.
         return into.Entries > 0 || outcome.IsDone ? new RemoteOutcome { Next = next, Aborted = aborted } : outcome;
@@ -198,20 +201,13 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
         return true;
     }
 
-    /// <param name="listedBelow">
-    /// The end of the earlier chunks. An object that was built without the index lists only the transactions that have
-    /// records in it, so one that begins below this may still be missing.
-    /// </param>
-    internal static void AddAborted(
-        ObjectIndex index, Offset from, Offset? listedBelow, Offset below, List<AbortedTransaction> into)
+    /// <summary>Adds the transactions that overlap a chunk, including those that an earlier chunk has added.</summary>
+    internal static void AddAborted(ObjectIndex index, Offset from, Offset below, List<AbortedTransaction> into)
     {
         foreach (AbortedTransaction each in index.Aborted)
         {
-            if (each.First < below && each.Last >= (listedBelow ?? from)
-                && !(each.First < listedBelow && into.Exists(listed => listed.Last == each.Last)))
-            {
+            if (each.First < below && each.Last >= from)
                 into.Add(each);
-            }
         }
     }
 

@@ -1,5 +1,7 @@
 using Broker.Model;
+using Broker.Server.Partitions.Remote;
 using Broker.Server.Partitions.Transactions;
+using Broker.Tiering.Objects;
 using Broker.Tiering.Reads;
 using Broker.Tiering.Tests.Manifests;
 using Xunit;
@@ -19,9 +21,30 @@ public sealed class RemoteAbortsTests
         List<AbortedTransaction> aborted = [];
 
         RemoteReader.AddAborted(
-            Archive.Build(from, 10, 1, isListedInBoth ? [spanning] : []).Index, from, null, middle, aborted);
-        RemoteReader.AddAborted(Archive.Build(middle, 10, 1, spanning).Index, from, middle, end, aborted);
+            Archive.Build(from, 10, 1, isListedInBoth ? [spanning] : []).Index, from, middle, aborted);
+        RemoteReader.AddAborted(Archive.Build(middle, 10, 1, spanning).Index, middle, end, aborted);
 
-        Assert.Equal([spanning], aborted);
+        Assert.Equal([spanning], AbortedLists.Join(aborted));
+    }
+
+    [Fact]
+    public async Task A_transaction_with_another_start_in_each_object_is_read_and_merged_as_one()
+    {
+        var first = new AbortedTransaction(new ProducerId(1), new Offset(2), new Offset(17), Offset.Zero);
+        AbortedTransaction second = first with { First = new Offset(13) };
+        (Offset middle, Offset end) = (new(10), new(20));
+        List<AbortedTransaction> read = [];
+        RemoteReader.AddAborted(Archive.Build(Offset.Zero, 10, 1, first).Index, Offset.Zero, middle, read);
+        RemoteReader.AddAborted(Archive.Build(middle, 10, 1, second).Index, middle, end, read);
+        Assert.Equal([first], AbortedLists.Join(read));
+
+        var archive = new Archive();
+        await archive.AppendAsync(1, records: 10, term: 1, first);
+        await archive.AppendAsync(1, records: 10, term: 1, second);
+        await archive.MergeAsync([.. archive.Manifest.Entries]);
+
+        RemoteEntry merged = Assert.Single(archive.Manifest.Entries);
+        ObjectIndex index = await ObjectIndex.ReadAsync(archive.Store, Archive.Id, merged, Archive.Token);
+        Assert.Equal([first], index.Aborted.AsEnumerable());
     }
 }
