@@ -36,12 +36,13 @@ internal sealed class AbortedRecords
     }
 
     /// <summary>Whether a transactional batch of a producer, at an offset, is of one. May block on the disk.</summary>
+    /// <param name="next">The offset after the batch. The log may start inside the batch.</param>
     /// <exception cref="StorageException">The log cannot be read.</exception>
-    public bool Have(ProducerId producer, Offset at)
+    public bool Have(ProducerId producer, Offset at, Offset next)
     {
-        if (_omitted is { } omitted && at >= omitted.From && at < omitted.Below)
+        if (_omitted is { } omitted && next > omitted.From && at < omitted.Below)
         {
-            return omitted.Ends.Find([producer], at)?.GetValueOrDefault(producer).IsAbort
+            return omitted.Ends.Find([producer], Offset.Max(at, omitted.From))?.GetValueOrDefault(producer).IsAbort
                 ?? throw new StorageException($"cannot read the transaction marker after offset {at}");
         }
 

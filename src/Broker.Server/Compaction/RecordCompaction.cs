@@ -90,7 +90,7 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
     }
 
     private bool IsAborted(in RecordBatchHeader header, in LogEntry entry) =>
-        header.Attributes.IsTransactional && _aborted.Have(header.ProducerId, entry.Offset);
+        header.Attributes.IsTransactional && _aborted.Have(header.ProducerId, entry.Offset, entry.NextOffset);
 
     /// <summary>
     /// Without its marker a transaction would be open for ever to whoever reads this log without a checkpoint.

@@ -66,7 +66,7 @@ public sealed class OmittedAbortsTests : IDisposable
                 bool isAborted = !commits[at.Value / 3];
                 Assert.Equal(at + 1, batch.NextOffset);
                 Assert.Equal(isAborted, read.Aborted!.Any(each => each.First <= at && at < each.Last));
-                Assert.Equal(isAborted, compaction.Have(TransactionBench.Producer, at));
+                Assert.Equal(isAborted, compaction.Have(TransactionBench.Producer, at, at + 1));
             }
         }
     }

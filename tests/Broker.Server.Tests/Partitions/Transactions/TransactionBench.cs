@@ -25,6 +25,10 @@ internal sealed class TransactionBench : ITransactionVerifier, IDisposable
 
     public Partition Partition => _bench.Partition;
 
+    public int RecordsPerBatch { get; set; } = 1;
+
+    public byte[] Value { get; set; } = "value"u8.ToArray();
+
     /// <summary>What the coordinator was asked and has not answered.</summary>
     public int Questions => _questions.Count;
 
@@ -41,8 +45,10 @@ internal sealed class TransactionBench : ITransactionVerifier, IDisposable
     public Task<ProduceOutcome> Write(short epoch = 0, int? sequence = null)
     {
         using var builder = new RecordBatchBuilder();
-        builder.Append(1000, null, "value"u8.ToArray());
-        ReadOnlyMemory<byte> batch = builder.Build(Producer, epoch, sequence ?? _sequence++, isTransactional: true);
+        for (int i = 0; i < RecordsPerBatch; i++)
+            builder.Append(1000, null, Value);
+        ReadOnlyMemory<byte> batch = builder.Build(Producer, epoch, sequence ?? _sequence, isTransactional: true);
+        _sequence += sequence is null ? RecordsPerBatch : 0;
         return _bench.SendAsync(batch, transactionalId: "transfers");
     }
 
