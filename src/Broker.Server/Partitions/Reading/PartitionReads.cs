@@ -251,20 +251,24 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             scan.Add(batch);
 
         PartitionFault fault = PartitionFault.LeaderNotReady;
+        bool isPaused = false;
         try
         {
-            if (await resources.DiskReads.RunForClientAsync(() => scan.Finish(partition.TransactionEnds, next))
-                is { } aborted)
-            {
+            IReadOnlyList<AbortedTransaction>? aborted = await resources.DiskReads.RunForClientAsync(
+                () => scan.Finish(partition.TransactionEnds, next, TransactionEnds.FetchStepBytes, out isPaused));
+            if (aborted is not null)
                 return found with { Aborted = aborted };
-            }
+
+            // A waiting fetch resumes the search at once, after the other queued reads.
+            if (isPaused)
+                partition.WakeReaders();
         }
         catch (TimeoutException)
         {
             fault = HungDiskFault;
         }
 
-        // The client retries, and then learns whether the records were deleted or are corrupt.
+        // The retry resumes the search, or learns whether the records were deleted or are corrupt.
         read.Clear();
         return found with { Fault = fault };
     }

@@ -35,9 +35,13 @@ internal sealed class AbortScan
     /// <summary>Searches the log for the remaining markers, and so may block. Null if it cannot be read.</summary>
     /// <param name="next">The offset after the read.</param>
     /// <returns>In the order of their markers. Each starts at its first batch in the read.</returns>
-    public IReadOnlyList<AbortedTransaction>? Finish(TransactionEnds log, Offset next)
+    public IReadOnlyList<AbortedTransaction>? Finish(TransactionEnds log, Offset next) =>
+        Finish(log, next, long.MaxValue, out _);
+
+    /// <summary>The same, but also null if the search has paused after about <paramref name="maxBytes"/>.</summary>
+    public IReadOnlyList<AbortedTransaction>? Finish(TransactionEnds log, Offset next, long maxBytes, out bool isPaused)
     {
-        if (log.Find(_open.Keys, next) is not { } ends)
+        if (log.Find(_open.Keys, next, maxBytes, out isPaused) is not { } ends)
             return null;
         foreach ((ProducerId producer, TransactionEnds.End end) in ends.OrderBy(each => each.Value.At))
             End(producer, end.At, end.IsAbort);

@@ -82,6 +82,52 @@ public sealed class OmittedAbortsTests : IDisposable
         Assert.Equal(before, _bench.Group.Checkpoint());
     }
 
+    [Fact]
+    public async Task Compaction_finds_an_aborted_batch_that_contains_the_log_start()
+    {
+        _bench.RecordsPerBatch = 10;
+        await WriteAsync(commits: [false]);
+        Index.Omit(1);
+        _bench.Group.MoveLogStart(new LogIndex(2), new Offset(5));
+
+        Assert.True(AbortedRecords.Of(_bench.Partition).Have(TransactionBench.Producer, Offset.Zero, new Offset(10)));
+    }
+
+    [Fact]
+    public async Task A_fetch_searches_for_a_distant_marker_in_steps_and_wakes_its_waiter_for_the_next()
+    {
+        _bench.Value = new byte[256 << 10];
+        for (int bytes = 0; bytes < TransactionEnds.FetchStepBytes * 3 / 2; bytes += _bench.Value.Length)
+            await _bench.StoreAsync(0);
+        await _bench.DoneAsync(_bench.End(0, commit: false));
+        Index.Omit(1);
+        var waiter = new Waiter();
+        _bench.Partition.Watch(waiter);
+
+        (FetchOutcome paused, long returned) = await _bench.FetchAsync(0);
+
+        Assert.Equal((PartitionFault.LeaderNotReady, 0, true), (paused.Fault, returned, waiter.IsWoken));
+        Assert.Equal([0], await AbortedAsync(from: 0));
+    }
+
+    [Fact]
+    public async Task Searches_in_two_transactions_of_one_producer_keep_their_own_positions()
+    {
+        _bench.Value = new byte[64 << 10];
+        await WriteAsync(commits: [false, true]);
+
+        TransactionEnds.End? first = null, second = null;
+        Assert.Null(Step(from: 0));
+        for (int i = 0; i < 3; i++)
+            (second, first) = (Step(from: 3), Step(from: 0));
+
+        Assert.Equal(new TransactionEnds.End(new Offset(2), IsAbort: true), first);
+        Assert.Equal(new TransactionEnds.End(new Offset(5), IsAbort: false), second);
+
+        TransactionEnds.End? Step(long from) => _bench.Partition.TransactionEnds
+            .Find([TransactionBench.Producer], new Offset(from), maxBytes: 1, out _)?[TransactionBench.Producer];
+    }
+
     /// <summary>Each transaction takes three offsets: two batches and the marker.</summary>
     private async Task WriteAsync(bool[] commits)
     {
@@ -98,5 +144,12 @@ public sealed class OmittedAbortsTests : IDisposable
         FetchOutcome outcome = (await _bench.FetchAsync(from)).Outcome;
         Assert.Equal(PartitionFault.None, outcome.Fault);
         return [.. outcome.Aborted!.Select(aborted => aborted.First.Value)];
+    }
+
+    private sealed class Waiter : PartitionWaiter
+    {
+        public bool IsWoken { get; private set; }
+
+        public override void Wake() => IsWoken = true;
     }
 }
