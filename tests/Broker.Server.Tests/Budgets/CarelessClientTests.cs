@@ -129,6 +129,26 @@ public sealed class CarelessClientTests
         Assert.Single(await worker.ReceiveAsync(1));
     }
 
+    [Fact]
+    public async Task New_group_names_evict_no_session_of_a_group_within_half_of_the_limit()
+    {
+        await using TestCluster cluster = await StartAsync(1, "group.share.max.share.sessions=6");
+        TestQueue orders = await TestQueue.CreateAsync(cluster, "orders");
+        List<ShareWorker> workers = [await orders.JoinAsync(), await orders.JoinAsync(), await orders.JoinAsync()];
+        foreach (string name in (string[])["red", "green", "blue"])
+            workers.Add(await (await TestQueue.CreateAsync(cluster, name)).JoinAsync());
+
+        using var extra = new ShareWorker(await orders.ConnectAsync(), "yellow", "extra", orders.Id);
+        ShareFetchResponse refused = await extra.Connection.AskAsync(extra.NextFetch(), 1);
+
+        Assert.Equal(ErrorCode.ShareSessionLimitReached, refused.ErrorCode);
+        foreach (ShareWorker worker in workers)
+        {
+            Assert.Equal(ErrorCode.None, (await worker.FetchAsync(maxRecords: 0)).ErrorCode);
+            worker.Dispose();
+        }
+    }
+
     private static async Task FloodAsync(int brokers, StateKind kind, string budget)
     {
         await using TestCluster cluster = await StartAsync(brokers, budget);

@@ -9,8 +9,8 @@ namespace Broker.Server.Handlers.Queues;
 
 /// <summary>
 /// The share sessions on this broker. A session remembers the partitions that a member fetches, and releases the
-/// member's records when it is closed or the connection that opened it ends. At a limit, the groups that have the most
-/// lose a session to the others. Thread-safe.
+/// member's records when it is closed or the connection that opened it ends. At a limit, an owner that holds over half
+/// of it loses a session to the others. Thread-safe.
 /// </summary>
 /// <param name="maxPartitions">Across all sessions.</param>
 internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, long maxPartitions)
@@ -53,7 +53,7 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
             }
 
             if (known is null && _sessions.Count >= maxSessions()
-                && (evicted = Evict(FairShare.OwnerOf(group!), static _ => 1, growth: 1)) is null)
+                && (evicted = Evict(FairShare.OwnerOf(group!), static _ => 1, maxSessions(), growth: 1)) is null)
             {
                 return (ErrorCode.ShareSessionLimitReached, "Raise group.share.max.share.sessions, or add brokers.");
             }
@@ -93,7 +93,7 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
             session.Partitions.ExceptWith(forgotten);
             _partitions += session.Partitions.Count;
             while (_partitions > maxPartitions
-                && Evict(session.Owner, static each => each.Partitions.Count, growth: 0) is { } other)
+                && Evict(session.Owner, static each => each.Partitions.Count, maxPartitions, growth: 0) is { } other)
             {
                 (evicted ??= []).Add(other);
             }
@@ -141,12 +141,15 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
 
     private void Release(Session session) => queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
 
-    /// <summary>Removes a session of the largest owner, if that has over twice as much as the one that grows.</summary>
-    private Session? Evict(string owner, Func<Session, int> sizeOf, int growth)
+    /// <summary>
+    /// Removes a session of the largest owner, if that has over twice as much as the one that grows. Up to half of the
+    /// limit is safe, or a client that keeps inventing group names could evict nearly all sessions of the others.
+    /// </summary>
+    private Session? Evict(string owner, Func<Session, int> sizeOf, long limit, int growth)
     {
         ILookup<string, Session> byOwner = _sessions.Values.ToLookup(each => each.Owner);
         IGrouping<string, Session> largest = byOwner.MaxBy(sessions => sessions.Sum(sizeOf))!;
-        if (largest.Sum(sizeOf) <= 2L * (byOwner[owner].Sum(sizeOf) + growth))
+        if (largest.Sum(sizeOf) <= Math.Max(limit / 2, 2L * (byOwner[owner].Sum(sizeOf) + growth)))
             return null;
 
         Session evicted = largest.MaxBy(sizeOf)!;
