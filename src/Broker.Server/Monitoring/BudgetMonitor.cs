@@ -22,11 +22,12 @@ internal sealed partial class BudgetMonitor : IDisposable
 
     private readonly Lock _gate = new();
     private readonly SortedDictionary<BrokerId, (BudgetReport[] Budgets, long At)> _reports = [];
-    private readonly Dictionary<StateBudget, long> _loggedAt = [];
+    private readonly Dictionary<(StateBudget Budget, bool IsRefusal), long> _loggedAt = [];
     private readonly StateBudgets _budgets;
     private readonly IClusterView _cluster;
     private readonly PeerMesh _mesh;
     private readonly TimeProvider _time;
+    private readonly ILogger _logger;
     private readonly ITimer _timer;
     private byte[] _sent;
     private ClusterImage? _measured;
@@ -35,13 +36,13 @@ internal sealed partial class BudgetMonitor : IDisposable
 
     public BudgetMonitor(StateBudgets budgets, IClusterView cluster, PeerMesh mesh, TimeProvider time, ILogger logger)
     {
-        (_budgets, _cluster, _mesh, _time) = (budgets, cluster, mesh, time);
+        (_budgets, _cluster, _mesh, _time, _logger) = (budgets, cluster, mesh, time, logger);
         _sent = new byte[budgets.All.Count];
         _timer = time.CreateTimer(_ => Refresh(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         foreach ((int index, StateBudget budget) in budgets.All.Index())
         {
             budget.Filled += () => Arm(isUrgent: (byte)budget.LocalLevel > _sent[index]);
-            budget.Refused += message => Log(logger, budget, message);
+            budget.Refused += message => LogRefusal(budget, message);
         }
 
         mesh.Handle(PeerMethods.BudgetOwners, (peer, body, _) => Receive(peer.Broker, BudgetReport.Decode(body)));
@@ -62,13 +63,7 @@ internal sealed partial class BudgetMonitor : IDisposable
             "broker.state.refusals", null, "Operations refused because a state budget was full.",
             () => meter.By("budget", _budgets.All.Select(budget => (budget.Name, budget.Refusals))));
         foreach (StateBudget budget in _budgets.All)
-        {
-            health.Add("budget_nearly_used", Severity.Warning, () => budget.IsNearlyFull
-                ? $"The {budget.Name} budget, or one partition's part of it, is over 80% used ({budget.Used} of "
-                    + $"{budget.Limit} bytes{LargestOwnerOf(budget)}). A full budget refuses new entries of its "
-                    + $"largest owners. {budget.Remedy}"
-                : null);
-        }
+            health.Add("budget_nearly_used", Severity.Warning, () => Check(budget));
     }
 
     /// <summary>Measuring takes time in proportion to the image, so a burst of changes is measured once.</summary>
@@ -81,8 +76,22 @@ internal sealed partial class BudgetMonitor : IDisposable
         _timer.Dispose();
     }
 
-    private static string LargestOwnerOf(StateBudget budget) => string.Concat(
-        budget.Largest(1).Select(owner => $", {owner.Value} by '{AuditLog.Escape(owner.Key)}'"));
+    /// <summary>An owner is a topic, group or transactional id, so only the log may name it.</summary>
+    private string? Check(StateBudget budget)
+    {
+        if (!budget.IsNearlyFull)
+            return null;
+
+        if (IsLogDue(budget, isRefusal: false))
+        {
+            foreach ((string owner, long bytes) in budget.Largest(1))
+                LogLargestOwner(_logger, budget.Name, AuditLog.Escape(owner), bytes);
+        }
+
+        return $"The {budget.Name} budget, or one partition's part of it, is over 80% used ({budget.Used} of "
+            + $"{budget.Limit} bytes). A full budget refuses new entries of its largest owners, which the broker's "
+            + $"log names. {budget.Remedy}";
+    }
 
     private ValueTask<ReadOnlyMemory<byte>> Receive(BrokerId peer, BudgetReport[] budgets)
     {
@@ -152,18 +161,27 @@ internal sealed partial class BudgetMonitor : IDisposable
             Arm();
     }
 
-    private void Log(ILogger logger, StateBudget budget, string message)
+    private bool IsLogDue(StateBudget budget, bool isRefusal)
     {
         lock (_gate)
         {
-            if (_loggedAt.TryGetValue(budget, out long at) && _time.GetElapsedTime(at) < LogInterval)
-                return;
-            _loggedAt[budget] = _time.GetTimestamp();
+            if (_loggedAt.TryGetValue((budget, isRefusal), out long at) && _time.GetElapsedTime(at) < LogInterval)
+                return false;
+            _loggedAt[(budget, isRefusal)] = _time.GetTimestamp();
+            return true;
         }
+    }
 
-        LogRefused(logger, message);
+    private void LogRefusal(StateBudget budget, string message)
+    {
+        if (IsLogDue(budget, isRefusal: true))
+            LogRefused(_logger, message);
     }
 
     [LoggerMessage(2390, LogLevel.Warning, "Refusing requests with POLICY_VIOLATION. {Reason}")]
     private static partial void LogRefused(ILogger logger, string reason);
+
+    [LoggerMessage(
+        2391, LogLevel.Warning, "The {Budget} budget is nearly used. Its largest owner is '{Owner}' ({Bytes} bytes).")]
+    private static partial void LogLargestOwner(ILogger logger, string budget, string owner, long bytes);
 }

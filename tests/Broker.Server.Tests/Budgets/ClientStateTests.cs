@@ -3,6 +3,7 @@ using Broker.Client.Health;
 using Broker.Interop.Tests.Cluster;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Tests.Node;
 using Broker.Server.Tests.Timing;
 using Broker.Testing;
 using Xunit;
@@ -58,6 +59,24 @@ public sealed class ClientStateTests
         Assert.Equal(ErrorCode.PolicyViolation, await flood.AddAsync(kind));
 
         long Used() => cluster[1].Node.Budgets!.All.Single(each => each.Name == budget.Replace('.', '_')).Used;
+    }
+
+    [Fact]
+    public async Task Only_the_log_names_the_largest_owner_of_a_nearly_used_budget()
+    {
+        const int LargestOwner = 2391;
+        using var log = new EventLog();
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Brokers = 1, Loggers = log, Settings = { ["budget.producers.bytes"] = "10000" } },
+            Token);
+        await (await PrepareAsync(cluster)).FillAsync(Pipelined, StateKind.Producers);
+        await UntilWarningAsync(cluster, isShown: true);
+
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        ClusterHealthReport report = await ClusterHealthCheck.RunAsync(client, Token);
+
+        Assert.All(report.Warnings, warning => Assert.DoesNotContain($"'{StateFlood.Topic}'", $"{warning}"));
+        Assert.True(log.Contains(LargestOwner));
     }
 
     [Theory]
