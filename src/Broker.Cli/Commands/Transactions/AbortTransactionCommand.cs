@@ -55,11 +55,12 @@ internal sealed class AbortTransactionCommand : ClientCommand
         if (isOpen && aborts)
             await transactions.FenceAsync(id, token);
 
+        // The producer may have committed before it was fenced, and fencing erases the outcome.
         if (isJson)
         {
             Json.Print(new JsonObject
             {
-                ["aborted"] = isOpen && aborts,
+                ["fenced"] = isOpen && aborts,
                 ["transaction"] = TransactionOutput.ForMachines(transaction),
             });
             return;
@@ -67,7 +68,7 @@ internal sealed class AbortTransactionCommand : ClientCommand
 
         TransactionOutput.Print(transaction);
         Console.WriteLine(!isOpen ? "Nothing was changed: the id has no transaction that can still be aborted."
-            : aborts ? "The transaction was aborted, and its producer fenced."
+            : aborts ? "The producer was fenced. The transaction was aborted, unless the producer committed it first."
             : "Nothing was changed. To abort the transaction and fence its producer, repeat the command with --yes.");
     }
 

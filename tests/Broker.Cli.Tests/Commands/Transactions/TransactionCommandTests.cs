@@ -30,7 +30,9 @@ public sealed class TransactionCommandTests(CliFixture cli)
         Assert.Contains("repeat the command with --yes", (await RunAsync($"abort {id}")).Success());
         Assert.Equal("Ongoing", (await client.Transactions.DescribeAsync(id, Token)).State);
 
-        Assert.True((bool)(await JsonAsync($"abort {id} --yes"))["aborted"]!);
+        JsonNode result = await JsonAsync($"abort {id} --yes");
+        Assert.True((bool)result["fenced"]!);
+        Assert.Null(result["aborted"]);
         var producers = await client.Transactions.DescribeProducersAsync(new(id, 0), Token);
         Assert.Null(Assert.Single(producers).TransactionStart);
         await Assert.ThrowsAsync<RequestException>(() => transaction.CommitAsync(Token));
