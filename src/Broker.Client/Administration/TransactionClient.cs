@@ -80,14 +80,17 @@ public sealed class TransactionClient : ITransactionClient
 
     /// <summary>
     /// The producers with a hanging transaction in these partitions: it is open there, but no coordinator will end it.
-    /// A transaction also seems to hang if its coordinator has no leader, or the caller may not describe its id.
+    /// A transaction also seems to hang if the caller may not describe its id.
     /// </summary>
     /// <param name="partitions">The partitions to search.</param>
     /// <param name="minIdle">
     /// Ignores producers that wrote more recently. No live transaction outlasts <c>transaction.max.timeout.ms</c>.
     /// </param>
     /// <param name="token">Cancels the search.</param>
-    /// <exception cref="RequestException">A partition does not exist, or had no leader in time.</exception>
+    /// <exception cref="RequestException">
+    /// A partition does not exist, it or a transaction coordinator had no leader in time, or the caller may not
+    /// describe the topic <c>__transaction_state</c>.
+    /// </exception>
     public async Task<IReadOnlyList<ProducerDescription>> FindHangingAsync(
         IEnumerable<TopicPartition> partitions, TimeSpan minIdle, CancellationToken token = default)
     {
@@ -99,12 +102,13 @@ public sealed class TransactionClient : ITransactionClient
             return [];
 
         HashSet<ProducerId> producers = [.. open.Select(each => each.Id)];
-        foreach (TransactionListing listed in await ListAsync(token).ConfigureAwait(false))
+        foreach (TransactionListing listed in await _requests.ListAllTransactionsAsync(token).ConfigureAwait(false))
         {
-            if (!producers.Contains(listed.ProducerId))
-                continue;
-            IReadOnlyList<TopicPartition> known = await PartitionsOfAsync(listed.Id, token).ConfigureAwait(false);
-            open.RemoveAll(each => each.Id == listed.ProducerId && known.Contains(each.Partition));
+            if (producers.Contains(listed.ProducerId)
+                && await TryDescribeAsync(listed.Id, token).ConfigureAwait(false) is { } known)
+            {
+                open.RemoveAll(each => MayEnd(known, each));
+            }
         }
 
         // A transaction that has ended meanwhile is unknown to its coordinator too.
@@ -132,6 +136,14 @@ public sealed class TransactionClient : ITransactionClient
             partition, request, each => each.Markers.Single().Topics.Single().Partitions.Single().ErrorCode, token);
     }
 
+    /// <summary>
+    /// Whether the coordinator may still write a marker for this producer's transaction. An ongoing transaction can
+    /// overlap the markers of the previous one, whose partitions are not described, and whose epoch may be one lower.
+    /// </summary>
+    internal static bool MayEnd(TransactionDescription known, ProducerDescription open) => known.ProducerId == open.Id
+        && (known.Partitions.Contains(open.Partition)
+            || (known.State == "Ongoing" && open.Epoch >= known.ProducerEpoch - 1));
+
     private async Task<List<ProducerDescription>> FindOpenAsync(
         IEnumerable<TopicPartition> partitions, CancellationToken token)
     {
@@ -146,15 +158,15 @@ public sealed class TransactionClient : ITransactionClient
         return open;
     }
 
-    private async Task<IReadOnlyList<TopicPartition>> PartitionsOfAsync(string id, CancellationToken token)
+    private async Task<TransactionDescription?> TryDescribeAsync(string id, CancellationToken token)
     {
         try
         {
-            return (await DescribeAsync(id, token).ConfigureAwait(false)).Partitions;
+            return await DescribeAsync(id, token).ConfigureAwait(false);
         }
         catch (RequestException e) when (e.Code == ErrorCode.TransactionalIdNotFound)
         {
-            return [];
+            return null;
         }
     }
 

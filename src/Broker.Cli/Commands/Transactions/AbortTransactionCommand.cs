@@ -114,7 +114,7 @@ internal sealed class AbortTransactionCommand : ClientCommand
 
         // A marker in one partition would not keep the coordinator from committing the others.
         string? id = (await transactions.ListAsync(token)).FirstOrDefault(each => each.ProducerId == open.Id)?.Id;
-        throw new IOException($"the transaction at offset {start} of {name} is not hanging: its coordinator knows it. "
-            + $"Abort it in all its partitions with `broker transaction abort {id ?? "ID"}`");
+        throw new IOException($"the transaction at offset {start} of {name} is not hanging: its coordinator may still "
+            + $"end it. Abort it in all its partitions with `broker transaction abort {id ?? "ID"}`");
     }
 }

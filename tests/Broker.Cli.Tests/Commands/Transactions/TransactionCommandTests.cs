@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Broker.Client;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Testing;
 using Xunit;
 
@@ -62,6 +63,32 @@ public sealed class TransactionCommandTests(CliFixture cli)
         Assert.Null((await JsonAsync($"describe --partition orders-0 {server}"))["producers"]![0]!["startOffset"]);
     }
 
+    [Fact]
+    public async Task No_transaction_is_reported_as_hanging_while_a_coordinator_has_no_leader()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Settings = { ["transaction.state.log.replication.factor"] = "1" } }, Token);
+        await cluster.CreateTopicAsync("orders", 1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, int>(new() { TransactionalId = "live" });
+        await using IBrokerTransaction transaction = await producer.BeginTransactionAsync(Token);
+        await producer.SendAsync("orders", null, 1, Token);
+        TopicPartition[] orders = [new("orders", 0)];
+        Assert.Empty(await client.Transactions.FindHangingAsync(orders, TimeSpan.Zero, Token));
+
+        await using BrokerClient admin = await BrokerClient.ConnectAsync(
+            cluster.ClientOptions with { OperationTimeout = TimeSpan.FromSeconds(5) }, Token);
+        TestBroker leader = await cluster.WaitForLeaderAsync("orders", 0, Token);
+        TestBroker other = cluster.Brokers.First(broker => broker != leader);
+        await other.KillAsync();
+        RequestException refusal = await Assert.ThrowsAsync<RequestException>(
+            () => admin.Transactions.FindHangingAsync(orders, TimeSpan.Zero, Token));
+        await other.RestartAsync(Token);
+
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, refusal.Code);
+        Assert.Contains(InternalTopics.TransactionState, refusal.Message);
+    }
+
     [Theory]
     [InlineData("describe", 2, "either a transactional id or --partition")]
     [InlineData("abort --partition orders-0 --yes", 2, "--start-offset")]
@@ -74,12 +101,23 @@ public sealed class TransactionCommandTests(CliFixture cli)
         Assert.Contains(text, result.Error);
     }
 
-    /// <summary>As after a recovery in which no replica of the transaction log has survived.</summary>
-    private static async Task LoseCoordinatorsAsync(TestCluster cluster)
+    /// <summary>A recovery in which no replica of the transaction log has survived.</summary>
+    private async Task LoseCoordinatorsAsync(TestCluster cluster)
     {
         TopicId log = cluster[1].Node.Cluster!.Image.FindTopic(InternalTopics.TransactionState)!.Id;
         await cluster[1].StopAsync();
-        Directory.Delete(Path.Combine(cluster[1].Options.DataDirectory, "topics", $"{log}"), recursive: true);
+        string root = cluster[1].Options.DataDirectory;
+        Directory.Delete(Path.Combine(root, "topics", $"{log}"), recursive: true);
+        await File.WriteAllTextAsync(
+            root + ".json",
+            $$"""
+            {
+              "broker.id": 1, "data.dir": "{{root}}", "listeners.client.bind": "{{cluster[1].Address}}",
+              "peer.bind": "{{cluster[1].Options.PeerBind}}", "metadata.voters": ["1@{{cluster[1].Options.PeerBind}}"]
+            }
+            """,
+            Token);
+        (await cli.RunAsync("recover", "--config", root + ".json", "--survivors", "1", "--accept-data-loss")).Success();
         await cluster[1].RestartAsync(Token);
     }
 
