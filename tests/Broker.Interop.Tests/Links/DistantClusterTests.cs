@@ -11,7 +11,7 @@ using Xunit;
 
 namespace Broker.Interop.Tests.Links;
 
-/// <summary>A cluster with TLS, SASL, a peer secret and default timeouts, whose brokers are far apart.</summary>
+/// <summary>Clusters with default timeouts whose brokers are far apart, and whose clients use TLS and SASL.</summary>
 public sealed class DistantClusterTests
 {
     private const string Topic = "file";
@@ -27,7 +27,15 @@ public sealed class DistantClusterTests
 
     [Fact]
     [Trait("Tier", "Full")]
-    public Task A_file_survives_a_broken_link_and_restarts_with_150_ms_between_brokers()
+    public Task A_file_survives_a_broken_link_and_restarts_150_ms_apart_with_mutual_TLS() => RunAsync();
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task A_file_survives_a_broken_link_and_restarts_150_ms_apart_with_a_peer_secret() => RunAsync(
+        "BROKER__SECURITY_INTER_BROKER_PROTOCOL=PLAINTEXT", "BROKER__PEER_SECRET=the-secret-of-a-test-cluster");
+
+    /// <param name="variables">Settings for the brokers' environment. A peer secret has no effect beside TLS.</param>
+    private static Task RunAsync(params string[] variables)
     {
         Requires.That(Requirements.CanOpenTun(), "access to /dev/net/tun, to delay packets");
         return Sandboxed.RunAsync(async folder =>
@@ -38,7 +46,7 @@ public sealed class DistantClusterTests
             await using var cluster = new NodeCluster(folder, 3, network, [Tree.Executable], isSecure: true);
             try
             {
-                await BootstrapAsync(cluster);
+                await BootstrapAsync(cluster, variables);
                 await CopyFileAsync(cluster, new LinkFilter(network), Path.Combine(folder, "copy"));
             }
             catch
@@ -53,7 +61,7 @@ public sealed class DistantClusterTests
         });
     }
 
-    private static async Task BootstrapAsync(NodeCluster cluster)
+    private static async Task BootstrapAsync(NodeCluster cluster, string[] variables)
     {
         // Chaos runs tune the brokers. Only their addresses and credentials stay.
         foreach (Node node in cluster.Nodes)
@@ -61,9 +69,8 @@ public sealed class DistantClusterTests
             var settings = (JsonObject)JsonNode.Parse(await File.ReadAllTextAsync(node.ConfigurationFile, Token))!;
             foreach ((string key, _) in settings.Where(each => !BrokerSettings.IsDeploymentKey(each.Key)).ToList())
                 settings.Remove(key);
-            settings["peer.secret"] = "the secret of a test cluster";
             await File.WriteAllTextAsync(node.ConfigurationFile, settings.ToJsonString(), Token);
-            node.Wrap(["env", "BROKER__CONNECTIONS_MAX_REAUTH_MS=0"]);
+            node.Wrap(["env", "BROKER__CONNECTIONS_MAX_REAUTH_MS=0", .. variables]);
         }
 
         await cluster.BootstrapAsync(Token).WaitAsync(ChildProcess.Limit, Token);
