@@ -70,7 +70,7 @@ internal static partial class QuorumLogMessages
 
     [LoggerMessage(18, LogLevel.Warning,
         "The metadata voters have changed to {Voters} since the cluster was bootstrapped; joining as an observer")]
-    public static partial void FoundedEarlier(this ILogger log, string voters);
+    public static partial void BootstrappedEarlier(this ILogger log, string voters);
 
     [LoggerMessage(12, LogLevel.Warning, "Broker {Peer} sent a malformed metadata message")]
     public static partial void Unreadable(this ILogger log, BrokerId peer, Exception reason);

@@ -250,7 +250,7 @@ public sealed class BrokerNode
         await using (replicas = new NodeReplicas(parts, control, _options, _environment, Fail))
         {
             _replicas = replicas;
-            NodeDisk.Join(Disk, parts, replicas, control.AvoidedLeaders, _environment, Fail);
+            NodeDisk.Join(Disk, parts, replicas, _environment, Fail);
             work.Add(control.LeadAsync);
             work.Add(control.RebuildAsync);
             control.StartBalancer(work);

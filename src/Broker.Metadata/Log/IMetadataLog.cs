@@ -41,8 +41,8 @@ public interface IMetadataLog
     ValueTask ResignAsync(CancellationToken cancellation);
 
     /// <summary>
-    /// Replaces the set of brokers that should not lead, because of their disks or links. If this broker is among them
-    /// and the other voters form a majority, it stops leading and keeps its image current without its disk. Never
+    /// Replaces the set of brokers that should not lead, because their disks are hung or slow. If this broker is among
+    /// them and the other voters form a majority, it stops leading and keeps its image current without its disk. Never
     /// blocks.
     /// </summary>
     void AvoidLeaders(IReadOnlySet<BrokerId> brokers)

@@ -155,7 +155,7 @@ internal sealed class Foundation
 
             if (_knownVoters() is { Version: > 0 } roll)
             {
-                _environment.Log.FoundedEarlier(roll.ToString());
+                _environment.Log.BootstrappedEarlier(roll.ToString());
                 return null;
             }
 

@@ -21,6 +21,7 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile int _open;
     private volatile string? _failure;
+    private volatile bool _cannotOpen;
     private long _lastResponse;
     private long _supportedAt;
 
@@ -28,6 +29,9 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
 
     /// <summary>A connection has responded to a ping, and has not failed since.</summary>
     public bool IsUp => _open > 0;
+
+    /// <summary>New connections fail, so DotNext cannot get one even if an established one still responds.</summary>
+    public bool CannotOpen => _cannotOpen;
 
     /// <summary>The last failure, until the voter responds to a ping again.</summary>
     public string? Failure => _failure;
@@ -103,13 +107,19 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
     {
         while (!stopping.IsCancellationRequested)
         {
+            Stream? stream = null;
             try
             {
                 gate.ThrowIfSuspended();
-                await PingUntilTakenAsync(await environment.Channel.OpenAsync(voter, stopping), stopping);
+                stream = await environment.Channel.OpenAsync(voter, stopping);
+                _cannotOpen = false;
+                await PingUntilTakenAsync(stream, stopping);
             }
             catch (Exception e)
             {
+                if (stream is null)
+                    _cannotOpen = true;
+
                 // Each layer of the connection has its own exceptions, and all of them mean that the link is down.
                 Fail(e is EndOfStreamException ? "it closed the connection" : e.Message);
                 await Task.WhenAny(Task.Delay(2 * options.RetryDelay, environment.Time, stopping));

@@ -21,7 +21,8 @@ internal sealed class VoterLinks(
     private bool _isDisposed;
 
     /// <summary>The voters to which this one has a working link.</summary>
-    public ImmutableSortedSet<BrokerId> Reached => [.. Links.Where(link => link.IsUp).Select(link => link.Voter)];
+    public ImmutableSortedSet<BrokerId> Reached =>
+        [.. Links.Where(link => link is { IsUp: true, CannotOpen: false }).Select(link => link.Voter)];
 
     /// <summary>The round trip to the most distant of them.</summary>
     public TimeSpan RoundTrip => Links.Select(link => link.RoundTrip).DefaultIfEmpty().Max();
@@ -36,6 +37,13 @@ internal sealed class VoterLinks(
 
     /// <summary>The time that a voter always has to respond, even if a majority does not need it.</summary>
     public TimeSpan Grace => ShortestElectionTimeout / 2;
+
+    /// <summary>
+    /// The factor for the heartbeat interval. DotNext queues every round for a voter that is slower than the majority,
+    /// and fails the round once that queue is full. Twice the interval is still within a near voter's timeout.
+    /// </summary>
+    public double HeartbeatFactor =>
+        Math.Clamp(1.2 * RoundTrip / (EngineOptions.HeartbeatShare * options.ShortestElectionTimeout), 1, 2);
 
     /// <summary>How often a pending request is checked.</summary>
     public TimeSpan CheckInterval => options.ShortestElectionTimeout / 6;

@@ -37,7 +37,7 @@ internal sealed class VoterSuspension(
             while (true)
             {
                 await _reviews.Reader.ReadAsync(stopping);
-                for (int failed = 0; IsAvoided || (seat.Voter is { IsDiskFull: true } voter && !voter.HasRoom());)
+                for (int failed = 0; IsAvoided || IsDiskStillFull();)
                 {
                     failed = await HaveOthersMajorityAsync(stopping) ? 0 : failed + 1;
                     if (failed == 0)
@@ -77,6 +77,8 @@ internal sealed class VoterSuspension(
         environment.Log.Suspended(IsAvoided ? "hung or slow" : "full");
         return gate.SuspendAsync();
     }
+
+    private bool IsDiskStillFull() => seat.Voter is { IsDiskFull: true } voter && !voter.HasFreeDiskSpace();
 
     private void Resume()
     {

@@ -6,15 +6,16 @@ namespace Broker.MetadataQuorum;
 
 /// <summary>
 /// Controls when DotNext starts an election: at once when the leader is known to be gone, later when the voters are far
-/// apart, and not at all while this voter should not lead. DotNext has no API for the first two, so this writes two of
-/// its private fields, and LeadershipTransferTests fails if an update renames them. Both affect only when an election
-/// starts: they would matter to safety only with leader leases, which are off.
+/// apart, and not at all while this voter should not lead. DotNext has no API for the first two, so this writes three
+/// of its private fields, and LeadershipTransferTests fails if an update renames them. They affect only timing, and
+/// would matter to safety only with leader leases, which are off.
 /// </summary>
 /// <param name="range">The range that this voter's election timeout should be in now.</param>
 internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest, TimeSpan Longest)> range, int seed)
 {
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);
+    private readonly double _heartbeatThreshold = Fields<RaftClusterMember>.HeartbeatThreshold(cluster);
     private int? _normalTimeout;
     private int _isRestarting;
     private bool _isOutdated;
@@ -72,6 +73,10 @@ internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest
             Clamp();
         }
     }
+
+    /// <summary>Sets the heartbeat interval of this node's next leadership, relative to the configured one.</summary>
+    public void StretchHeartbeats(double factor) =>
+        Volatile.Write(ref Fields<RaftClusterMember>.HeartbeatThreshold(cluster), factor * _heartbeatThreshold);
 
     // DotNext draws a timeout from its configured range again after each failed election.
     private bool Clamp()
@@ -132,5 +137,8 @@ internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest
 
         [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "electionTimeout")]
         public static extern ref int Milliseconds(RaftCluster<TMember> cluster);
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "heartbeatThreshold")]
+        public static extern ref double HeartbeatThreshold(RaftCluster<TMember> cluster);
     }
 }

@@ -6,6 +6,9 @@ namespace Broker.MetadataQuorum;
 /// <summary>How a voter sets up DotNext's node and log.</summary>
 internal static class EngineOptions
 {
+    /// <summary>The heartbeat interval, as a share of the shortest election timeout.</summary>
+    public const double HeartbeatShare = 0.3;
+
     public static WriteAheadLog.Options Log(QuorumOptions options) => new()
     {
         Location = options.Directory,
@@ -37,7 +40,7 @@ internal static class EngineOptions
             UpperElectionTimeout = (int)longest.TotalMilliseconds,
 
             // Of this voter's own time; it is the same period for all.
-            HeartbeatThreshold = 0.3 * (options.ShortestElectionTimeout / shortest),
+            HeartbeatThreshold = HeartbeatShare * (options.ShortestElectionTimeout / shortest),
 
             // For a voter that waits for its disk. VoterLinks gives up on an unreachable one much earlier.
             RequestTimeout = 30 * options.RequestTimeout,

@@ -93,7 +93,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     }
 
     /// <summary>Measures the free disk space, and updates <see cref="IsFull"/>.</summary>
-    public bool HasRoom()
+    public bool HasFreeDiskSpace()
     {
         _isFull = !_reserve.EnsureSlice();
         return !_isFull;
@@ -288,7 +288,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
 
     private void RequireRoom()
     {
-        if (!HasRoom())
+        if (!HasFreeDiskSpace())
         {
             throw new StorageFullException(
                 "no disk space for the metadata log: the reserve is exhausted; free disk space");

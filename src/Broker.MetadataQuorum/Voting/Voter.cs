@@ -151,8 +151,8 @@ internal sealed class Voter : IAsyncDisposable
             _listener.Offer(Gate.Admit(new VoterConnection(inbound, $"from {peer}")), inbound);
     }
 
-    /// <inheritdoc cref="QuorumLog.HasRoom"/>
-    public bool HasRoom() => _log.HasRoom();
+    /// <inheritdoc cref="QuorumLog.HasFreeDiskSpace"/>
+    public bool HasFreeDiskSpace() => _log.HasFreeDiskSpace();
 
     /// <summary>Periodic upkeep of the links and the election timer. One caller at a time.</summary>
     /// <param name="isEligible">Whether this voter may campaign.</param>
@@ -423,6 +423,7 @@ internal sealed class Voter : IAsyncDisposable
     private void OnCampaigning()
     {
         Timer.RestoreTimeout();
+        Timer.StretchHeartbeats(Links.HeartbeatFactor);
         _ = Interlocked.Exchange(ref _nextCampaign, new CancellationTokenSource()).CancelAsync();
     }
 

@@ -45,7 +45,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
     public PeerConnectionException? Failure => _failure;
 
     /// <inheritdoc cref="PeerLinkState.HasStopped"/>
-    public bool HasStopped => _failure is { } failure && !_fellSilent
+    public bool HasStopped => _failure is { Error: not PeerConnectionError.Protocol } failure && !_fellSilent
         && (_hadSession || failure.Error is PeerConnectionError.Refused or PeerConnectionError.Reset);
 
     public void Start() => _running = RunAsync();

@@ -57,6 +57,9 @@ internal sealed class ControllerService
 
     public Balancer? Balancer { get; init; }
 
+    /// <summary>Whether missing heartbeats are due to this broker's own links. It then fences no broker.</summary>
+    public Func<bool> IsLeftOut { get; init; } = () => false;
+
     private TimeSpan Now => _clock.Read();
 
     public async Task<ControllerReply> HandleAsync(ControllerRequest request, CancellationToken cancellation)
@@ -181,7 +184,7 @@ internal sealed class ControllerService
     private IReadOnlyList<MetadataRecord> Judge(ClusterImage image)
     {
         lock (_gate)
-            return _liveness.Decide(image, Now);
+            return IsLeftOut() ? [] : _liveness.Decide(image, Now);
     }
 
     private bool IsRunningImpaired(ClusterImage image, BrokerId broker)

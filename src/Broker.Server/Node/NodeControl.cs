@@ -58,6 +58,7 @@ internal sealed class NodeControl
         {
             Disks = disks,
             Balancer = _balancer,
+            IsLeftOut = () => Reach!.SeemsLeftOut,
         };
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
@@ -73,8 +74,6 @@ internal sealed class NodeControl
             identity.Broker, peers.Mesh.Topology, Watch,
             () => (log as IMetadataVoters)?.Voters ?? options.MetadataVoters.Select(voter => voter.Id),
             () => disk.State == DiskState.Hung, timings.Session, time);
-        AvoidedLeaders = new AvoidedLeaders(identity.Broker, log);
-        Reach.AvoidsMetadataLeadership += AvoidedLeaders.SetLacksLinks;
         View = new ClusterView(
             identity.Broker, Watch, peers.Gone, peers.Silent, Settling, id => hosted()?.Find(id)?.Leader,
             disk.IsAvoided, Reach);
@@ -119,8 +118,6 @@ internal sealed class NodeControl
     public Reachability Reach { get; }
 
     public LinkMonitor Links { get; }
-
-    public AvoidedLeaders AvoidedLeaders { get; }
 
     public LeaderSettling Settling { get; }
 

@@ -11,7 +11,6 @@ internal static class NodeDisk
         DiskMonitor disk,
         NodeParts parts,
         NodeReplicas replicas,
-        AvoidedLeaders metadata,
         BrokerEnvironment environment,
         Action<Exception> fatal)
     {
@@ -24,7 +23,7 @@ internal static class NodeDisk
         void Avoid(IReadOnlySet<BrokerId> brokers)
         {
             replicas.AvoidLeaders(brokers);
-            metadata.SetStalledDisks(brokers);
+            parts.Log.AvoidLeaders(brokers);
         }
     }
 

@@ -20,6 +20,30 @@ public sealed class BrokenLinkTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_leader_keeps_its_term_when_only_its_distant_follower_remains()
+    {
+        await using var quorum = new FaultyQuorum(3);
+        (quorum.Network.RoundTrip, quorum.Network.Distant) = (TimeSpan.FromMilliseconds(150), 3);
+        await quorum.StartAsync();
+        await quorum.UntilAtRestAsync(1, 2, 3);
+        while (await quorum.LeaderAsync() == 3)
+        {
+            quorum[3].Crash();
+            await quorum.UntilAtRestAsync(1, 2);
+            await quorum.RestartAsync(3);
+            await quorum.UntilAtRestAsync(1, 2, 3);
+        }
+
+        FaultyBroker leader = quorum[await quorum.LeaderAsync()];
+        long term = leader.Leadership.Term;
+        quorum[quorum.Except(await quorum.LeaderAsync(), 3)[0]].Crash();
+
+        await quorum.CommitAsync();
+        Assert.Equal(term, leader.Leadership.Term);
+    }
+
+    [Fact]
     public async Task Brokers_that_cannot_hear_the_leader_fetch_from_each_other()
     {
         await using var quorum = new FaultyQuorum(3);

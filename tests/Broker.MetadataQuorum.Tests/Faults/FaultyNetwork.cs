@@ -15,6 +15,9 @@ internal sealed class FaultyNetwork
 
     public TimeSpan RoundTrip { get; set; }
 
+    /// <summary>If set, only the voter connections of this broker have that round trip.</summary>
+    public int? Distant { get; set; }
+
     /// <summary>The time to open a connection. Calls use a session that is open already.</summary>
     public TimeSpan Setup { get; set; }
 
@@ -28,6 +31,9 @@ internal sealed class FaultyNetwork
 
     public FaultyChannel? Find(int broker) =>
         _channels.GetValueOrDefault(broker) is { IsServing: true } channel ? channel : null;
+
+    public TimeSpan RoundTripOf(int from, int to) =>
+        Distant is null || Distant == from || Distant == to ? RoundTrip : TimeSpan.Zero;
 
     public bool IsCut(int from, int to) => _cut.ContainsKey((from, to));
 

@@ -13,8 +13,8 @@ internal sealed class FaultyQuorum : IAsyncDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
-    /// <summary>Longer than any timer in the quorum that reacts to a fault.</summary>
-    private static readonly TimeSpan RestPeriod = TimeSpan.FromSeconds(2);
+    /// <summary>Outlasts the election timeouts and, in the full tier, three slow surveys too.</summary>
+    private static readonly TimeSpan RestPeriod = TimeSpan.FromSeconds(Tier.IsFull ? 8 : 2);
 
     private readonly string _root = Directory.CreateTempSubdirectory("faulty-quorum-").FullName;
     private readonly ConcurrentDictionary<int, FaultyBroker> _brokers = new();

@@ -99,7 +99,7 @@ internal sealed class FaultyStream : Stream
         (long sentAt, byte[] bytes) = await _incoming.Reader.WaitToReadAsync(token)
             ? await _incoming.Reader.ReadAsync(token)
             : (0, []);
-        TimeSpan remaining = (_network.RoundTrip / 2) - Stopwatch.GetElapsedTime(sentAt);
+        TimeSpan remaining = (_network.RoundTripOf(_link.From, _link.To) / 2) - Stopwatch.GetElapsedTime(sentAt);
         if (remaining > TimeSpan.Zero)
             await Task.Delay(remaining, token);
         await _network.UntilHealedAsync(_link.From, _link.To, token);

@@ -14,6 +14,9 @@ internal sealed class MetadataGroup
     private const long Millisecond = EventQueue.TicksPerMillisecond;
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>How long the real quorum may take to replace a leader that its voters cannot dial.</summary>
+    private static readonly TimeSpan Resignation = TimeSpan.FromSeconds(8);
+
     private readonly EventQueue _queue;
     private readonly IReadOnlyList<BrokerId> _voters;
     private readonly SortedDictionary<BrokerId, MetadataMember> _members = [];
@@ -23,6 +26,7 @@ internal sealed class MetadataGroup
     private readonly List<MetadataEntry> _log = [];
     private readonly List<MetadataProposal> _open = [];
     private long _leaderlessSince;
+    private long _eligibleAt;
 
     /// <param name="reaches">Whether one broker can open a connection to another at this moment.</param>
     public MetadataGroup(
@@ -129,6 +133,10 @@ internal sealed class MetadataGroup
         else
         {
             _leaderlessSince = 0;
+            if (IsEligible(Leadership.Leader))
+                _eligibleAt = _queue.Now;
+            else if (_queue.Now - _eligibleAt > Resignation.Ticks)
+                Depose();
         }
 
         foreach (MetadataProposal proposal in _open.ToList())
@@ -142,6 +150,11 @@ internal sealed class MetadataGroup
         _members.ContainsKey(broker) && !IsSuspended(broker)
         && _voters.Count(voter => IsThere(voter) && Reaches(broker, voter)) > _voters.Count / 2;
 
+    private bool IsEligible(BrokerId broker) => HasTwoWayMajority(broker) || !_voters.Any(HasTwoWayMajority);
+
+    private bool HasTwoWayMajority(BrokerId broker) =>
+        _voters.Count(voter => IsThere(voter) && Reaches(broker, voter) && Reaches(voter, broker)) > _voters.Count / 2;
+
     private bool IsSuspended(BrokerId broker) => _members[broker].IsAvoided
         && _voters.Count(voter => IsThere(voter) && !_members[voter].IsAvoided) > _voters.Count / 2;
 
@@ -150,7 +163,8 @@ internal sealed class MetadataGroup
 
     private void Elect(BrokerId except)
     {
-        List<BrokerId> able = [.. _voters.Where(voter => voter != except && IsThere(voter) && CanLead(voter))];
+        List<BrokerId> able =
+            [.. _voters.Where(voter => voter != except && IsThere(voter) && CanLead(voter) && IsEligible(voter))];
         if (able.Count == 0)
             return;
 

@@ -5,8 +5,8 @@ using Broker.Replication;
 namespace Broker.Server.Controller.Membership;
 
 /// <summary>
-/// Decides from the links whether this broker can serve, and whether it can lead the metadata (decision 0050).
-/// Durations are counted in samples, so a pause of this process does not age them. Thread-safe.
+/// Decides from the links whether this broker can serve (decision 0050). Durations are counted in samples, so
+/// a pause of this process does not age them. Thread-safe.
 /// </summary>
 /// <param name="session">broker.session.timeout.ms</param>
 /// <param name="voters">The current metadata voters.</param>
@@ -19,9 +19,6 @@ internal sealed class Reachability(
     TimeSpan session,
     TimeProvider time) : IReachability
 {
-    /// <summary>Quick, so that a metadata leader does not first fence the brokers that cannot call it.</summary>
-    private const int SamplesToStepAside = 2;
-
     /// <summary>Covers the time that the controller takes to unfence a broker that has recovered.</summary>
     private const int SamplesToUnfence = 4;
 
@@ -32,11 +29,7 @@ internal sealed class Reachability(
     private volatile int _samplesLeftOut;
     private volatile bool _mayMissQuorum;
     private volatile bool _missesMostRunning;
-    private int _samplesOutOfQuorum;
     private int _samplesSinceImpaired = SamplesToUnfence;
-
-    /// <summary>Raised when this broker should stop leading the metadata, and when it may lead again.</summary>
-    public event Action<bool>? AvoidsMetadataLeadership;
 
     public bool IsCutOff => Volatile.Read(ref _samplesWithoutLeader) >= _sessionSamples;
 
@@ -44,6 +37,9 @@ internal sealed class Reachability(
 
     /// <summary>This broker has no two-way link, although other brokers have them with each other.</summary>
     public bool IsLeftOut => _samplesLeftOut >= _sessionSamples;
+
+    /// <summary>The same as of the last sample, before it has lasted for a broker session.</summary>
+    public bool SeemsLeftOut => _samplesLeftOut > 0;
 
     /// <summary>This broker reaches no metadata leader, and a majority may be working without it.</summary>
     public bool IsIsolated => IsCutOff && _missesMostRunning;
@@ -100,20 +96,5 @@ internal sealed class Reachability(
             || 2 * links.Count(IsOutOfReach) > 1 + links.Length;
         _samplesSinceImpaired = AsksForFence ? 0 : Math.Min(_samplesSinceImpaired + 1, SamplesToUnfence);
         topology.IsImpaired = _samplesSinceImpaired < SamplesToUnfence;
-        SampleQuorum(all);
-    }
-
-    // The metadata leader dials its followers, so it can keep its term although they cannot call it.
-    private void SampleQuorum(BrokerId[] all)
-    {
-        bool HasMajority(BrokerId voter) =>
-            topology.TwoWayPeersOf(voter) is { } peers && 1 + all.Count(peers.Contains) > all.Length / 2;
-
-        bool avoided = _samplesOutOfQuorum >= SamplesToStepAside;
-        bool isOut = (avoided || watch.Leadership.Leader == self) && !HasMajority(self)
-            && all.Any(voter => voter != self && HasMajority(voter));
-        _samplesOutOfQuorum = isOut ? Math.Min(_samplesOutOfQuorum + 1, SamplesToStepAside) : 0;
-        if (avoided != _samplesOutOfQuorum >= SamplesToStepAside)
-            AvoidsMetadataLeadership?.Invoke(!avoided);
     }
 }
