@@ -8,6 +8,9 @@ namespace Broker.Interop.Tests.Links;
 /// <summary>Every record that a client has seen acknowledged or has read. Thread-safe.</summary>
 internal sealed class RecordLedger
 {
+    /// <summary>A poll with fewer records has probably reached the end of the logs.</summary>
+    private const int Backlog = 100;
+
     private readonly ConcurrentDictionary<ReadRecord, bool> _records = [];
 
     /// <summary>The values of records. They only grow, so they also order the clients' operations.</summary>
@@ -24,8 +27,15 @@ internal sealed class RecordLedger
             missing.Select(record => record.Partition).Distinct().ToDictionary(each => each, _ => Position.Beginning));
         await Outcome.UntilAsync("no acknowledged record is lost", async () =>
         {
-            while (missing.Count > 0 && await reader.PollAsync(TimeSpan.FromSeconds(1)) is { Count: > 0 } records)
+            // Producers keep writing, so an empty poll may never come.
+            IReadOnlyList<ReadRecord> records;
+            do
+            {
+                records = await reader.PollAsync(TimeSpan.FromSeconds(1));
                 missing.ExceptWith(records);
+            }
+            while (records.Count >= Backlog);
+
             return missing.Count == 0 ? null : $"{missing.Count} are missing, such as {missing.First()}";
         });
     }
