@@ -160,6 +160,8 @@ kill_session() {
 
 stop_jobs() {
     local session
+    # Otherwise the shell prints a notice for each job that it sees killed before it exits.
+    disown -a
     for session in "${!running[@]}" $compiler; do
         kill_session "$session"
     done
