@@ -36,6 +36,8 @@ internal sealed class FindCoordinatorHandler(CoordinatorService coordinators)
             Transaction => await coordinators.FindAsync(context.Call, AclResourceType.TransactionalId, keys, search),
             _ => [.. keys.Select(_ => unsupported)],
         };
+        if (Array.Exists(found, each => each.NeedsOtherBroker))
+            context.Session.End();
         if (context.Version < 4)
         {
             (response.ErrorCode, response.NodeId) = (found[0].Error, found[0].Node);

@@ -118,7 +118,7 @@ internal static class HandlerTable
 
     private static ApiHandler[] OfTransactions(NodeServices services) =>
     [
-        new InitProducerIdHandler(services.TransactionService),
+        new InitProducerIdHandler(services.TransactionService, services.Cluster),
         new AddPartitionsToTxnHandler(services.TransactionService),
         new AddOffsetsToTxnHandler(services.TransactionService),
         new EndTxnHandler(services.TransactionService),

@@ -33,7 +33,7 @@ internal sealed class CoordinatorService(
             if (denials[i] is { } denial)
                 return new(denial.Code, denial.Message);
             if (topic is null)
-                return new(ErrorCode.CoordinatorNotAvailable, reason);
+                return new(ErrorCode.CoordinatorNotAvailable, reason) { NeedsOtherBroker = cluster.MayMissChanges };
 
             int index = KeyPartitions.Of(key, topic.Partitions.Count);
             if (search?.Next(cluster.PossibleLeaders(topic, index), time) is { Leader: var next }
@@ -56,4 +56,7 @@ internal sealed record CoordinatorLocation(ErrorCode Error, string? Message)
     public BrokerId Node { get; init; } = BrokerId.None;
 
     public HostAndPort Address { get; init; } = new("", -1);
+
+    /// <summary>This broker cannot create the coordinators' topic, or learn of it, but another one may.</summary>
+    public bool NeedsOtherBroker { get; init; }
 }

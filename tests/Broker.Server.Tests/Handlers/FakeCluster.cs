@@ -86,6 +86,8 @@ internal sealed class FakeCluster : IClusterView
 
     public bool IsAlive(BrokerId broker) => Image.IsAlive(broker) && !_dead.Contains(broker);
 
+    public bool MayMissChanges { get; set; }
+
     public bool WasAliveLately(BrokerId broker) => !_forgotten.Contains(broker);
 
     /// <summary>What happens while leaders are given time to settle.</summary>

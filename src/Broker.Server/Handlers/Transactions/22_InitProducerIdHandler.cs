@@ -1,5 +1,6 @@
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Services;
 
@@ -10,7 +11,7 @@ namespace Broker.Server.Handlers.Transactions;
 /// (KIP-360). A transactional one gets the id of its transactional id with the next epoch, from the coordinator; what
 /// another one had left open is aborted first (CONCURRENT_TRANSACTIONS until then).
 /// </summary>
-internal sealed class InitProducerIdHandler(TransactionService transactions)
+internal sealed class InitProducerIdHandler(TransactionService transactions, IClusterView cluster)
     : MessageHandler<InitProducerIdRequest, InitProducerIdResponse>(ApiKey.InitProducerId)
 {
     protected override async ValueTask<bool> AnswerAsync(
@@ -23,6 +24,10 @@ internal sealed class InitProducerIdHandler(TransactionService transactions)
             : await transactions.InitIdempotentAsync(context.Call);
         response.ErrorCode =
             error == ErrorCode.ProducerFenced && context.Version < 4 ? ErrorCode.InvalidProducerEpoch : error;
+
+        // Ids come from the controller. Clients retry on this connection, and ask another broker only if it closes.
+        if (request.TransactionalId is null && error == ErrorCode.CoordinatorLoadInProgress && cluster.MayMissChanges)
+            context.Session.End();
         return true;
     }
 }

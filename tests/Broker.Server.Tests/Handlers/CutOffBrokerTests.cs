@@ -1,0 +1,39 @@
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Xunit;
+
+namespace Broker.Server.Tests.Handlers;
+
+/// <summary>Clients retry these errors on the same connection, so a broker that is cut off must close it.</summary>
+public sealed class CutOffBrokerTests : IDisposable
+{
+    private readonly HandlerBench _bench = new();
+
+    public void Dispose() => _bench.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_producer_that_cannot_get_an_id_is_disconnected(bool isCutOff)
+    {
+        (_bench.Cluster.MayMissChanges, _bench.Controller.NextId) = (isCutOff, null);
+
+        InitProducerIdResponse response = await _bench.AskAsync(new InitProducerIdRequest(), 4);
+
+        Assert.Equal((ErrorCode.CoordinatorLoadInProgress, isCutOff), (response.ErrorCode, _bench.Session.IsOver));
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(1, true)]
+    public async Task A_client_whose_coordinator_topic_is_missing_is_disconnected(sbyte type, bool isCutOff)
+    {
+        _bench.Cluster.MayMissChanges = isCutOff;
+
+        FindCoordinatorResponse response =
+            await _bench.AskAsync(new FindCoordinatorRequest { Key = "first", KeyType = type }, 3);
+
+        Assert.Equal((ErrorCode.CoordinatorNotAvailable, isCutOff), (response.ErrorCode, _bench.Session.IsOver));
+    }
+}
