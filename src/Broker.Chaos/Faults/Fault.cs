@@ -47,4 +47,11 @@ internal abstract class Fault
 
     /// <summary>How much of it there was, counted until its end; empty where its begin has said it all.</summary>
     public virtual string Outcome => "";
+
+    /// <summary>
+    /// What the fault itself observed that proves the effect of its last injection, such as "12 responses were lost".
+    /// Read after <see cref="EndAsync"/>. Null if it observed nothing: the report then looks for an effect in the
+    /// history. Running a command or setting a rule is not an observation.
+    /// </summary>
+    public virtual string? Effect => null;
 }

@@ -90,6 +90,8 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     {
         await strike.Fault.EndAsync(rig);
         await WaitReadyAsync();
+        if (strike.Fault.Effect is { } effect)
+            Tell(Functions.Effect + strike.Fault.Name, effect);
         Tell(Functions.Stop + strike.Fault.Name, strike.Fault.Outcome);
         SetImpaired(strike.Fault, 0);
     }

@@ -61,6 +61,11 @@ internal static class Functions
     /// </summary>
     public const string Stop = "stop-";
 
+    /// <summary>
+    /// <see cref="Told"/> by the nemesis, before the name of an active fault: an observation that proves its effect.
+    /// </summary>
+    public const string Effect = "effect-";
+
     /// <summary><see cref="Histories.Leaders"/>, told by the nemesis whenever they have changed.</summary>
     public const string Leaders = "leaders";
 

@@ -9,8 +9,11 @@ internal sealed record RunCheck(string Name, string Meaning, int Count, IReadOnl
     /// <summary>Why the anomalies do not fail the run; null if they do.</summary>
     public string? Allowed { get; init; }
 
-    /// <summary>Whether a failure means that the test was not carried out, not that its subject is at fault.</summary>
+    /// <summary>Whether a failure makes the run inconclusive, because the test was not carried out.</summary>
     public bool IsError { get; init; }
+
+    /// <summary>Why the run gave the check nothing to examine, so that it does not count as passed; or null.</summary>
+    public string? NoEvidence { get; init; }
 
     public Finding ToFinding() => new(Name, Count, [.. Details.Select(text => new Anomaly(Name, text, []))], Allowed);
 }

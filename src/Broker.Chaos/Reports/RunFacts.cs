@@ -30,6 +30,9 @@ internal sealed record RunFacts
     /// <summary>The results that do not follow from the history.</summary>
     public IReadOnlyList<RunCheck>? Checks { get; init; }
 
+    /// <summary>What the run did and did not exercise, beyond what follows from the history.</summary>
+    public IReadOnlyList<Exercise>? Exercises { get; init; }
+
     /// <summary>The number of records fed to the program under test.</summary>
     public int? Fed { get; init; }
 

@@ -24,13 +24,13 @@ internal sealed class LostResponse : Fault
 
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
-        ((ProxyNetwork)rig.Network).LoseResponses([.. victims.Select(node => node.Id)]);
+        ((ProxyNetwork)rig.Network).Clients.LoseResponses([.. victims.Select(node => node.Id)]);
         return Task.FromResult("");
     }
 
     public override Task EndAsync(Rig rig)
     {
-        _lost = ((ProxyNetwork)rig.Network).LoseResponses([]);
+        _lost = ((ProxyNetwork)rig.Network).Clients.LoseResponses([]);
         return Task.CompletedTask;
     }
 }

@@ -30,12 +30,19 @@ internal abstract class LocalChaosCommand : Command
         Description = "A broker setting, KEY=VALUE; may be repeated",
     };
 
+    private readonly Option<string> _broker = new("--broker-executable")
+    {
+        Description = "The executable to run as the brokers, such as another release [default: this one]",
+        HelpName = "file",
+    };
+
     protected LocalChaosCommand(string name, string description, ScenarioUse use, RunOptions defaults, string time)
         : base(name, description)
     {
         _flags = new RunFlags(this, use, defaults, time);
         Options.Add(_config);
         Options.Add(_set);
+        Options.Add(_broker);
         _output = new ChaosOutput(this);
         SetAction((parsed, _) => RunAsync(parsed));
     }
@@ -58,7 +65,7 @@ internal abstract class LocalChaosCommand : Command
         (RunOptions options, ProgramOptions? program) = Read(parsed, defaults => _flags.Read(parsed, defaults));
         options = options with
         {
-            Broker = Self,
+            Broker = ReadBroker(parsed),
             Settings = ReadSettings(parsed, options.Nodes),
             Command = _flags.Load.CommandLine(parsed, "broker", options.Seed),
         };
@@ -83,6 +90,14 @@ internal abstract class LocalChaosCommand : Command
         (Report report, string folder) = await run.PlayAsync(interruption.Stop);
         return _output.Print(parsed, report, folder);
     }
+
+    private string[] ReadBroker(ParseResult parsed) => parsed.GetValue(_broker) switch
+    {
+        null => Self,
+        var file when Tool.Exists(file) => [file.Contains('/') ? Path.GetFullPath(file) : file],
+        var file => throw new UsageException(
+            $"{_broker.Name} {file}: not an executable file or a program on the PATH"),
+    };
 
     private Dictionary<string, string> ReadSettings(ParseResult parsed, int nodes)
     {
