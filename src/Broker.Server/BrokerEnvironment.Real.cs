@@ -10,7 +10,7 @@ namespace Broker.Server;
 
 public sealed partial record BrokerEnvironment
 {
-    /// <summary>The real machine.</summary>
+    /// <summary>The production environment: real threads, files and sockets.</summary>
     public static BrokerEnvironment Real(TimeProvider time, Random random, ILoggerFactory loggers)
     {
         loggers = LoggerLevels.ForBroker(loggers);

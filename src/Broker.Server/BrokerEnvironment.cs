@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server;
 
-/// <summary>All that a broker takes from outside. The simulator gives its own of everything.</summary>
+/// <summary>Everything that a broker takes from the outside world. The simulator replaces all of it.</summary>
 public sealed partial record BrokerEnvironment
 {
     public required TimeProvider Time { get; init; }
@@ -20,12 +20,15 @@ public sealed partial record BrokerEnvironment
 
     public required IFileSystem Files { get; init; }
 
-    /// <summary>Names the run of the kernel under <see cref="Files"/>; empty: none is like another.</summary>
+    /// <summary>
+    /// The boot id of the kernel under <see cref="Files"/>, used to detect a power loss. If it is empty, every unclean
+    /// stop counts as one.
+    /// </summary>
     public string BootId { get; init; } = "";
 
     public required IPeerNetwork PeerNetwork { get; init; }
 
-    /// <summary>Listens for clients. Throws <see cref="ListenerException"/> where it can't.</summary>
+    /// <summary>Binds a client listener. Throws <see cref="ListenerException"/> if that fails.</summary>
     public required Func<ListenerOptions, IClientListener> Listen { get; init; }
 
     /// <summary>Wraps the handlers of client requests, so that a test can delay or lose responses.</summary>
@@ -33,16 +36,18 @@ public sealed partial record BrokerEnvironment
 
     public required OpenMetadataLog OpenMetadataLog { get; init; }
 
-    /// <summary>Used by one caller at a time, at the start: whoever goes on drawing gets one of its own from
-    /// it.</summary>
+    /// <summary>
+    /// Not thread-safe, and used only during startup. A component that needs random numbers later seeds its own
+    /// generator from this one.
+    /// </summary>
     public required Random Random { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }
 
-    /// <summary>Makes a meter of a name. HTTP serves what those tell whose names begin with "Broker.".</summary>
+    /// <summary>Creates a named meter. Meters whose names start with "Broker." are exported.</summary>
     public Func<string, Meter> NewMeter { get; init; } = name => new Meter(name);
 
-    /// <summary>How groups are run, as far as no setting says it: the simulator makes everything small.</summary>
+    /// <summary>The Raft group options that no setting controls. The simulator uses small values.</summary>
     public ReplicaHostOptions Replicas { get; init; } = ReplicaHostOptions.Default;
 
     /// <summary>The heap and file descriptors that this broker's default budgets are derived from.</summary>

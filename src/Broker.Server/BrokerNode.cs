@@ -20,17 +20,17 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server;
 
-// The order of a start. Each step needs those before it:
-//   addresses are bound        a port in use is told at once, before anything was touched
-//   the data directory         locked, and of this broker
-//   peers                      others can reach us; nothing is promised yet
-//   the metadata group         founded or joined; the cluster's id is known
-//   registration               the cluster knows this process, and our image holds everything before it
-//   the cluster time           before anything is stamped or expired
-//   replicas                   only now: an old image would take what it does not know for stray
-//   clients                    from here on; ready when every partition that we lead can answer
+// The startup order. Each step depends on the previous ones:
+//   bind the addresses         so that a port conflict is reported before anything is written
+//   open the data directory    lock it, and check that it belongs to this broker
+//   start the peer mesh        other brokers can connect; no vote is granted yet
+//   open the metadata log      bootstrap or join the quorum, and learn the cluster id
+//   register                   the cluster knows this process, and the local image has all earlier records
+//   agree on the cluster time  before anything is timestamped or expired
+//   start the replicas         not earlier: a stale image would make valid replicas look stray
+//   serve clients              ready once every partition that this broker leads can serve requests
 
-/// <summary>One broker: everything that it is made of, from its start to its orderly end.</summary>
+/// <summary>One broker: composes its components and runs them from startup to controlled shutdown.</summary>
 public sealed class BrokerNode
 {
     private readonly BrokerOptions _options;
@@ -94,15 +94,17 @@ public sealed class BrokerNode
     /// <summary>Where clients reach the schema registry. Null without its listener, and until that is bound.</summary>
     public Uri? SchemaRegistryUrl => Schemas?.Registry?.Url;
 
-    /// <summary>Completes when clients are served and every partition that this broker leads can answer.</summary>
+    /// <summary>
+    /// Completes when the broker accepts clients and all partitions that it leads can serve requests.
+    /// </summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>False again as soon as the broker begins to stop.</summary>
+    /// <summary>True from the completion of <see cref="Ready"/> until the broker begins to stop.</summary>
     public bool IsReady => _isReady;
 
     /// <summary>
-    /// Whether another broker can safely be stopped: this one serves clients, has caught up, and counts in its
-    /// partitions and in the metadata quorum. This is the result of <c>/health/ready</c>. Any thread.
+    /// Whether another broker can safely be stopped: this one serves clients, has caught up, and counts towards the
+    /// majorities of its partitions and of the metadata quorum. This is the result of <c>/health/ready</c>. Any thread.
     /// </summary>
     public bool IsCaughtUp => NotReadyReason is null;
 
@@ -121,31 +123,31 @@ public sealed class BrokerNode
     /// <summary>The cluster as this broker sees it; null until it has joined the metadata group.</summary>
     public IClusterView? Cluster => _control?.View;
 
-    /// <summary>Who leads the metadata group, as far as this broker knows.</summary>
+    /// <summary>The metadata leader, as far as this broker knows.</summary>
     public BrokerId MetadataLeader => _control?.Watch.Leadership.Leader ?? BrokerId.None;
 
     /// <summary>
-    /// Whether this broker's replica of a partition runs and counts in its group: it does not abstain because of what
-    /// it may have lost.
+    /// Whether this broker's replica of a partition is running and counts towards its majority, that is, does not
+    /// abstain because it may have lost data.
     /// </summary>
     public bool Counts(PartitionId partition) => _replicas?.Counts(partition) == true;
 
-    /// <summary>Whether all is known to be committed that this broker's replica of a partition has.</summary>
+    /// <summary>Whether this broker's replica of a partition knows that all entries in its log are committed.</summary>
     public bool IsLevel(PartitionId partition) => _replicas?.IsLevel(partition) == true;
 
-    /// <summary>Whether this broker's replica of a partition answers readers although it knows of no leader.</summary>
+    /// <summary>Whether this broker's replica of a partition serves consumers although it knows no leader.</summary>
     public bool ServesWithoutLeader(PartitionId partition) => _replicas?.ServesWithoutLeader(partition) == true;
 
-    /// <summary>Of so many partitions that this broker leads replicas are being filled.</summary>
+    /// <summary>The number of partitions led by this broker that have a learner catching up.</summary>
     public int Filling => _replicas?.Filling ?? 0;
 
-    /// <summary>What the replica of a partition goes by that runs here; null if none does.</summary>
+    /// <summary>The effective topic settings of this broker's replica of a partition; null if there is none.</summary>
     public TopicSettings? SettingsOf(PartitionId partition) => _replicas?.Partitions.Find(partition)?.Settings;
 
     /// <summary>
-    /// Starts, serves until <paramref name="stop"/> is cancelled, hands over what it leads and ends. Throws what kept
-    /// it
-    /// from starting or from going on; after a failed flush nothing is handed over or flushed again.
+    /// Starts the broker, serves until <paramref name="stop"/> is cancelled, then transfers its leaderships and stops.
+    /// Throws the error that prevented startup or ended the broker. After a failed flush, no leadership is transferred
+    /// and nothing is flushed again.
     /// </summary>
     public async Task RunAsync(CancellationToken stop)
     {
@@ -183,7 +185,7 @@ public sealed class BrokerNode
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);
         using NodeSchemas schemas = Schemas = new NodeSchemas(_options, _environment, Security);
 
-        // The monitor can end a start on a hung disk only if that does not block its caller.
+        // The disk monitor can abort a startup on a hung disk only if the startup does not block its caller.
         if (Disk.IsEnabled)
             await Task.Yield();
         using DataDirectory directory = DataDirectory.Open(
@@ -270,8 +272,8 @@ public sealed class BrokerNode
     }
 
     /// <summary>
-    /// Null once that is done, or what has failed meanwhile: who goes on when its disk has failed votes and leads with
-    /// what it has lost.
+    /// Returns null when the task completes, or the fatal error if one comes first. A broker must not continue after a
+    /// disk failure: it would vote and lead based on data that it has lost.
     /// </summary>
     private async Task<Exception?> UntilAsync(Task done)
     {
@@ -374,8 +376,8 @@ public sealed class BrokerNode
             services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas));
     }
 
-    // First the leaderships that clients wait for; when they have found the new leaders, all others; then the metadata
-    // group's; then the disk.
+    // First transfers the leadership of active partitions and, once producers have moved, that of the idle ones. Then
+    // leaves the metadata quorum. The caller closes the logs last.
     private async Task LeaveAsync(NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work)
     {
         NodeLog.Stopping(_logger, _options.Id);
@@ -391,11 +393,11 @@ public sealed class BrokerNode
         NodeLog.Stopped(_logger, _options.Id);
     }
 
-    // A disk that fails does so to everybody: the first who tells is heard, and the others are no news.
+    // A failing disk makes many components fail. Only the first error is kept.
     private void Fail(Exception failure) => _fatal.TrySetResult(failure);
 
-    // Nobody hears a good-bye or takes over where all other voters are gone, or go while this one waits for them, as
-    // where a whole cluster is stopped: then there is nothing to wait for.
+    // If all other voters are down, or stop during this wait, as when a whole cluster is stopped, no voter can record
+    // the shutdown or take over the leadership. The broker then does not wait.
     private async Task LeaveClusterAsync(NodeParts parts, NodeControl control)
     {
         IEnumerable<BrokerId> voters = (parts.Log as IMetadataVoters)?.Voters

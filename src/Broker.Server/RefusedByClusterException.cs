@@ -1,4 +1,4 @@
 namespace Broker.Server;
 
-/// <summary>The cluster can't have this broker as it is started now; the message says why, and what would do.</summary>
+/// <summary>The cluster rejects this broker as it was started. The message gives the reason and the remedy.</summary>
 public sealed class RefusedByClusterException(string message, Exception? inner = null) : Exception(message, inner);

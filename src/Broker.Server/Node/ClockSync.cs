@@ -29,7 +29,7 @@ internal sealed class ClockSync : IPeerObserver
     private readonly TaskCompletionSource _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isAgreed;
 
-    /// <summary>Call before the mesh starts: peers take an unknown method for an older release.</summary>
+    /// <summary>Call before the mesh starts: a peer that finds the method unknown assumes an older release.</summary>
     public ClockSync(ClusterClock clock, PeerMesh mesh, BrokerOptions options, ClockMonitor monitor)
     {
         (_clock, _mesh, _options, _monitor) = (clock, mesh, options, monitor);

@@ -8,7 +8,10 @@ using Broker.Server.Transactions;
 
 namespace Broker.Server.Node;
 
-/// <summary>Gives the replicas of coordinators' topics their coordinators, and all others share state.</summary>
+/// <summary>
+/// Creates each replica's state machine: a coordinator for the offsets and transaction topics, and share group state
+/// for all other topics.
+/// </summary>
 internal sealed class CoordinatorMachines(
     GroupCoordinators groups, TransactionCoordinators transactions, NodeQueues queues) : IReplicaMachines
 {

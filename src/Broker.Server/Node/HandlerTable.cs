@@ -15,7 +15,9 @@ using Broker.Storage;
 
 namespace Broker.Server.Node;
 
-/// <summary>All handlers that there are: what is not listed here is neither served nor advertised.</summary>
+/// <summary>
+/// The list of all request handlers. An API that is not listed here is neither served nor advertised.
+/// </summary>
 internal static class HandlerTable
 {
     public static ApiDispatcher Create(

@@ -7,7 +7,7 @@ using Broker.Server.Reconciliation;
 
 namespace Broker.Server.Node;
 
-/// <summary>The groups that run on this broker, as the replica host runs them over the data directory.</summary>
+/// <summary>Starts, stops and deletes this broker's replicas, in the replica host and in the data directory.</summary>
 internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IReplicaMachines machines) : ILocalReplicas
 {
     public IReadOnlyList<PartitionId> OnDisk() => storage.Partitions();
@@ -39,7 +39,8 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
         storage.Delete(id);
     }
 
-    // What was promised first: should the files come back, or never have gone, nothing is believed of them.
+    // The loss of the log is recorded durably before the deletion, so files that survive it or reappear are not
+    // trusted.
     public async Task RemoveAsync(PartitionId id)
     {
         await StopAsync(id, delete: false);

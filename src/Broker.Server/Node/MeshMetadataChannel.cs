@@ -5,7 +5,7 @@ using Broker.Replication;
 
 namespace Broker.Server.Node;
 
-/// <summary>The metadata group's connections and questions, over the connections between brokers.</summary>
+/// <summary>Carries the metadata quorum's streams and calls over the peer mesh.</summary>
 internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerBook book) : IMetadataPeerChannel
 {
     private static readonly PeerMethod Question = PeerMethods.MetadataQuorum;

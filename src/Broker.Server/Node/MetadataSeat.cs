@@ -5,8 +5,8 @@ using Broker.Storage;
 namespace Broker.Server.Node;
 
 /// <summary>
-/// How this broker takes part in the metadata group: that keeps its votes beside its log, so a directory that lost
-/// those of the partitions has the same seat as before.
+/// Builds this broker's options for the metadata quorum. The quorum stores its votes with its own log, so a broker that
+/// lost only the partitions' vote journal is still the same voter.
 /// </summary>
 internal static class MetadataSeat
 {

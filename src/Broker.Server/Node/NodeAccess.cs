@@ -5,6 +5,6 @@ using Broker.Server.Routing;
 
 namespace Broker.Server.Node;
 
-/// <summary>What the HTTP adapter uses of a broker that serves clients.</summary>
+/// <summary>The components of a running broker that the HTTP API uses.</summary>
 internal sealed record NodeAccess(
     NodeServices Services, PeerMesh Mesh, ClientTunnels Tunnels, IRouter Router, ActivityReports Activity);

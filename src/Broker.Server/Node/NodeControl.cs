@@ -16,10 +16,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
 
-/// <summary>A broker's part in controlling the cluster: all of Controller, wired together.</summary>
+/// <summary>Composes this broker's components of the <c>Controller</c> namespace.</summary>
 internal sealed class NodeControl
 {
-    /// <summary>Short, so that a status request is served although a broker hangs.</summary>
+    /// <summary>Short, so that a status request is served even if a broker hangs.</summary>
     private static readonly TimeSpan SurveyTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ControllerService _service;
@@ -127,7 +127,7 @@ internal sealed class NodeControl
 
     public BrokerLifecycle Lifecycle { get; }
 
-    /// <summary>The own replica of a partition has changed its role, its leader or its replicas in sync.</summary>
+    /// <summary>Called when the role, leader or ISR of this broker's replica of a partition has changed.</summary>
     public void StatusChanged(PartitionId partition)
     {
         Reporter.Changed(partition);
@@ -135,16 +135,16 @@ internal sealed class NodeControl
         Settling.Changed();
     }
 
-    /// <summary>What there is to report of a partition; null if this broker does not lead it.</summary>
+    /// <summary>The report for the metadata leader; null if this broker does not lead the partition.</summary>
     public LeadershipReport? ReportOf(Partition? partition) =>
         partition is { Status: { IsLeader: true } status }
             ? new LeadershipReport(partition.Id.Topic, partition.Id.Index, status.Term, View.Self, status.InSync)
             : null;
 
-    /// <summary>The leader's side; does nothing while another broker leads.</summary>
+    /// <summary>Runs the metadata leader's controller. It is idle while another broker leads.</summary>
     public Task LeadAsync(CancellationToken cancellation) => _service.RunAsync(cancellation);
 
-    /// <summary>Like <see cref="LeadAsync"/>.</summary>
+    /// <summary>Rebuilds the replicas of lost brokers. It is idle while another broker leads.</summary>
     public Task RebuildAsync(CancellationToken cancellation) => _rebuilder.RunAsync(cancellation);
 
     public void StartBalancer(NodeWork work)

@@ -4,7 +4,7 @@ using Broker.Model;
 
 namespace Broker.Server.Node;
 
-/// <summary>Who this process is, and where it is reached.</summary>
+/// <summary>This process's identity and advertised addresses.</summary>
 internal sealed record NodeIdentity(BrokerId Broker, Incarnation Incarnation, ProcessIncarnation Process)
 {
     public HostAndPort Peer { get; init; }

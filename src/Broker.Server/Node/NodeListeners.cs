@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
 
-/// <summary>Where Kafka and AMQP clients reach this broker. Bound first of all, served last.</summary>
+/// <summary>The listeners for Kafka and AMQP clients. They are bound first during startup, and served last.</summary>
 internal sealed class NodeListeners : IDisposable
 {
     private readonly BrokerOptions _options;
@@ -36,7 +36,7 @@ internal sealed class NodeListeners : IDisposable
         [.. _listeners.Select(one => new BrokerListener(
             one.Options.Name, WithPort(one.Options.Advertised, one.Listener.BoundAddress)))];
 
-    /// <exception cref="ListenerException">An address is in use, or none of this machine.</exception>
+    /// <exception cref="ListenerException">An address is in use or not local.</exception>
     public static NodeListeners Bind(BrokerOptions options, BrokerEnvironment environment)
     {
         var listeners = new NodeListeners(options, environment);
@@ -60,7 +60,7 @@ internal sealed class NodeListeners : IDisposable
         }
     }
 
-    /// <summary>The address as it is told to others: port 0 becomes the one that the system chose.</summary>
+    /// <summary>The address to advertise: port 0 is replaced by the port that the system chose.</summary>
     public static HostAndPort WithPort(HostAndPort told, HostAndPort bound) =>
         told.Port == 0 ? told with { Port = bound.Port } : told;
 

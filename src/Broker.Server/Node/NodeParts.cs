@@ -4,7 +4,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Node;
 
-/// <summary>What is there once a broker has a seat in the metadata group.</summary>
+/// <summary>The components that exist once a broker has opened its metadata log.</summary>
 internal sealed record NodeParts(
     NodeIdentity Identity,
     DataDirectory Directory,

@@ -8,7 +8,7 @@ using Broker.Server.Security.Peers;
 
 namespace Broker.Server.Node;
 
-/// <summary>A broker's connections with its peers, and what they tell of them.</summary>
+/// <summary>A broker's connections to its peers, and the peer liveness that is derived from them.</summary>
 internal sealed class NodePeers : IAsyncDisposable
 {
     private static readonly PeerMethod Presence = PeerMethods.Presence;
@@ -56,8 +56,8 @@ internal sealed class NodePeers : IAsyncDisposable
 
     public MeshMetadataChannel Channel { get; }
 
-    /// <summary>Listens; returns the address with its real port.</summary>
-    /// <exception cref="ListenerException">The address is in use, or none of this machine.</exception>
+    /// <summary>Starts listening, and returns the bound address with its actual port.</summary>
+    /// <exception cref="ListenerException">The address is in use or not local.</exception>
     public HostAndPort Start(HostAndPort bind)
     {
         try
@@ -73,7 +73,7 @@ internal sealed class NodePeers : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps the connections as the image has the brokers. One caller at a time.</summary>
+    /// <summary>Updates the connections to match the brokers in the image. One caller at a time.</summary>
     public void Follow(ClusterImage image)
     {
         Admission?.Follow(image);
@@ -82,7 +82,7 @@ internal sealed class NodePeers : IAsyncDisposable
 
     public bool HasSession(BrokerId broker) => Mesh.SessionWith(broker) is not null;
 
-    /// <summary>Done when the broker has answered, or its session has ended, or the time is over.</summary>
+    /// <summary>Completes when the broker responds, its session ends, or the timeout expires.</summary>
     public async Task SignOfLifeAsync(BrokerId broker, TimeSpan patience, CancellationToken cancellation)
     {
         long start = _time.GetTimestamp();

@@ -18,8 +18,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
 
-/// <summary>The replicas of a broker: the host that runs them, what they mean to clients, and what keeps them in
-/// order.</summary>
+/// <summary>
+/// Composes a broker's replicas: the replica host, the partitions and coordinators on top of it, and the background
+/// tasks that maintain them.
+/// </summary>
 internal sealed class NodeReplicas : IAsyncDisposable
 {
     private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(20);
@@ -146,7 +148,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             await Task.Delay(ReadyPoll, _time, cancellation);
     }
 
-    /// <summary>Hands over what this broker leads.</summary>
+    /// <summary>Transfers all of this broker's leaderships, within the time limit.</summary>
     public async Task DrainAsync(TimeSpan limit)
     {
         using var expiry = new CancellationTokenSource(limit, _time);
@@ -154,8 +156,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
     }
 
     /// <summary>
-    /// Hands over the groups that are awake, and waits until each is led by another broker as far as this one knows, or
-    /// the limit.
+    /// Transfers the leadership of the groups that are not hibernating, and waits until this broker knows each one's
+    /// new leader or the time limit expires.
     /// </summary>
     public async Task DrainAwakeAsync(TimeSpan limit)
     {
@@ -170,7 +172,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             && (status.IsLeader || status.Leader == BrokerId.None);
     }
 
-    /// <summary>After a fatal failure: nothing is flushed or written any more.</summary>
+    /// <summary>Call after a fatal failure, so that disposal writes and flushes nothing.</summary>
     public void Abandon() => _abandoned = true;
 
     public async ValueTask DisposeAsync()
@@ -228,7 +230,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         Queues.Replicas.Expire();
     }
 
-    // Partitions ask coordinators, and coordinators write to partitions.
+    // The dependency is circular: partitions verify writes with coordinators, which write markers to partitions.
     private MeshVerifier NewVerifier(PeerMesh mesh, ClusterView view)
     {
         var verifier = new MeshVerifier(view, mesh, ask => Transactions.VerifyAsync(ask));
@@ -268,7 +270,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
         }
     }
 
-    // From now on, and after every change of the image; who comes last has looked last.
+    // Applies the throttles now and after every change of the image. The image is read under the lock, so that an older
+    // value cannot overwrite a newer one.
     private void PaceAs(NodeControl control)
     {
         var gate = new Lock();

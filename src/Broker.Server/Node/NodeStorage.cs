@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
 
-/// <summary>A broker's data directory and what all of its logs share.</summary>
+/// <summary>A broker's data directory and the resources that all of its logs share.</summary>
 internal sealed class NodeStorage : IDisposable
 {
     /// <summary>A larger disk holds a longer backlog, so consumers get 1% of it, up to this many reserves.</summary>
@@ -101,11 +101,11 @@ internal sealed class NodeStorage : IDisposable
         return _directory.SetAside(id);
     }
 
-    // A log that could not be opened has left files open. A replica that comes back would be written to these.
+    // A log that failed to open may have left files open. A recreated replica would write to those stale files.
     private void ForgetFiles(PartitionId id) => _openFiles.ForgetBelow(_directory.PartitionPath(id));
 
-    // What it promised is not known, so it must not be taken for the one that promised it: a broker with another
-    // incarnation abstains in every group until that has taken it in again.
+    // If the vote journal is lost, the broker's earlier votes and acknowledgements are unknown. It continues under a
+    // new incarnation, which abstains in every group until that group has readmitted it.
     private static VoteJournal OpenVotes(DataDirectory directory, BrokerEnvironment environment)
     {
         try

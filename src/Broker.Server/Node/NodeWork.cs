@@ -3,8 +3,8 @@ using Broker.Replication;
 namespace Broker.Server.Node;
 
 /// <summary>
-/// What runs beside each other as long as a broker does. None of it ends by itself: one that does, or throws, ends the
-/// broker.
+/// The background tasks that run concurrently for the life of a broker. None may end before the broker stops: a task
+/// that returns or throws ends the broker.
 /// </summary>
 internal sealed class NodeWork : IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class NodeWork : IDisposable
             _running.Add(running);
     }
 
-    /// <summary>Null when told to stop; otherwise what ended the broker.</summary>
+    /// <summary>Returns null on a requested stop, and otherwise the error that ended the broker.</summary>
     public async Task<Exception?> UntilAsync(Task starting, Task<Exception> fatal, CancellationToken stop)
     {
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -35,7 +35,7 @@ internal sealed class NodeWork : IDisposable
         return first == starting && !stop.IsCancellationRequested ? starting.Exception?.InnerException : null;
     }
 
-    /// <summary>Ends all and waits for it.</summary>
+    /// <summary>Cancels all tasks and waits for them.</summary>
     public async Task StopAsync()
     {
         _stopping.Cancel();
@@ -61,7 +61,7 @@ internal sealed class NodeWork : IDisposable
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // As it was told.
+            // The expected way to stop.
         }
         catch (Exception failure)
         {

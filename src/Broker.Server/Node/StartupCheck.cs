@@ -9,8 +9,8 @@ using Broker.Storage;
 namespace Broker.Server.Node;
 
 /// <summary>
-/// Finds what a broker would fail on or warn about once it runs on this machine. It writes no file and accepts no
-/// connection, and can run beside the broker that it checks.
+/// Finds the problems that a broker would fail on or warn about on this machine. It writes no file and accepts no
+/// connection, so it can run while the broker that it checks is running.
 /// </summary>
 public static class StartupCheck
 {

@@ -3,7 +3,9 @@ using Broker.Server.Routing;
 
 namespace Broker.Server.Node;
 
-/// <summary>What Broker.Tiering is composed from. The broker has registered, and has opened no replica yet.</summary>
+/// <summary>
+/// The components that Broker.Tiering uses. The broker has registered, and has opened no replica yet.
+/// </summary>
 internal sealed record TieringHost(
     BrokerOptions Options,
     BrokerEnvironment Environment,
@@ -19,7 +21,7 @@ internal interface ITiering
     void Serve(NodeServices services, IRouter router);
 }
 
-/// <summary>How Broker.Tiering puts itself into an environment.</summary>
+/// <summary>Lets Broker.Tiering register itself in an environment.</summary>
 internal static class TieringHook
 {
     public static BrokerEnvironment WithTieringStarter(
