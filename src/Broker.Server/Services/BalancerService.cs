@@ -26,7 +26,7 @@ internal sealed class BalancerService(
         if (authorizer.Denial(call, AclOperation.Describe, Resource.Cluster) is { } denial)
             return (denial, null);
 
-        // Below the level, the leader may be of a release that cannot decode the request.
+        // Below that feature level, the metadata leader may run a release that cannot decode the request.
         if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.Balancer, "The balancer") is { } tooOld)
             return (RefusalCode.Of(ControllerFault.Refused, tooOld), null);
 

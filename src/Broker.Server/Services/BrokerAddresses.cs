@@ -4,7 +4,7 @@ using Broker.Server.Controller;
 
 namespace Broker.Server.Services;
 
-/// <summary>Where clients reach brokers: by the listener of the same name as the one that they came in by.</summary>
+/// <summary>The broker addresses to give a client: those of the listener that the client itself connected to.</summary>
 internal static class BrokerAddresses
 {
     /// <summary>The listener of HTTP callers. Every broker has it, and no configured name can equal it.</summary>
@@ -25,17 +25,17 @@ internal static class BrokerAddresses
         return listener == TunnelListener ? OfTunnel(broker) : null;
     }
 
-    /// <summary>Of the brokers that live and can be reached by that listener, in the order of their ids.</summary>
+    /// <summary>The live brokers that have this listener, ordered by id.</summary>
     public static IEnumerable<(BrokerRegistration Broker, HostAndPort Address)> Alive(
         IClusterView cluster, string listener) =>
         Where(cluster.IsAlive, cluster, listener);
 
     /// <summary>
-    /// Also of those that died within the last seconds. Clients count on that, since Kafka misses the dead as late: one
-    /// that has not tried to reach its dead coordinator by the time it is told of no such broker may never ask for
-    /// another one.
+    /// Like <see cref="Alive"/>, plus the brokers that died in the last few seconds. Clients rely on that, because
+    /// Kafka lists dead brokers for as long: a client whose dead coordinator leaves the metadata before the client has
+    /// tried to reach it may never look for a new one.
     /// </summary>
-    /// <param name="named">Listed in any case, because the response sends the client to them.</param>
+    /// <param name="named">Brokers that are always listed, because the response sends the client to them.</param>
     public static IEnumerable<(BrokerRegistration Broker, HostAndPort Address)> AliveLately(
         IClusterView cluster, string listener, IReadOnlySet<BrokerId> named) =>
         Where(broker => named.Contains(broker) || cluster.WasAliveLately(broker), cluster, listener);

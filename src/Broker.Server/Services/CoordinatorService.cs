@@ -14,7 +14,7 @@ internal sealed class CoordinatorService(
     IClusterView cluster, PartitionFinder finder, CoordinatorTopics topics, Authorizer authorizer, TimeProvider time)
 {
     /// <param name="type">Group or transactional id.</param>
-    /// <param name="search">Of the client's connection, if it has one.</param>
+    /// <param name="search">The leader search of the client's connection, if there is one.</param>
     /// <returns>One location per key, in order.</returns>
     public async ValueTask<CoordinatorLocation[]> FindAsync(
         CallContext call, AclResourceType type, IReadOnlyList<string> keys, LeaderSearch? search = null)

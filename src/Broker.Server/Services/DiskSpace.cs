@@ -1,6 +1,6 @@
 namespace Broker.Server.Services;
 
 /// <summary>The file system that holds the data directory.</summary>
-/// <param name="TotalBytes">All of it, whoever uses it.</param>
-/// <param name="UsableBytes">What records may still take: what is kept for others is not among it.</param>
+/// <param name="TotalBytes">The total capacity, including space that other programs use.</param>
+/// <param name="UsableBytes">The free space that records may use, which excludes the reserve.</param>
 public readonly record struct DiskSpace(long TotalBytes, long UsableBytes);

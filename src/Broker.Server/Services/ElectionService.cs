@@ -77,7 +77,7 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
 
     private static (ErrorCode Code, string? Message) Of(ElectionOutcome outcome, bool isCurrent) => outcome switch
     {
-        // What was created lately may not be known here yet.
+        // This broker may not know a recently created partition yet.
         ElectionOutcome.UnknownPartition when !isCurrent => (
             ErrorCode.RequestTimedOut, "Cannot reach the metadata quorum to look up the partition."),
         ElectionOutcome.Elected => (ErrorCode.None, null),

@@ -4,11 +4,9 @@ using Broker.Server.Partitions;
 namespace Broker.Server.Services;
 
 /// <summary>
-/// What a client is told of a partition's fault: the only place where the one becomes the other.
-/// NOT_LEADER_OR_FOLLOWER and
-/// KAFKA_STORAGE_ERROR are read as "not written" by clients, so nothing that may have been written becomes one of
-/// them. A partition that is busy is
-/// answered with NOT_ENOUGH_REPLICAS, the one code that every client reads as "not written, try again later".
+/// Maps partition faults to Kafka error codes. Clients read NOT_LEADER_OR_FOLLOWER and KAFKA_STORAGE_ERROR as "not
+/// written", so a batch that may have been written never gets either. A busy partition returns NOT_ENOUGH_REPLICAS, the
+/// one code that every client reads as "not written, retry later".
 /// </summary>
 internal static class FaultCode
 {

@@ -1,6 +1,6 @@
 namespace Broker.Server.Services;
 
-/// <summary>Requests that name a thing twice want two answers for one question: neither is given.</summary>
+/// <summary>Finds the names that a request lists more than once. Callers reject all of their entries.</summary>
 internal static class NamedTwice
 {
     public static HashSet<T> In<T>(IEnumerable<T> names)

@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.Server.Services;
 
-/// <summary>Where a broker is reached, and in which rack it stands.</summary>
+/// <summary>A broker's address and rack.</summary>
 internal readonly record struct NodeAddress(HostAndPort Address, string? Rack);

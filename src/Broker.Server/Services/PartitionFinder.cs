@@ -9,7 +9,7 @@ using Broker.Server.Security;
 
 namespace Broker.Server.Services;
 
-/// <summary>Finds a partition that a client names, and says who leads it where it is not this broker.</summary>
+/// <summary>Finds the local replica of a partition that a client names, and the leader to redirect it to.</summary>
 internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitions, Authorizer authorizer)
 {
     public ClusterImage Image => cluster.Image;
@@ -44,11 +44,11 @@ internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitio
         return partition is null ? ErrorCode.NotLeaderOrFollower : ErrorCode.None;
     }
 
-    /// <summary>Whether the client is helped by hearing who leads (KIP-951).</summary>
+    /// <summary>Whether a response with this error should name the current leader (KIP-951).</summary>
     public static bool WantsHint(ErrorCode error) =>
         error is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch;
 
-    /// <summary>Who leads, if anybody that the client can reach by its listener is known to.</summary>
+    /// <summary>Finds the leader. Returns false if none is known, or it does not have the client's listener.</summary>
     public bool TryFindLeader(
         TopicImage? topic,
         int index,
@@ -65,8 +65,9 @@ internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitio
     }
 
     /// <summary>
-    /// Whom a client may ask that was refused here for that reason. Never this broker where it does not lead: cut off
-    /// from the others it may still be the last leader that it knows of, and whoever trusts the hint asks nobody else.
+    /// Finds the leader hint for a client that got this error. A NOT_LEADER_OR_FOLLOWER hint never names this broker:
+    /// if it is partitioned, it may still be the last leader that it knows of, and a client that trusts the hint would
+    /// ask no other broker.
     /// </summary>
     public bool TryFindHint(
         ErrorCode refusal,
@@ -79,10 +80,10 @@ internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitio
         && (refusal != ErrorCode.NotLeaderOrFollower || leader.Leader != cluster.Self);
 
     /// <summary>
-    /// Who leads; but where this broker led until now, and does not hear who does, another replica. Some clients ask
-    /// nobody else as long as this broker answers, and if that one does not lead, it knows who does. Nobody leads this
-    /// term any more, so it is named for the next one: clients then take no notice of what this broker's metadata say
-    /// of the last.
+    /// Finds the leader, or another live replica if this broker has stepped down and does not know its successor. Some
+    /// clients ask no other broker while this one responds, and the other replica either leads or knows the leader. The
+    /// current term has no leader any more, so the result has the next epoch, which makes clients ignore this broker's
+    /// stale metadata.
     /// </summary>
     public bool TryFindNewest(
         TopicImage? topic,

@@ -6,7 +6,7 @@ using Broker.Server.Partitions;
 
 namespace Broker.Server.Services;
 
-/// <summary>A partition as clients are shown it.</summary>
+/// <summary>A partition as metadata responses describe it.</summary>
 internal readonly record struct PartitionShown(
     IClusterView Cluster, PartitionImage Partition, LeaderView Leader, ErrorCode Error)
 {
@@ -31,7 +31,8 @@ internal readonly record struct PartitionShown(
     }
 
     /// <summary>
-    /// All replicas; those in sync by the last report that live, and the leader; those whose broker is dead.
+    /// Lists all replicas, the ISR and the offline replicas. The ISR is the leader and the last reported in-sync
+    /// replicas, without those on dead brokers.
     /// </summary>
     public void FillReplicas(List<BrokerId> replicas, List<BrokerId> inSync, List<BrokerId> offline)
     {

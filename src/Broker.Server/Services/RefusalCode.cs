@@ -4,7 +4,7 @@ using Broker.Server.Controller;
 
 namespace Broker.Server.Services;
 
-/// <summary>What a client is told of the controller's answer.</summary>
+/// <summary>Maps the controller's results to Kafka error codes and messages.</summary>
 internal static class RefusalCode
 {
     public static (ErrorCode Code, string? Message) Of(TopicAnswer answer) => Of(answer.Fault, answer.Refusal);

@@ -7,7 +7,7 @@ namespace Broker.Server.Services;
 /// <summary>The error codes for changes of the metadata voters.</summary>
 internal static class VoterFault
 {
-    /// <summary>Null if cluster and data directory are those that the request means, or it does not say.</summary>
+    /// <summary>Returns null if the request's cluster id and directory id match, or are not given.</summary>
     public static (ErrorCode Code, string? Message)? Of(
         ClusterImage image, string? cluster, BrokerId broker, Guid directory)
     {

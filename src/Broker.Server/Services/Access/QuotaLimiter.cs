@@ -16,8 +16,8 @@ internal sealed class QuotaLimiter(IClusterView cluster, TimeProvider time, long
     public const int MaxNameLength = 512;
 
     /// <summary>
-    /// Clients choose their ids, so beyond this many buckets generated ids share one. Beyond a quarter more, all
-    /// further clients of a default do.
+    /// Clients choose their ids, so the buckets are limited. Beyond this many, generated ids with the same stem share a
+    /// bucket. Beyond 25% more, all further clients of a default quota share one.
     /// </summary>
     public const int MaxBuckets = 10_000;
 

@@ -62,7 +62,7 @@ internal static class BrokerConfigEntries
         return synonyms;
     }
 
-    /// <summary>Kafka's keys for what is configured by other keys here, or is not configurable.</summary>
+    /// <summary>Kafka's keys for values that have other keys here, or are not configurable.</summary>
     private static IEnumerable<ConfigEntry> Derived(BrokerOptions own, ClusterImage image)
     {
         // The registration has the real port of a listener that was bound to port 0.

@@ -8,12 +8,12 @@ using Broker.Server.Configuration.Live;
 namespace Broker.Server.Services.Configs;
 
 /// <summary>
-/// What a client wants of a broker's configs, or of all brokers'. Names and values are judged here, as this broker
-/// judges its own configuration at its start; the metadata leader only writes them down.
+/// Parses a request to change the configs of one broker or of all. Names and values are validated here, by the rules
+/// that apply at startup; the metadata leader only stores them.
 /// </summary>
 internal static class BrokerConfigRequest
 {
-    /// <summary>Null, or why the wish is none that can be granted.</summary>
+    /// <summary>Returns null if the request is valid, and otherwise the reason.</summary>
     public static string? Read(
         ConfigResource resource, BrokerOptions own, ClusterImage image, out BrokerConfigWish wish)
     {
@@ -21,7 +21,7 @@ internal static class BrokerConfigRequest
         if (ReadBroker(resource.Name, out BrokerId broker) is { } noBroker)
             return noBroker;
 
-        // As any config that is not named, the mark goes back to its default where all is replaced.
+        // A request that replaces all configs also resets broker.draining, unless it names that config.
         bool? isDraining = resource.ReplacesAll && broker != BrokerId.None ? false : null;
         List<ConfigChange> changes = [];
         foreach (ConfigChange given in resource.Changes.Where(change => !DeletesNothing(change)))
@@ -48,7 +48,9 @@ internal static class BrokerConfigRequest
                 .Select(change => KeyValuePair.Create(change.Name, change.Value!)));
     }
 
-    /// <summary>Null, or why that is neither a broker's number nor the empty name, which stands for all.</summary>
+    /// <summary>
+    /// Parses a broker id, or the empty name that stands for all brokers. Returns null, or the error.
+    /// </summary>
     public static string? ReadBroker(string resource, out BrokerId broker)
     {
         int id = BrokerId.None.Value;

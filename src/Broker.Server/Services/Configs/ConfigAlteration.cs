@@ -10,8 +10,8 @@ using Broker.Server.Security;
 namespace Broker.Server.Services.Configs;
 
 /// <summary>
-/// Changes configs of any resource, as both AlterConfigs and IncrementalAlterConfigs want it. Any broker takes
-/// it; each resource is answered for itself.
+/// Changes the configs of any resource, for AlterConfigs and IncrementalAlterConfigs, on any broker. Each resource gets
+/// its own result.
 /// </summary>
 internal sealed class ConfigAlteration(
     IClusterView cluster,
@@ -21,20 +21,20 @@ internal sealed class ConfigAlteration(
     Authorizer authorizer,
     AuditLog audit)
 {
-    // The requests name no time to wait.
+    // These requests have no timeout field.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
     private static readonly (ErrorCode, string?) NoLeader =
         (ErrorCode.RequestTimedOut, "The metadata quorum has no reachable leader.");
 
-    /// <returns>An answer for each resource, in order.</returns>
+    /// <returns>One result per resource, in order.</returns>
     public async Task<IReadOnlyList<(ErrorCode Code, string? Message)>> AlterAsync(
         CallContext call, IReadOnlyList<ConfigResource> resources, bool validateOnly)
     {
         CancellationToken cancellation = AuditLog.Uncancelled;
 
-        // Names and levels are judged by an image that has all that was written down before this request came.
-        // Log levels are local, and are needed most when the metadata quorum is down.
+        // Names and feature levels are validated against an image with every change committed before this request. Log
+        // levels need no image: they are local, and are needed most when the metadata quorum is down.
         bool isCurrent = resources.All(resource => resource.Type == ConfigResource.BrokerLogger)
             || await cluster.BarrierAsync(Limit, cancellation);
         HashSet<(sbyte, string)> twice = NamedTwice.In(resources.Select(resource => (resource.Type, resource.Name)));
@@ -128,7 +128,7 @@ internal sealed class ConfigAlteration(
         ClusterImage image = cluster.Image;
         TopicImage? topic = image.FindTopic(resource.Name);
 
-        // Said here too, and not only by the planner: a leader of an older version would not know the question.
+        // Checked here as well as in the planner, because an older metadata leader cannot decode the request.
         answer = topic is null && !isCurrent
             ? NoLeader
             : topic is null
@@ -162,7 +162,7 @@ internal sealed class ConfigAlteration(
     private async Task<(ErrorCode, string?)> AlterBrokerAsync(
         ConfigResource resource, bool isCurrent, bool validateOnly, CancellationToken cancellation)
     {
-        // Kafka's code for all that is wrong with a broker's configs; INVALID_CONFIG is for topics.
+        // Kafka returns INVALID_REQUEST for any invalid broker config; INVALID_CONFIG is for topics.
         ClusterImage image = cluster.Image;
         string? objection = BrokerConfigRequest.Read(
             resource, options.Own, image, out BrokerConfigWish wish);
@@ -171,7 +171,7 @@ internal sealed class ConfigAlteration(
         if (!isCurrent)
             return NoLeader;
 
-        // Said here too: see above. Whether a broker is to leave is older than the level.
+        // The level is checked here too, as above. broker.draining predates that level, so it is exempt.
         bool isOlder = wish is { Changes: [], IsDraining: not null };
         if (!isOlder && BrokerConfigPlanner.Require(image) is { } tooOld)
             return RefusalCode.Of(ControllerFault.Refused, tooOld);

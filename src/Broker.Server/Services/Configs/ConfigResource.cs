@@ -4,12 +4,12 @@ using Broker.Server.Security;
 
 namespace Broker.Server.Services.Configs;
 
-/// <summary>A resource whose configs a client wants changed.</summary>
-/// <param name="ReplacesAll">What is not named goes back to its default.</param>
+/// <summary>A resource and the config changes that a client requests for it.</summary>
+/// <param name="ReplacesAll">Configs that are not named revert to their defaults.</param>
 internal sealed record ConfigResource(
     sbyte Type, string Name, bool ReplacesAll, ImmutableArray<ConfigChange> Changes)
 {
-    /// <summary>The numbers that Kafka has for what has configs.</summary>
+    /// <summary>Kafka's codes for the resource types.</summary>
     public const sbyte Topic = 2;
     public const sbyte Broker = 4;
     public const sbyte BrokerLogger = 8;

@@ -5,10 +5,9 @@ using Broker.Server.Configuration;
 namespace Broker.Server.Services.Configs;
 
 /// <summary>
-/// A value that a config has in one place. A list of them begins with the one in force and goes on with what it would
-/// fall back to.
+/// A config's value from one source. In a list of synonyms, the first is in effect and the rest are its fallbacks.
 /// </summary>
-/// <param name="Source">Kafka's number for the place.</param>
+/// <param name="Source">Kafka's code for the config source.</param>
 internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte Source)
 {
     public const sbyte OnTopic = 1;
@@ -19,7 +18,7 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
     public const sbyte OnLogger = 6;
     public const sbyte OnGroup = 8;
 
-    /// <param name="own">As the broker was started.</param>
+    /// <param name="own">The broker's static configuration.</param>
     public static IEnumerable<ConfigSynonym> Of(SettingDefinition setting, BrokerOptions own, ClusterImage image)
     {
         bool isSecret = setting.Type == TopicConfigType.Password;

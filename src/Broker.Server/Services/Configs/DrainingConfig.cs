@@ -3,8 +3,8 @@ using Broker.Metadata;
 namespace Broker.Server.Services.Configs;
 
 /// <summary>
-/// The mark of decision 0010, as a config of the broker that is to leave. It is no setting of that broker but what the
-/// cluster knows of it, so that any broker answers for it.
+/// Exposes a broker's draining flag (decision 0010) as a config. The flag is cluster metadata, not a setting of that
+/// broker, so any broker can describe it.
 /// </summary>
 internal static class DrainingConfig
 {
@@ -13,8 +13,8 @@ internal static class DrainingConfig
     public const string Documentation =
         "Whether the broker is being decommissioned: it gets no new replicas, and leads only if no other replica can.";
 
-    /// <summary>Null, or why the value is none.</summary>
-    /// <param name="change">Sets or deletes it.</param>
+    /// <summary>Returns null, or the error if the value is not a boolean.</summary>
+    /// <param name="change">A set or delete operation.</param>
     public static string? Read(ConfigChange change, out bool isDraining)
     {
         isDraining = false;

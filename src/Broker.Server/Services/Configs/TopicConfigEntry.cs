@@ -3,7 +3,7 @@ using Broker.Server.Configuration;
 
 namespace Broker.Server.Services.Configs;
 
-/// <summary>A topic config in force, where it comes from, and what it would fall back to.</summary>
+/// <summary>A topic config's effective value, with its source and its fallbacks.</summary>
 /// <param name="Synonyms">At least one.</param>
 internal readonly record struct TopicConfigEntry(
     TopicConfigDefinition Definition, IReadOnlyList<ConfigSynonym> Synonyms)
@@ -12,12 +12,15 @@ internal readonly record struct TopicConfigEntry(
 
     public sbyte Source => Synonyms[0].Source;
 
-    /// <summary>One is taken for compatibility, but has one value only; the other is chosen at the creation.</summary>
+    /// <summary>
+    /// Unclean leader election is accepted for compatibility, but has only one value. Durability is fixed when the
+    /// topic is created.
+    /// </summary>
     public bool IsReadOnly =>
         Definition.Name is TopicConfigTable.UncleanLeaderElection or TopicConfigTable.Durability;
 
-    /// <summary>All configs of a topic on which these are set, in the order of their names.</summary>
-    /// <param name="own">As the broker was started that answers.</param>
+    /// <summary>All configs of a topic that has these overrides, ordered by name.</summary>
+    /// <param name="own">This broker's static configuration.</param>
     public static IEnumerable<TopicConfigEntry> All(
         IReadOnlyDictionary<string, string> configs, BrokerOptions own, ClusterImage image)
     {

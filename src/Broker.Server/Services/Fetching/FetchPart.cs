@@ -6,9 +6,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Services.Fetching;
 
-/// <summary>
-/// One partition of a fetch: what was asked of it and what it gave. Used again; its slices are its own.
-/// </summary>
+/// <summary>The request and the result for one partition of a fetch. It is reused, and owns its slices.</summary>
 internal sealed class FetchPart(MemoryBudget budget)
 {
     public FetchKey Key { get; private set; }
@@ -17,32 +15,32 @@ internal sealed class FetchPart(MemoryBudget budget)
 
     public int MaxBytes { get; private set; }
 
-    /// <summary>What the session knows of it; null for a fetch that goes by no session.</summary>
+    /// <summary>The partition's state in the fetch session; null for a fetch without a session.</summary>
     public SessionPartition? Remembered { get; private set; }
 
-    /// <summary>Whether it is in the answer: of a session's partitions only those of which there is news.</summary>
+    /// <summary>Whether it is in the response. An incremental fetch omits the partitions without changes.</summary>
     public bool IsTold { get; set; }
 
     public TopicImage? Topic { get; set; }
 
     public int Index => Key.Index;
 
-    /// <summary>Null if it cannot be asked; then the error says why.</summary>
+    /// <summary>Null if the partition cannot be read here; <see cref="Error"/> has the reason.</summary>
     public IPartition? Partition { get; set; }
 
     public ErrorCode Error { get; set; }
 
-    /// <summary>Where the client is sent, instead of being given records here; none: nowhere.</summary>
+    /// <summary>The preferred read replica, which the client gets instead of records; none to read here.</summary>
     public BrokerId Preferred { get; set; }
 
     public FetchOutcome Outcome { get; set; }
 
     public LogSlices Slices { get; } = new() { Budget = budget };
 
-    /// <summary>What the client is told of it.</summary>
+    /// <summary>The error code to return for the partition.</summary>
     public ErrorCode Code => Error != ErrorCode.None ? Error : FaultCode.OfRead(Outcome.Fault);
 
-    /// <summary>Whether there is something to tell that no waiting makes better.</summary>
+    /// <summary>Whether the partition has a result that must be returned without further waiting.</summary>
     public bool IsDecided => Error != ErrorCode.None
         || Outcome.Diverging is not null
         || IsSentAway
@@ -50,7 +48,9 @@ internal sealed class FetchPart(MemoryBudget budget)
         || Outcome.Fault is not (PartitionFault.None or PartitionFault.LeaderNotReady
             or PartitionFault.OffsetNotAvailable or PartitionFault.RemoteUnavailable);
 
-    /// <summary>Whether the client is told to read on elsewhere; not where something else has to be told.</summary>
+    /// <summary>
+    /// Whether the client is redirected to another replica. An error or a diverging epoch takes precedence.
+    /// </summary>
     public bool IsSentAway =>
         Preferred != BrokerId.None && Code == ErrorCode.None && Outcome.Diverging is null;
 
@@ -60,10 +60,10 @@ internal sealed class FetchPart(MemoryBudget budget)
         (IsTold, Preferred) = (true, BrokerId.None);
     }
 
-    /// <summary>A follower may answer, if this is one.</summary>
+    /// <summary>Lets this replica serve the fetch even if it is a follower.</summary>
     public void ComeNear() => Position = Position with { IsNear = true };
 
-    /// <summary>Whether it may answer for as long as the client takes it for the leader.</summary>
+    /// <summary>Sets whether a former leader may keep serving a client that still regards it as the leader.</summary>
     public void Stay(bool stays) => Position = Position with { Stays = stays };
 
     public void Clear()

@@ -5,9 +5,8 @@ using Broker.Protocol;
 namespace Broker.Server.Services.Fetching;
 
 /// <summary>
-/// The partitions of one fetch and the records that were read for it, whose buffers it holds until the response is
-/// sent.
-/// Then it is disposed, which gives the buffers and their memory back, and is used again.
+/// The partitions of one fetch and the records read for them. It holds their buffers until the response is sent.
+/// Disposing it releases the buffers and their memory, and returns it to the pool.
 /// </summary>
 internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : IDisposable
 {
@@ -40,7 +39,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     }
 
     /// <summary>
-    /// Reads all partitions anew. True if there is enough to answer with, or something that cannot wait.
+    /// Reads all partitions again. Returns true if there are enough bytes, or a result that cannot wait.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> ReadAsync(int minBytes, int maxBytes)
@@ -78,7 +77,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         return isDecided || (total >= enough && (total > 0 || minBytes <= 0) && !AwaitsDownload);
     }
 
-    /// <summary>Whether some partition is to be answered so.</summary>
+    /// <summary>Whether any partition has this error code.</summary>
     public bool Has(ErrorCode code)
     {
         for (int i = 0; i < Count; i++)
@@ -90,7 +89,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         return false;
     }
 
-    /// <summary>Whether this replica may answer for as long as the client takes it for the leader.</summary>
+    /// <summary>Sets whether a former leader may keep serving a client that still regards it as the leader.</summary>
     public void Stay(bool stays)
     {
         for (int i = 0; i < Count; i++)

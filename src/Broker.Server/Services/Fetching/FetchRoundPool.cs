@@ -2,7 +2,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Services.Fetching;
 
-/// <summary>Keeps a bounded number of rounds to be used again, by any thread.</summary>
+/// <summary>A bounded pool of fetch rounds. Thread-safe.</summary>
 internal sealed class FetchRoundPool(ResponseMemory memory)
 {
     private const int MostKept = 256;

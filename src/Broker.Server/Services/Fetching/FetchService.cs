@@ -18,7 +18,7 @@ internal sealed class FetchService(
     IClusterView cluster, PartitionFinder finder, BrokerOptions options, ResponseMemory memory, Deadlines deadlines)
 {
     /// <summary>
-    /// A wait for more than one byte looks again at most so often, since each look reads all that there is.
+    /// The minimum pause between reads if min_bytes exceeds 1, because each attempt reads all available records again.
     /// </summary>
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(5);
 

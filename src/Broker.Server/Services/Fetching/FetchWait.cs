@@ -3,7 +3,7 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Services.Fetching;
 
-/// <summary>A fetch that waits for records: woken by any of its partitions, and over at its deadline.</summary>
+/// <summary>A fetch's long poll. Any of its partitions wakes it, and it ends at its deadline.</summary>
 internal sealed class FetchWait : PartitionWaiter
 {
     private readonly Wake _wake = new();
@@ -20,7 +20,7 @@ internal sealed class FetchWait : PartitionWaiter
 
     public override void Wake() => _wake.Set();
 
-    /// <summary>No more waiting: the time is up, or the client is gone.</summary>
+    /// <summary>Ends the wait, as when the deadline has passed or the client has disconnected.</summary>
     public void End()
     {
         Volatile.Write(ref _isOver, true);

@@ -7,14 +7,18 @@ using Broker.Server.Partitions;
 namespace Broker.Server.Services.Fetching;
 
 /// <summary>
-/// Which replica a consumer reads from (KIP-392): one of its own rack that is in sync, else the leader. Any thread.
+/// Selects the replica that a consumer reads from (KIP-392): an in-sync replica in the consumer's rack, or else the
+/// leader. Any thread.
 /// </summary>
 internal sealed class ReplicaSelector(BrokerOptions options, IClusterView cluster)
 {
-    /// <summary>Whether it makes a difference where this client stands.</summary>
+    /// <summary>Whether the client's rack affects the selection.</summary>
     public bool Heeds(string rack) => options.HasNearReaders && rack.Length > 0;
 
-    /// <summary>Whether this broker is near enough: nobody is sent away from here, and followers answer too.</summary>
+    /// <summary>
+    /// Whether this broker is in that rack and has a working disk. It then serves the client even as a follower, and
+    /// never redirects it.
+    /// </summary>
     public bool IsNear(string rack) => rack == options.Rack && !cluster.HasStalledDisk(cluster.Self);
 
     /// <summary>

@@ -4,10 +4,13 @@ using Broker.Server.Partitions;
 
 namespace Broker.Server.Services.Fetching;
 
-/// <summary>What a session remembers of a partition: what was asked of it, and what was told. The session's.</summary>
+/// <summary>
+/// A fetch session's state for one partition: the last requested position, and the offsets last returned. The session's
+/// lock guards it.
+/// </summary>
 internal sealed class SessionPartition
 {
-    // What no partition has: whatever comes next is news.
+    // No partition has this offset, so the next result counts as a change.
     private static readonly Offset NotTold = new(-1);
 
     private Offset _highWatermark = NotTold;
@@ -29,7 +32,10 @@ internal sealed class SessionPartition
 
     public void Ask(in FetchPosition position, int maxBytes) => (Position, MaxBytes) = (position, maxBytes);
 
-    /// <summary>Whether there is news of it: records, an error, or an end or a beginning that has moved.</summary>
+    /// <summary>
+    /// Records a result, and returns whether it must be sent: it has records, an error, a redirect, a diverging epoch,
+    /// or a changed high watermark or log start offset.
+    /// </summary>
     public bool Learn(FetchPart part)
     {
         bool isNews = part.Slices.Bytes > 0
@@ -40,7 +46,7 @@ internal sealed class SessionPartition
         if (part.Code == ErrorCode.None && part.Outcome.Diverging is null)
             return isNews;
 
-        // When that is over, it is told.
+        // Ensures that the first result after the error or divergence is sent too.
         (_highWatermark, _logStart) = (NotTold, NotTold);
         return true;
     }

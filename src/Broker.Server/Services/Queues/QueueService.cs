@@ -39,7 +39,7 @@ internal sealed class QueueService(
 
     public ShareRound Begin(string group, string member) => new(group, member, memory.Budget)
     {
-        // Scrambled, so that callers who take turns do not each keep the same first partition.
+        // Scrambled, so that callers in a fixed rotation do not each get the same first partition every time.
         Rotation = unchecked(Interlocked.Increment(ref _rounds) * 2_654_435_761) >> 8,
     };
 
@@ -193,7 +193,8 @@ internal sealed class QueueService(
         {
             for (bool hasWaited = false; !call.Cancellation.IsCancellationRequested; hasWaited = true)
             {
-                // All at once: with "latest", a partition that the fetch does not reach would skip further records.
+                // Initializes all together: with "latest", a partition that is left for a later fetch would skip the
+                // records that arrive until then.
                 if (parts.FindAll(static part => part.Share!.Reader.NeedsState()) is { Count: > 0 } added)
                     await InitializeAsync(call, round, added);
 
