@@ -20,21 +20,19 @@ using PartitionAnswer = Broker.Protocol.Messages.ProduceResponse.PartitionProduc
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// Produce, versions 3 to 13; 0 to 2 are advertised for old librdkafkas and answered with UNSUPPORTED_VERSION in the
-/// body.
-/// Each partition is answered for itself. All batches are queued at their partitions before this returns for the first
-/// time, so that the connection's next request can begin; those of a transaction wait at their partition's gate, in
-/// their order.
-/// Version 13 identifies topics by id. For producers that outlive a topic see <see cref="UnknownProducers"/>.
-/// With acks=0 nothing is answered, and an error closes the connection: the one way to tell such a client.
+/// Produce, versions 3 to 13. Versions 0 to 2 are advertised for old librdkafka releases, and get UNSUPPORTED_VERSION
+/// in the body. Each partition has its own result. All batches are queued at their partitions before the handler first
+/// yields, so that the connection's next request can start; transactional batches wait for verification there, in
+/// order. Version 13 identifies topics by id. For producers that outlive a topic, see <see cref="UnknownProducers"/>.
+/// With acks=0 there is no response, so an error is signalled by closing the connection.
 /// </summary>
 internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects redirects, RequestLimits limits)
     : MessageHandler<ProduceRequest, ProduceResponse>(ApiKey.Produce)
 {
-    /// <summary>From here on clients know that they can go on once they have aborted (KIP-890).</summary>
+    /// <summary>The first version whose clients understand TRANSACTION_ABORTABLE (KIP-890).</summary>
     private const short FirstWithAbortable = 11;
 
-    /// <summary>From here on writing adds a partition to the transaction (KIP-890, part 2).</summary>
+    /// <summary>The first version in which a write adds its partition to the transaction (KIP-890, part 2).</summary>
     private const short FirstThatJoins = 12;
 
     private const short FirstById = 13;

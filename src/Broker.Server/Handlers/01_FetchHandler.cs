@@ -17,11 +17,10 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// Fetch, versions 4 to 18, by topic name up to 12 and by topic id from 13 on. Waits for min_bytes until max_wait;
-/// the first
-/// batch is returned however large it is. A fetch names all that it wants, or what is new of a session's partitions
-/// (KIP-227); both are a round of parts, and answered the same way. Who names a rack may be sent to a replica that
-/// stands there (KIP-392). A replica id is not looked at: brokers replicate by Raft.
+/// Fetch, versions 4 to 18, by topic name up to 12 and by topic id from 13 on. Waits up to max_wait for min_bytes; the
+/// first batch is returned however large it is. A full fetch lists all its partitions, and an incremental one only the
+/// changes to its session (KIP-227); both become a <see cref="FetchRound"/>. A consumer that sends its rack may be
+/// redirected to a replica in that rack (KIP-392). The replica id is ignored, because brokers replicate with Raft.
 /// </summary>
 internal sealed class FetchHandler(
     FetchService fetch,
@@ -200,7 +199,7 @@ internal sealed class FetchHandler(
             answer.Records = new RecordBytes(part.Slices.Pieces);
     }
 
-    // Null where all records were asked for: those clients look at no such list.
+    // Null for read_uncommitted, whose clients ignore the list.
     private static void AddAborted(FetchResponse.PartitionData answer, FetchPart part)
     {
         answer.AbortedTransactions = part.Position.ReadCommitted ? answer.AbortedTransactions ?? new() : null;

@@ -11,9 +11,9 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// ListOffsets, versions 0 to 11. Only the leader answers, and a fresh one only once it knows its high watermark:
-/// OFFSET_NOT_AVAILABLE until then, LEADER_NOT_AVAILABLE before version 5 (KIP-207).
-/// Version 0 returns a list, here of one offset.
+/// ListOffsets, versions 0 to 11, on the leader only. A new leader returns OFFSET_NOT_AVAILABLE until it knows its high
+/// watermark, or LEADER_NOT_AVAILABLE before version 5 (KIP-207). Version 0 returns a list, which has at most one
+/// offset here.
 /// </summary>
 internal sealed class ListOffsetsHandler(PartitionService partitions, TimeProvider time)
     : MessageHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets)

@@ -10,13 +10,12 @@ using Broker.Server.Services;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// Metadata, versions 0 to 13. Answered from this broker's image, overlaid with newer leaders that its own replicas
-/// know of.
-/// Only brokers that live are listed; a partition whose leader is dead or not known has leader -1 and
-/// LEADER_NOT_AVAILABLE, unless so few of its replicas live that it can have none: then one of those is shown, which
-/// serves reads. A client that keeps retrying for such a partition is sent to the other replicas (decision 0004).
-/// A leader lost just now is waited for (decision 0005).
-/// Topics are looked up by id from version 10 on.
+/// Metadata, versions 0 to 13. Served from this broker's image, overlaid with the newer leaders that its own replicas
+/// know. Brokers are listed while they are alive, and for a few seconds more. A partition whose leader is dead or
+/// unknown has leader -1 and LEADER_NOT_AVAILABLE. If too few replicas are alive to elect a leader, one of them is
+/// shown instead and serves reads, and a client that keeps retrying is sent to the other replicas (decision 0004).
+/// Right after a leader is lost, the request waits for the election (decision 0005). Topics can be looked up by id from
+/// version 10 on.
 /// </summary>
 internal sealed class MetadataHandler(
     MetadataService metadata, IClusterView cluster, Authorizer authorizer, TimeProvider time)
@@ -24,7 +23,7 @@ internal sealed class MetadataHandler(
 {
     private const short FirstWithNullNames = 12;
 
-    // A wait for a leader must not hold back what else the connection carries.
+    // A wait for a leader must not delay the connection's other requests.
     public override bool Overlaps => true;
 
     protected override async ValueTask<bool> AnswerAsync(

@@ -9,9 +9,9 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// FindCoordinator, versions 0 to 6. A group's coordinator is the leader of its partition of __consumer_offsets, which
-/// the first who asks has created; that of a transactional id, of __transaction_state. Share groups have none:
-/// COORDINATOR_NOT_AVAILABLE.
+/// FindCoordinator, versions 0 to 6. The coordinator is the leader of the key's partition of __consumer_offsets for a
+/// group, and of __transaction_state for a transactional id. The first request creates the topic. There is no share
+/// coordinator, so that key type gets COORDINATOR_NOT_AVAILABLE.
 /// </summary>
 internal sealed class FindCoordinatorHandler(CoordinatorService coordinators)
     : MessageHandler<FindCoordinatorRequest, FindCoordinatorResponse>(ApiKey.FindCoordinator)

@@ -10,9 +10,9 @@ using Broker.Server.Network.Frames;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// ApiVersions, versions 0 to 4. A request of another version is answered in version 0 with UNSUPPORTED_VERSION and the
-/// versions of this API (KIP-511). Lists the APIs that have a handler, each with all the versions that it serves, and
-/// the feature levels (KIP-584): what this broker supports, and where the cluster is.
+/// ApiVersions, versions 0 to 4. Any other version gets a version 0 response with UNSUPPORTED_VERSION and this API's
+/// versions (KIP-511). Lists each API that has a handler with its versions, and the supported and finalized feature
+/// levels (KIP-584).
 /// </summary>
 internal sealed class ApiVersionsHandler : ApiHandler
 {
@@ -96,7 +96,7 @@ internal sealed class ApiVersionsHandler : ApiHandler
         }
     }
 
-    /// <summary>Learns who asks. A body that cannot be read closes the connection, as everywhere.</summary>
+    /// <summary>Records the client's software. A malformed body closes the connection, as for every API.</summary>
     private static void Read(in RequestContext context)
     {
         var reader = new ProtocolReader(context.Frame.Memory, context.Buffers.Names);

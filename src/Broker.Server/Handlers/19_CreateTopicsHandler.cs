@@ -13,8 +13,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// CreateTopics, versions 2 to 7. Any broker takes it. Answers when all partitions have leaders, so that a client can
-/// produce at once. -1 takes this cluster's defaults in every version, not only from 4 on.
+/// CreateTopics, versions 2 to 7, on any broker. Responds when all partitions have leaders, so that a client can
+/// produce at once. -1 selects the cluster's defaults in every version, not only from 4 on.
 /// </summary>
 internal sealed class CreateTopicsHandler(TopicService topics, ConfigService configs)
     : MessageHandler<CreateTopicsRequest, CreateTopicsResponse>(ApiKey.CreateTopics)

@@ -7,7 +7,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 
 namespace Broker.Server.Handlers;
 
-/// <summary>DeleteTopics, versions 1 to 6: by name and, from 6 on, by id. Any broker takes it.</summary>
+/// <summary>DeleteTopics, versions 1 to 6, on any broker: by name, and from version 6 on also by id.</summary>
 internal sealed class DeleteTopicsHandler(TopicService topics)
     : MessageHandler<DeleteTopicsRequest, DeleteTopicsResponse>(ApiKey.DeleteTopics)
 {

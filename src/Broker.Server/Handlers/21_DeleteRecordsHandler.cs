@@ -11,10 +11,9 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// DeleteRecords, versions 0 to 2. Only the leader takes it, and answers a partition when its new log start is
-/// committed and applied here; until the client's time is over all partitions of a request go on side by side. Other
-/// replicas may hear of the log start a little later; none that leads shows an older one. A time that is over says
-/// nothing of whether the records are going.
+/// DeleteRecords, versions 0 to 2, on the leader only. A partition succeeds when its new log start offset is committed
+/// and applied here. The partitions of a request run concurrently, within its timeout. Followers may learn the new
+/// offset slightly later, but no leader reports an older one. After a timeout, the records may or may not be deleted.
 /// </summary>
 internal sealed class DeleteRecordsHandler(PartitionService partitions)
     : MessageHandler<DeleteRecordsRequest, DeleteRecordsResponse>(ApiKey.DeleteRecords)

@@ -8,9 +8,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 
 namespace Broker.Server.Handlers;
 
-/// <summary>
-/// OffsetForLeaderEpoch, versions 2 to 4: where an epoch ended, so that a client finds what was truncated.
-/// </summary>
+/// <summary>OffsetForLeaderEpoch, versions 2 to 4: an epoch's end offset, by which clients detect truncation.</summary>
 internal sealed class OffsetForLeaderEpochHandler(PartitionService partitions)
     : MessageHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(ApiKey.OffsetForLeaderEpoch)
 {

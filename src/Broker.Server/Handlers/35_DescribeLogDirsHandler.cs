@@ -7,8 +7,8 @@ using Broker.Server.Services;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// DescribeLogDirs, versions 1 to 5: the one data directory of the broker that is asked, with its replicas. A replica's
-/// size is that of its log's files; it never lags behind itself, and none is on its way to another directory.
+/// DescribeLogDirs, versions 1 to 5: this broker's single data directory and its replicas. A replica's size is that of
+/// its log files. The offset lag is always 0, and there are no future replicas.
 /// </summary>
 internal sealed class DescribeLogDirsHandler(LogDirService logDirs)
     : MessageHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(ApiKey.DescribeLogDirs)

@@ -10,9 +10,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 
 namespace Broker.Server.Handlers;
 
-/// <summary>
-/// CreatePartitions, versions 0 to 3. Any broker takes it; answers when the new partitions have leaders.
-/// </summary>
+/// <summary>CreatePartitions, versions 0 to 3, on any broker. Responds when the new partitions have leaders.</summary>
 internal sealed class CreatePartitionsHandler(TopicService topics)
     : MessageHandler<CreatePartitionsRequest, CreatePartitionsResponse>(ApiKey.CreatePartitions)
 {

@@ -9,8 +9,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// ElectLeaders, versions 0 to 2. Any broker takes it and asks the leaders. An unclean election accepts only the loss
-/// of a checkpoint: a replica that could lose acknowledged records is never electable.
+/// ElectLeaders, versions 0 to 2, on any broker, which calls the partitions' leaders. An unclean election accepts only
+/// the loss of a checkpoint: a replica that could lose acknowledged records is never electable.
 /// </summary>
 internal sealed class ElectLeadersHandler(ElectionService elections)
     : MessageHandler<ElectLeadersRequest, ElectLeadersResponse>(ApiKey.ElectLeaders)

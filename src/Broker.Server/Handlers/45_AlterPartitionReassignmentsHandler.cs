@@ -12,9 +12,9 @@ using Result = Broker.Protocol.Messages.AlterPartitionReassignmentsResponse.Reas
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// AlterPartitionReassignments, versions 0 and 1. Any broker takes it; answers when the wish is written down, and
-/// ListPartitionReassignments tells how it goes. A cancellation is a way back, which takes its time like the way there:
-/// until it is over, the partition is listed as being reassigned.
+/// AlterPartitionReassignments, versions 0 and 1, on any broker. Responds when the target is committed;
+/// ListPartitionReassignments shows the progress. A cancellation is a reassignment back to the original replicas, so it
+/// takes time too, and the partition is listed as being reassigned until it finishes.
 /// </summary>
 internal sealed class AlterPartitionReassignmentsHandler(ReassignmentService reassignments)
     : MessageHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(

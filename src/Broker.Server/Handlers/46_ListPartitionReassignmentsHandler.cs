@@ -11,8 +11,8 @@ using Listing = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// ListPartitionReassignments, version 0: what is under way, by an image that has all that was decided before the
-/// request. Topics and partitions that are not there, or do not move, are left out, as Kafka does.
+/// ListPartitionReassignments, version 0: the reassignments in progress. Linearizable. As in Kafka, topics and
+/// partitions that do not exist or are not being reassigned are omitted.
 /// </summary>
 internal sealed class ListPartitionReassignmentsHandler(ReassignmentService reassignments, BalancerFields balancer)
     : MessageHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(

@@ -12,10 +12,10 @@ using Broker.Server.Services;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// DescribeQuorum, versions 0 to 2. Of <c>__cluster_metadata</c> any broker answers by asking all others; who does not
-/// answer, or is a voter without its vote, has −1 as its log's end, and when they fetched last is not known. Of other
-/// partitions, which Kafka refuses, the leader answers. Who does not lead says who does, and what it knows of its own
-/// replica; what Kafka has no field for is in a tagged one.
+/// DescribeQuorum, versions 0 to 2. Any broker describes <c>__cluster_metadata</c> by querying all others. A broker
+/// that does not respond, or a voter that currently has no vote, has log end offset -1, and last fetch times are
+/// unknown. Unlike in Kafka, a partition's leader also describes that partition. Any other broker returns the leader's
+/// id and the state of its own replica. Tagged fields carry the data that Kafka has no field for.
 /// </summary>
 internal sealed class DescribeQuorumHandler(ClusterService admin, PartitionService partitions, IClusterView cluster)
     : MessageHandler<DescribeQuorumRequest, DescribeQuorumResponse>(ApiKey.DescribeQuorum)

@@ -8,8 +8,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// UpdateFeatures, versions 0 to 2. Any broker takes it. One feature can be raised, <see cref="BrokerFeature"/>, whose
-/// level only goes up, whatever downgrade the request allows; raising it to where it is, is granted.
+/// UpdateFeatures, versions 0 to 2, on any broker. Only <see cref="BrokerFeature"/> can be updated. Its level never
+/// goes down, even if the request allows a downgrade. A request for the current level succeeds.
 /// </summary>
 internal sealed class UpdateFeaturesHandler(ClusterService admin)
     : MessageHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(ApiKey.UpdateFeatures)

@@ -11,9 +11,8 @@ using Broker.Server.Services;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// DescribeCluster, versions 0 to 2. The controller's endpoints cannot be asked for: clients reach the metadata
-/// leader through
-/// any broker.
+/// DescribeCluster, versions 0 to 2. Controller endpoints cannot be described: clients reach the metadata leader
+/// through any broker.
 /// </summary>
 internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService health, Authorizer authorizer)
     : MessageHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster)

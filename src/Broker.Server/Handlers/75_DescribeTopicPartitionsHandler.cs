@@ -11,9 +11,8 @@ using Page = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// DescribeTopicPartitions, version 0: topics in the order of their names, from the cursor on, up to a limit of
-/// partitions; then
-/// a cursor for the next page. Eligible leader replicas are Kafka's own and always empty: Raft needs none.
+/// DescribeTopicPartitions, version 0. Returns topics in name order from the cursor on, up to a limit of partitions,
+/// and a cursor for the next page. The eligible leader replicas are always empty, because Raft needs none.
 /// </summary>
 internal sealed class DescribeTopicPartitionsHandler(
     MetadataService metadata, IClusterView cluster, Authorizer authorizer)
@@ -54,7 +53,7 @@ internal sealed class DescribeTopicPartitionsHandler(
         return ValueTask.FromResult(true);
     }
 
-    /// <summary>False: the page is full, and the cursor says where the next one begins.</summary>
+    /// <summary>Returns false, and sets the next cursor, if the page is full.</summary>
     private bool Fill(
         DescribeTopicPartitionsResponse response, string name, in CallContext call, int first, ref int room)
     {

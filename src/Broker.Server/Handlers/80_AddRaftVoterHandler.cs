@@ -6,8 +6,8 @@ using Broker.Server.Services;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// AddRaftVoter, versions 0 and 1. The broker has to run and follow the metadata; where it listens is known from its
-/// registration, so the request's listeners are not looked at. The response always waits for the commit.
+/// AddRaftVoter, versions 0 and 1. The broker must be running and following the metadata log. Its registration has its
+/// address, so the request's listeners are ignored. The response always waits for the commit.
 /// </summary>
 internal sealed class AddRaftVoterHandler(ClusterService admin)
     : MessageHandler<AddRaftVoterRequest, AddRaftVoterResponse>(ApiKey.AddRaftVoter)

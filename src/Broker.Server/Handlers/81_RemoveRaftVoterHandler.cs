@@ -5,7 +5,7 @@ using Broker.Server.Services;
 
 namespace Broker.Server.Handlers;
 
-/// <summary>RemoveRaftVoter, version 0. The broker need not run. The request names no time to wait.</summary>
+/// <summary>RemoveRaftVoter, version 0. The broker need not be running. The request has no timeout field.</summary>
 internal sealed class RemoveRaftVoterHandler(ClusterService admin)
     : MessageHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(ApiKey.RemoveRaftVoter)
 {

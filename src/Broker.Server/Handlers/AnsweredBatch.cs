@@ -2,11 +2,11 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Server.Handlers;
 
-/// <summary>One partition's batch of a Produce request, with the answer that the client is going to hear.</summary>
+/// <summary>One partition's batch in a Produce request, paired with its entry in the response.</summary>
 internal readonly record struct AnsweredBatch(
     string Topic, ProduceRequest.PartitionProduceData Data, ProduceResponse.PartitionProduceResponse Answer)
 {
-    // Answers stand in the order of what was asked.
+    // The response lists the partitions in request order.
     public static IEnumerable<AnsweredBatch> Of(ProduceRequest request, ProduceResponse response) => request.TopicData
         .SelectMany(topic => topic.PartitionData.Select(data => (topic.Name, Data: data)))
         .Zip(

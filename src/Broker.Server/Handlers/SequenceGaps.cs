@@ -19,8 +19,10 @@ namespace Broker.Server.Handlers;
 /// </remarks>
 internal sealed class SequenceGaps
 {
-    /// <summary>Idempotent producers have five batches under way at most: so many are sent before the first is
-    /// answered.</summary>
+    /// <summary>
+    /// An idempotent producer has at most five batches in flight, so up to four follow a failed one before the producer
+    /// learns of the failure.
+    /// </summary>
     private const int SentUnknowing = 4;
 
     private readonly ConditionalWeakTable<ClientSession, Dictionary<(string Topic, int Partition), Gap>> _gaps = [];
@@ -30,12 +32,14 @@ internal sealed class SequenceGaps
         or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.RequestTimedOut
         or ErrorCode.KafkaStorageError;
 
-    /// <summary>Changes the answers that a refusal before them explains.</summary>
-    /// <param name="unled">What this broker refused for want of a leader, whatever became of it.</param>
+    /// <summary>Replaces the out-of-order errors that an earlier failed batch caused with retriable ones.</summary>
+    /// <param name="unled">
+    /// The batches that failed here with NOT_LEADER_OR_FOLLOWER, even if they were forwarded.
+    /// </param>
     public async ValueTask SettleAsync(
         ProduceRequest request, ProduceResponse response, List<AnsweredBatch> unled, RequestContext context)
     {
-        // What becomes of those before is known then; and a connection's requests come here one after the other.
+        // Waits for the outcomes of the earlier requests. That also serializes a connection's access to its gaps.
         await context.Session.UntilNextAsync(context.Frame);
         Dictionary<(string Topic, int Partition), Gap> gaps = _gaps.GetOrCreateValue(context.Session);
         foreach (AnsweredBatch batch in AnsweredBatch.Of(request, response))
@@ -62,7 +66,7 @@ internal sealed class SequenceGaps
         return header is { IsIdempotent: true, RecordCount: > 0 };
     }
 
-    /// <summary>Behind a batch that was refused.</summary>
+    /// <summary>The sequence gap that a failed batch leaves.</summary>
     private sealed class Gap(in RecordBatchHeader refused, bool isUnled)
     {
         private readonly (ProducerId Producer, short Epoch) _producer = (refused.ProducerId, refused.ProducerEpoch);

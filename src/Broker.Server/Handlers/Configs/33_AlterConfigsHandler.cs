@@ -9,8 +9,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Configs;
 
 /// <summary>
-/// AlterConfigs, versions 0 to 2: what is set on a topic or a broker afterwards is what the request names, and nothing
-/// else.
+/// AlterConfigs, versions 0 to 2. Replaces all dynamic configs of a resource with those in the request.
 /// </summary>
 internal sealed class AlterConfigsHandler(ConfigAlteration alteration)
     : MessageHandler<AlterConfigsRequest, AlterConfigsResponse>(ApiKey.AlterConfigs)

@@ -9,7 +9,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Configs;
 
 /// <summary>
-/// IncrementalAlterConfigs, versions 0 to 1: single configs of topics and brokers; of all brokers by the empty name.
+/// IncrementalAlterConfigs, versions 0 to 1. Changes individual configs. An empty broker name means all brokers.
 /// </summary>
 internal sealed class IncrementalAlterConfigsHandler(ConfigAlteration alteration)
     : MessageHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(

@@ -3,12 +3,12 @@ using Broker.Replication;
 
 namespace Broker.Server.Handlers.Departing;
 
-/// <summary>Other brokers, asked in the protocol that clients speak.</summary>
+/// <summary>Sends Kafka protocol requests to other brokers.</summary>
 internal interface IOtherBrokers
 {
-    /// <param name="broker">Who is asked.</param>
+    /// <param name="broker">The destination.</param>
     /// <param name="request">A request without its length prefix.</param>
-    /// <param name="patience">After that the outcome is not known.</param>
-    /// <returns>The response without its length prefix; empty where the broker does not serve the request.</returns>
+    /// <param name="patience">The timeout, after which the outcome is unknown.</param>
+    /// <returns>The response without its length prefix; empty if the broker does not serve the request.</returns>
     ValueTask<PeerReply> AskAsync(BrokerId broker, ReadOnlyMemory<byte> request, TimeSpan patience);
 }

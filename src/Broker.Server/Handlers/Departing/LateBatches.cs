@@ -27,13 +27,14 @@ internal sealed class LateBatches(
     MemoryBudget memory,
     TimeProvider time)
 {
-    /// <summary>Leaders that have taken a late batch.</summary>
+    /// <summary>The latest leader of each partition that has accepted a forwarded batch.</summary>
     private readonly ConcurrentDictionary<(string Topic, int Partition), LeaderView> _ready = new();
 
     /// <summary>
-    /// Puts the new leaders' answers in the place of this broker's. What they don't take in time stays refused.
+    /// Forwards the rejected batches, and replaces their results with those of the new leaders. A batch that no leader
+    /// accepts in time keeps its error.
     /// </summary>
-    /// <returns>Whether there are such answers.</returns>
+    /// <returns>Whether any result was replaced.</returns>
     public async ValueTask<bool> PassOnAsync(ProduceRequest request, ProduceResponse response, RequestContext context)
     {
         bool isLeaving = shutdown.IsInProgress;
@@ -53,21 +54,22 @@ internal sealed class LateBatches(
         await context.Session.UntilInOrderAsync(context.Frame);
         bool isPassedOn = false;
 
-        // Once in any case: those before it may have taken all the time.
+        // At least one attempt, because waiting for the earlier requests may have used up the time.
         do
         {
-            // What this broker leads again has to come again, and so has what came behind it.
+            // If this broker leads the partition again, the client must resend the batch and those after it.
             late.RemoveAll(each => ReplicaOf(each)?.Leader is { } now
                 && now.Leader == cluster.Self && now != refused[each]);
             List<Led> led = [.. late.Select(each => new Led(each, LeaderOf(each))).Where(IsLedElsewhere)];
 
-            // A leader that took a batch takes this one, too, and the next may follow at once. Any other may have been
-            // elected just now and refuse this one yet: those behind it would overtake it.
+            // A leader that has accepted a forwarded batch will accept this one too, so the next request may follow at
+            // once. Any other leader may be newly elected and still reject it, and later batches would then overtake
+            // it.
             bool isPlaced = led.Count == late.Count && led.TrueForAll(IsReady);
             List<Led> answered = await AskAllAsync(led, isPlaced, request, context);
             isPassedOn |= answered.Count > 0;
 
-            // To ask a broker again that takes none is in vain.
+            // Retries only NOT_LEADER_OR_FOLLOWER, and not at a broker that did not serve the forwarded request.
             late.RemoveAll(each => each.Answer.ErrorCode != ErrorCode.NotLeaderOrFollower
                 || (led.Exists(one => one.Batch == each) && !answered.Exists(one => one.Batch == each)));
             if (late.Count == 0 || isPlaced)
@@ -79,7 +81,7 @@ internal sealed class LateBatches(
         return isPassedOn;
     }
 
-    /// <returns>Those that their leaders have answered.</returns>
+    /// <returns>The batches whose results were replaced.</returns>
     private async ValueTask<List<Led>> AskAllAsync(
         List<Led> led, bool isPlaced, ProduceRequest request, RequestContext context)
     {

@@ -5,12 +5,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Handlers.Departing;
 
-/// <summary>Clients' requests as calls between brokers, over the connections that replication has anyway.</summary>
+/// <summary>Forwards client requests as peer calls, over the connections that replication uses.</summary>
 internal sealed class MeshBrokers(PeerMesh mesh) : IOtherBrokers
 {
     private static readonly PeerMethod Method = PeerMethods.ForwardRequest;
 
-    /// <summary>Answers what other brokers pass on from now on.</summary>
+    /// <summary>Starts serving the requests that other brokers forward.</summary>
     public static void Serve(PeerMesh mesh, IRequestDispatcher dispatcher, ILogger logger)
     {
         var passedOn = new PassedOnRequests(dispatcher, logger);

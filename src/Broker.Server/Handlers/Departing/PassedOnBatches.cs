@@ -7,7 +7,7 @@ using PartitionData = Broker.Protocol.Messages.ProduceRequest.PartitionProduceDa
 
 namespace Broker.Server.Handlers.Departing;
 
-/// <summary>Some of a client's batches as a request to the broker that leads them, and its answers.</summary>
+/// <summary>Encodes a client's batches as a Produce request to their leader, and decodes the response.</summary>
 internal static class PassedOnBatches
 {
     /// <summary>The newest Produce version that brokers of every release serve.</summary>
@@ -38,10 +38,9 @@ internal static class PassedOnBatches
     }
 
     /// <summary>
-    /// Puts the other broker's answers in the place of this one's; REQUEST_TIMED_OUT where nobody knows what became of
-    /// the batches.
+    /// Replaces this broker's results with the leader's, or with REQUEST_TIMED_OUT if the outcome is unknown.
     /// </summary>
-    /// <returns>False: that broker took none.</returns>
+    /// <returns>False if the request did not reach the leader or was not served, so that nothing was written.</returns>
     public static bool TryRead(in PeerReply reply, IEnumerable<AnsweredBatch> batches, in RequestContext context)
     {
         switch (reply.Status)

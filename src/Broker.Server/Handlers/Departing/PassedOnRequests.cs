@@ -5,13 +5,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Handlers.Departing;
 
-/// <summary>Answers clients' requests that other brokers pass on, as if the clients had come here.</summary>
+/// <summary>Handles the client requests that other brokers forward, as if the clients had sent them here.</summary>
 internal sealed class PassedOnRequests(IRequestDispatcher dispatcher, ILogger logger)
 {
     private const int LengthPrefix = 4;
     private static readonly SessionLimits OneRequest = new(1, int.MaxValue);
 
-    /// <returns>The response without its length prefix; empty where the request is not served.</returns>
+    /// <returns>The response without its length prefix; empty if the request is not served.</returns>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(BrokerId caller, ReadOnlyMemory<byte> body)
     {
         if (ForwardingEnvelope.Unwrap(caller, ref body) is not { } client)

@@ -8,7 +8,7 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>Leads each request to the handler of its API.</summary>
+/// <summary>Routes each request to the handler of its API.</summary>
 public sealed class ApiDispatcher : IRequestDispatcher
 {
     private readonly ApiHandler?[] _handlers;
@@ -45,15 +45,13 @@ public sealed class ApiDispatcher : IRequestDispatcher
 
     public bool AllowsPipelining => !_buffers.Memory.IsLow;
 
-    /// <summary>
-    /// As Kafka does: what cannot be answered in a form that its sender can read closes the connection.
-    /// </summary>
+    /// <summary>As in Kafka, a request closes the connection if no response that its client can parse exists.</summary>
     public string? Objection(short apiKey, short version)
     {
         if (Find(apiKey) is not { } handler)
             return $"it requested API {(ApiKey)apiKey}, which is not supported";
 
-        // A client that speaks newer versions learns by the answer which ones are spoken here (KIP-511).
+        // The response tells a client with a newer version which versions this broker supports (KIP-511).
         if (handler.Api.CanRead(version) || handler.Api.Key == ApiKey.ApiVersions)
             return null;
 
@@ -100,7 +98,7 @@ public sealed class ApiDispatcher : IRequestDispatcher
 
     private RequestHeader ReadHeader(RequestFrame frame)
     {
-        // What follows the correlation id in a version that is not known is not known either.
+        // In an unsupported version, the header's layout after the correlation id is unknown.
         if (Find(frame.ApiKey)!.Api is var api && !api.CanRead(frame.Version))
             return new RequestHeader(api.Key, frame.Version, frame.CorrelationId, null, api);
 

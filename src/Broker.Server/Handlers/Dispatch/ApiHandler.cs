@@ -3,7 +3,7 @@ using Broker.Server.Network.Frames;
 
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>Answers the requests of one API.</summary>
+/// <summary>Handles the requests of one API.</summary>
 internal abstract class ApiHandler(ApiKey key)
 {
     public ApiDescription Api { get; } = ApiCatalogue.Of(key);
@@ -11,10 +11,10 @@ internal abstract class ApiHandler(ApiKey key)
     /// <summary>Called for each error code in a response, at any depth.</summary>
     public Action<ErrorCode> ErrorReturned { get; set; } = _ => { };
 
-    /// <summary>Whether the connection's next request may begin before this one is answered.</summary>
+    /// <summary>Whether the connection's next request may start before this one has its response.</summary>
     public virtual bool Overlaps => false;
 
-    /// <summary>Takes over the frame; null: no response is sent.</summary>
+    /// <summary>Takes ownership of the frame. Returns null if no response is sent.</summary>
     /// <exception cref="ProtocolException">The body is malformed.</exception>
     public abstract ValueTask<ResponseFrame?> HandleAsync(RequestContext context);
 }

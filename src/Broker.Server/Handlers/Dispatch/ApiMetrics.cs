@@ -4,7 +4,7 @@ using Broker.Protocol;
 
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>What is measured of one API's requests.</summary>
+/// <summary>The request metrics of one API.</summary>
 internal sealed class ApiMetrics
 {
     private readonly Counter<long> _requestBytes;

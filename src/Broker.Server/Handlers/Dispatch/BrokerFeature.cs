@@ -3,8 +3,8 @@ using Broker.Metadata;
 namespace Broker.Server.Handlers.Dispatch;
 
 /// <summary>
-/// The cluster's feature level as Kafka's clients and tools see it: one feature (KIP-584), under a name of its own,
-/// since the levels of Kafka's metadata.version mean what Kafka's brokers can do.
+/// The cluster's feature level as a Kafka feature (KIP-584). It has its own name, because the levels of
+/// metadata.version describe the capabilities of Kafka's brokers.
 /// </summary>
 internal static class BrokerFeature
 {

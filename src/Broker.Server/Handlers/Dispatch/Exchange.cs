@@ -2,7 +2,7 @@ using Broker.Protocol;
 
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>A request and its response as messages, used again for the next: one owner at a time.</summary>
+/// <summary>A pooled pair of request and response messages. It has one owner at a time.</summary>
 internal sealed class Exchange<TRequest, TResponse>
     where TRequest : class, IRequestFor<TResponse>, new()
     where TResponse : class, IResponse, new()
@@ -11,7 +11,7 @@ internal sealed class Exchange<TRequest, TResponse>
 
     public TResponse Response { get; } = new();
 
-    /// <summary>What the response's bytes depend on: disposed once it is sent.</summary>
+    /// <summary>Owns the buffers that the response refers to. It is disposed once the response is sent.</summary>
     public IDisposable? Kept { get; set; }
 
     public void Reset()

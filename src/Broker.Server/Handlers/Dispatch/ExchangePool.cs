@@ -3,7 +3,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>Keeps a bounded number of message pairs to be used again, by any thread.</summary>
+/// <summary>A bounded pool of message pairs. Thread-safe.</summary>
 internal sealed class ExchangePool<TRequest, TResponse>
     where TRequest : class, IRequestFor<TResponse>, new()
     where TResponse : class, IResponse, new()

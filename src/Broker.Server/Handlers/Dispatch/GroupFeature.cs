@@ -1,8 +1,8 @@
 namespace Broker.Server.Handlers.Dispatch;
 
 /// <summary>
-/// Whether the newer group protocol (KIP-848) is served, as Kafka's clients and tools look for it: a feature that
-/// follows from the cluster's own level, and is not changed by itself.
+/// The Kafka feature by which clients and tools detect the consumer protocol (KIP-848). It is derived from the
+/// cluster's feature level, and cannot be updated directly.
 /// </summary>
 internal static class GroupFeature
 {

@@ -6,16 +6,14 @@ using Broker.Server.Network.Frames;
 
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>A handler that sees messages instead of bytes.</summary>
+/// <summary>A handler that works on decoded messages instead of bytes.</summary>
 internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHandler(key)
     where TRequest : class, IRequestFor<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
     private readonly ExchangePool<TRequest, TResponse> _exchanges = new();
 
-    /// <summary>
-    /// True for a handler that needs the frame's bytes until it has answered: records are slices of it.
-    /// </summary>
+    /// <summary>True if the handler needs the frame until it responds, as when records are slices of it.</summary>
     protected virtual bool KeepsFrame => false;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -62,14 +60,12 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
         }
     }
 
-    /// <summary>
-    /// The frame is about to be given back: whoever needs byte fields of the request makes them his own now.
-    /// </summary>
+    /// <summary>Called before the frame is released, to copy the request's byte fields that are still needed.</summary>
     protected virtual void TakeBytes(TRequest request)
     {
     }
 
-    /// <summary>Fills in the response. False: none is sent.</summary>
+    /// <summary>Fills in the response. Returns false if none is sent.</summary>
     protected abstract ValueTask<bool> AnswerAsync(Exchange<TRequest, TResponse> exchange, RequestContext context);
 
     /// <summary>Decodes the request and returns its number of array elements.</summary>

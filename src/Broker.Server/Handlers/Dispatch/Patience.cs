@@ -1,15 +1,15 @@
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>How long a client wants to wait, within reason.</summary>
+/// <summary>Turns a request's timeout field into a bounded timeout.</summary>
 internal static class Patience
 {
     private const int LongestMilliseconds = 30 * 60 * 1000;
     private const int DefaultMilliseconds = 10 * 1000;
 
     /// <summary>
-    /// A connection's other requests wait behind an administrative one, so there is an end to every wait.
-    /// Zero or less selects a default: Kafka completes local work whatever the timeout, and clients rely on that,
-    /// while here the same work waits for a flush or a quorum.
+    /// The timeout is capped, because an admin request blocks the later requests of its connection. Zero or less
+    /// selects a default: Kafka completes local work whatever the timeout, and clients rely on that, while here the
+    /// same work waits for a flush or a quorum.
     /// </summary>
     public static TimeSpan Of(int milliseconds) => TimeSpan.FromMilliseconds(
         milliseconds <= 0 ? DefaultMilliseconds : Math.Min(milliseconds, LongestMilliseconds));

@@ -7,12 +7,12 @@ using Broker.Replication;
 
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>A partition's group in the fields of DescribeQuorum: Kafka's own, and ours for the rest.</summary>
+/// <summary>Encodes a partition's Raft group in DescribeQuorum's standard and tagged fields.</summary>
 internal sealed class QuorumShown(GroupView view, BrokerId self)
 {
     private readonly long _now = view.At.ToUnixTimeMilliseconds();
 
-    /// <summary>What anybody tells of its own replica.</summary>
+    /// <summary>Fills in the state of this broker's own replica, in any role.</summary>
     public void FillOwn(DescribeQuorumResponse.RaftState raft)
     {
         ReplicaStatus status = view.Status;
@@ -42,7 +42,7 @@ internal sealed class QuorumShown(GroupView view, BrokerId self)
         }
     }
 
-    /// <summary>What a leader tells of all.</summary>
+    /// <summary>Fills in the leader's view of all replicas.</summary>
     public void FillMembers(
         DescribeQuorumResponse.PartitionData partition, DescribeQuorumResponse.RaftState raft)
     {

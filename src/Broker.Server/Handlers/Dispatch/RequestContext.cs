@@ -7,14 +7,14 @@ using Broker.Server.Services.Access;
 
 namespace Broker.Server.Handlers.Dispatch;
 
-/// <summary>What a handler knows of a request beside its body.</summary>
-/// <param name="Frame">The body's bytes; only a handler that keeps its frame may look at it.</param>
+/// <summary>The connection, header and buffers of a request.</summary>
+/// <param name="Frame">The request's bytes. Only a handler that keeps its frame may read them.</param>
 internal readonly record struct RequestContext(
     ClientSession Session, RequestFrame Frame, RequestHeader Header, MessageBuffers Buffers)
 {
     public short Version => Header.ApiVersion;
 
-    /// <summary>The name of the listener that the client came in by: it is told the brokers' addresses there.</summary>
+    /// <summary>The listener that the client connected to. Responses give the brokers' addresses on it.</summary>
     public string Listener => Session.Client.Listener;
 
     public CallContext Call =>

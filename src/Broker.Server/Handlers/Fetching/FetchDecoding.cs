@@ -17,7 +17,7 @@ internal static class FetchDecoding
         new Term(wanted.LastFetchedEpoch),
         request.IsolationLevel == 1);
 
-    /// <summary>False: the request asks for more partitions than there may be.</summary>
+    /// <summary>Returns false if the request exceeds the partition limit.</summary>
     public static bool TryAdd(FetchRound round, FetchRequest request, int most)
     {
         foreach (FetchRequest.FetchTopic topic in request.Topics)

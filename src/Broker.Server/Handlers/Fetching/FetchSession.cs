@@ -7,22 +7,21 @@ using Broker.Server.Services.Fetching;
 namespace Broker.Server.Handlers.Fetching;
 
 /// <summary>
-/// What a client fetches again and again (KIP-227): it names only what is new of that, and is told only what is news.
-/// Each request names the epoch that follows the last one's, so that one that was lost or came twice is noticed. Any
-/// thread.
+/// An incremental fetch session (KIP-227): requests list only the changed partitions, and responses only those with new
+/// results. Each request carries the next epoch, so that a lost or duplicated one is detected. Any thread.
 /// </summary>
 internal sealed class FetchSession
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<FetchKey, SessionPartition> _byKey = [];
 
-    // Those with records go to the end when they were told, so that all get their turn in an answer that is full.
+    // A partition that returned records moves to the end, so that none starves when responses are full.
     private readonly LinkedList<SessionPartition> _order = [];
     private readonly bool _byId;
     private int _epoch = EpochAfter(0);
     private int _count;
 
-    /// <param name="round">A full fetch as it was answered: that is what the client knows.</param>
+    /// <param name="round">The completed full fetch, whose results the client now has.</param>
     public FetchSession(int id, bool byId, FetchRound round)
     {
         Id = id;
@@ -45,18 +44,20 @@ internal sealed class FetchSession
 
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>The cache's, like the two times.</summary>
+    /// <summary>Owned by the cache, as are the two timestamps.</summary>
     public LinkedListNode<FetchSession> Node { get; }
 
     public long MadeAt { get; set; }
 
     public long UsedAt { get; set; }
 
-    /// <summary>What the next request has to name. 0 begins a session and -1 ends one: neither comes again.</summary>
+    /// <summary>The epoch of the next request. It skips 0, which opens a session, and -1, which closes one.</summary>
     public static int EpochAfter(int epoch) => epoch == int.MaxValue ? 1 : epoch + 1;
 
-    /// <summary>None, and the round asks for all that the session does with what is new in the request.</summary>
-    /// <param name="most">So many partitions it may have.</param>
+    /// <summary>
+    /// Applies the request's changes to the session and, on success, adds all its partitions to the round.
+    /// </summary>
+    /// <param name="most">The maximum number of partitions in the session.</param>
     public ErrorCode Begin(FetchRequest request, bool byId, int most, FetchRound round)
     {
         lock (_gate)
@@ -83,8 +84,8 @@ internal sealed class FetchSession
     }
 
     /// <summary>
-    /// Sorts out of a round that was read what is no news. False: a later request has come meanwhile, and what it was
-    /// told is what counts.
+    /// Marks which partitions of a completed round belong in the response. Returns false if a later request has
+    /// superseded this one.
     /// </summary>
     public bool Settle(FetchRequest request, FetchRound round)
     {

@@ -5,11 +5,11 @@ using Broker.Server.Services.Fetching;
 namespace Broker.Server.Handlers.Fetching;
 
 /// <summary>
-/// A broker's fetch sessions, no more than there are slots. A session that was not used for long enough gives way to a
-/// new one, and so does one that has lived for that long and is smaller. Any thread; using a session takes no lock.
+/// A broker's fetch sessions, limited to a number of slots. A new session can evict one that has been idle for the
+/// eviction time, or a smaller one that is older than that. Any thread; using a session takes no lock.
 /// </summary>
-/// <param name="patience">How long an unused session keeps its slot, and a small one against a larger.</param>
-/// <param name="newId">Draws a number above 0.</param>
+/// <param name="patience">The eviction time.</param>
+/// <param name="newId">Returns a random positive id.</param>
 internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvider time, Func<int> newId)
 {
     private readonly Lock _gate = new();
@@ -37,7 +37,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
         }
     }
 
-    /// <summary>Null: there is none of that id, or none any more.</summary>
+    /// <summary>Marks a session as used. Returns null if it is unknown, evicted, or another user's.</summary>
     public FetchSession? Use(int id, Principal? user = null)
     {
         if (!_byId.TryGetValue(id, out FetchSession? session) || session.Owner != user)
@@ -47,9 +47,9 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
         return session;
     }
 
-    /// <summary>Makes a session of a full fetch that was answered.</summary>
-    /// <param name="byId">It calls topics by their ids.</param>
-    /// <returns>Its id; 0 where there is no room.</returns>
+    /// <summary>Creates a session from a completed full fetch.</summary>
+    /// <param name="byId">Whether the session identifies topics by id.</param>
+    /// <returns>The session id, or 0 if the cache is full.</returns>
     public int Open(FetchRound round, bool byId, Principal? user = null)
     {
         lock (_gate)

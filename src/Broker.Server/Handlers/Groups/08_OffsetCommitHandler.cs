@@ -10,10 +10,10 @@ using PartitionAnswer = Broker.Protocol.Messages.OffsetCommitResponse.OffsetComm
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// OffsetCommit, versions 1 to 10, by members and by clients that are none. What of a request can be committed is
-/// committed with one append, and answered when it is applied. A retention of its own (2 to 4) is not kept. An outcome
-/// that is not known is COORDINATOR_NOT_AVAILABLE, which clients try again: a commit does no harm twice.
-/// The commit time of version 1 is ignored. Version 10 identifies topics by id.
+/// OffsetCommit, versions 1 to 10, from group members and standalone consumers. The valid offsets are committed with
+/// one append, and the response waits until it is applied. An unknown outcome returns COORDINATOR_NOT_AVAILABLE, which
+/// clients retry; repeating a commit is harmless. The commit time of version 1 and the retention time of versions 2 to
+/// 4 are ignored. Version 10 identifies topics by id.
 /// </summary>
 internal sealed class OffsetCommitHandler(OffsetService offsets)
     : MessageHandler<OffsetCommitRequest, OffsetCommitResponse>(ApiKey.OffsetCommit)

@@ -12,10 +12,10 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// OffsetFetch, versions 1 to 10, of several groups from 8 on. Linearizable. A partition without an offset is answered
-/// with -1; one for which a transaction may bring another, with UNSTABLE_OFFSET_COMMIT where stable ones are asked for
-/// (KIP-447). Who asks as a member of a group of the newer protocol (9) has to be one, in the epoch that it says.
-/// Version 10 identifies topics by id.
+/// OffsetFetch, versions 1 to 10, with several groups from 8 on. Linearizable. A partition without an offset gets -1.
+/// If the request requires stable offsets, one with a pending transactional commit gets UNSTABLE_OFFSET_COMMIT
+/// (KIP-447). From version 9 on, the member id and epoch of a consumer protocol member are validated. Version 10
+/// identifies topics by id.
 /// </summary>
 internal sealed class OffsetFetchHandler(OffsetService service, IClusterView cluster)
     : MessageHandler<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch)

@@ -9,8 +9,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// JoinGroup, versions 0 to 9. Answered when the next generation begins. From 4 on a new member is given an id first
-/// and asks again (KIP-394); from 9 on a leader can be told that there is nothing to share out (KIP-814).
+/// JoinGroup, versions 0 to 9. Responds when the next generation begins. From version 4 on, a new member first gets its
+/// id and joins again (KIP-394). From version 9 on, the leader can be asked to skip the assignment (KIP-814).
 /// </summary>
 internal sealed class JoinGroupHandler(MembershipService members)
     : MessageHandler<JoinGroupRequest, JoinGroupResponse>(ApiKey.JoinGroup)

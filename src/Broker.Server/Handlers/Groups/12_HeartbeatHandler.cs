@@ -9,8 +9,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// Heartbeat, versions 0 to 4. A coordinator that has just been elected takes it for a sign of life that it can't
-/// check yet, and says that all is well: a client has no other use for the answer.
+/// Heartbeat, versions 0 to 4. A coordinator that is still loading cannot validate the member yet, and returns no
+/// error, because a client could do nothing useful with one.
 /// </summary>
 internal sealed class HeartbeatHandler(MembershipService members)
     : MessageHandler<HeartbeatRequest, HeartbeatResponse>(ApiKey.Heartbeat)

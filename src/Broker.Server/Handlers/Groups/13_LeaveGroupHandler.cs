@@ -8,7 +8,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 
 namespace Broker.Server.Handlers.Groups;
 
-/// <summary>LeaveGroup, versions 0 to 5: several members at once from 3 on, each with an outcome of its own.</summary>
+/// <summary>LeaveGroup, versions 0 to 5. From 3 on, it takes several members and returns a result for each.</summary>
 internal sealed class LeaveGroupHandler(MembershipService members)
     : MessageHandler<LeaveGroupRequest, LeaveGroupResponse>(ApiKey.LeaveGroup)
 {

@@ -8,7 +8,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 
 namespace Broker.Server.Handlers.Groups;
 
-/// <summary>SyncGroup, versions 0 to 5. Answered when the leader's assignment is committed.</summary>
+/// <summary>SyncGroup, versions 0 to 5. Responds when the leader's assignment is committed.</summary>
 internal sealed class SyncGroupHandler(MembershipService members)
     : MessageHandler<SyncGroupRequest, SyncGroupResponse>(ApiKey.SyncGroup)
 {
@@ -23,7 +23,7 @@ internal sealed class SyncGroupHandler(MembershipService members)
         (SyncGroupRequest request, SyncGroupResponse response) = (exchange.Request, exchange.Response);
         SyncAnswer answer = await members.SyncAsync(context.Call, request.GroupId, AskOf(request));
 
-        // Its session goes on, and it asks again for what it has: only a new join leads to the new coordinator's state.
+        // A loading coordinator has lost the rebalance in progress, so the member must rejoin instead of retrying.
         response.ErrorCode = answer.Error == ErrorCode.CoordinatorLoadInProgress
             ? ErrorCode.RebalanceInProgress
             : answer.Error;

@@ -10,9 +10,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// DescribeGroups, versions 0 to 6. A group of which nothing is known is shown as dead, without an error; one of the
-/// newer protocol as if its members had been given their assignments by one of them, so that tools that know no other
-/// way see it too. From version 6 on both are GROUP_ID_NOT_FOUND (KIP-1043).
+/// DescribeGroups, versions 0 to 6. An unknown group is shown as Dead, without an error. A consumer protocol group is
+/// shown as a classic one, so that older tools can see it. From version 6 on, both get GROUP_ID_NOT_FOUND (KIP-1043).
 /// </summary>
 internal sealed class DescribeGroupsHandler(GroupService groups, Authorizer authorizer)
     : MessageHandler<DescribeGroupsRequest, DescribeGroupsResponse>(ApiKey.DescribeGroups)

@@ -7,7 +7,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 
 namespace Broker.Server.Handlers.Groups;
 
-/// <summary>DeleteGroups, versions 0 to 2: groups without members, each answered when its records are gone.</summary>
+/// <summary>DeleteGroups, versions 0 to 2. Deletes empty groups, and responds when their records are deleted.</summary>
 internal sealed class DeleteGroupsHandler(GroupService groups)
     : MessageHandler<DeleteGroupsRequest, DeleteGroupsResponse>(ApiKey.DeleteGroups)
 {

@@ -9,8 +9,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// ConsumerGroupHeartbeat, versions 0 and 1 (KIP-848). Answered when what it changes is committed. Needs the feature
-/// level at which every broker can read what is written then.
+/// ConsumerGroupHeartbeat, versions 0 and 1 (KIP-848). Responds when its changes are committed. Requires the feature
+/// level at which every broker can read the records that it writes.
 /// </summary>
 internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
     : MessageHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(

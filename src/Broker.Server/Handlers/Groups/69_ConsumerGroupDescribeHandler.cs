@@ -12,8 +12,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Groups;
 
 /// <summary>
-/// ConsumerGroupDescribe, versions 0 and 1 (KIP-848). A classic group is GROUP_ID_NOT_FOUND, on which tools ask again
-/// with DescribeGroups.
+/// ConsumerGroupDescribe, versions 0 and 1 (KIP-848). A classic group gets GROUP_ID_NOT_FOUND, which makes tools fall
+/// back to DescribeGroups.
 /// </summary>
 internal sealed class ConsumerGroupDescribeHandler(GroupService groups, IClusterView cluster, Authorizer authorizer)
     : MessageHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
@@ -77,7 +77,7 @@ internal sealed class ConsumerGroupDescribeHandler(GroupService groups, ICluster
         }
     }
 
-    // Of topics that are gone nothing is told.
+    // Omits deleted topics.
     private IEnumerable<(TopicId Topic, string Name, IEnumerable<int> Partitions)> Named(PartitionSet partitions) =>
         from topic in partitions.ByTopic()
         let known = cluster.Image.FindTopic(topic.Key)

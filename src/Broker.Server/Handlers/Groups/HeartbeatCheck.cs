@@ -4,7 +4,7 @@ using Broker.Server.Groups.Consumer;
 
 namespace Broker.Server.Handlers.Groups;
 
-/// <summary>Whether a heartbeat says what it has to, whatever group it is for.</summary>
+/// <summary>Validates the fields of a ConsumerGroupHeartbeat request, independently of the group's state.</summary>
 internal static class HeartbeatCheck
 {
     public static (ErrorCode Error, string? Why) Of(

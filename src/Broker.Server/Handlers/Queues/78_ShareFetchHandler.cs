@@ -32,7 +32,7 @@ internal sealed class ShareFetchHandler(
         if (session is not null)
             await FetchAsync(exchange, session, context);
 
-        // Clients retry at once.
+        // Delays the error, because clients retry it without a backoff.
         if (response.ErrorCode == ErrorCode.ShareSessionLimitReached && request.MaxWaitMs > 0)
             await Task.Delay(TimeSpan.FromMilliseconds(request.MaxWaitMs), time, context.Session.Closed);
         return true;

@@ -9,8 +9,8 @@ namespace Broker.Server.Handlers.Queues;
 
 /// <summary>
 /// The share sessions on this broker. A session remembers the partitions that a member fetches, and releases the
-/// member's records when it is closed or the connection that opened it ends. At a limit, an owner that holds over half
-/// of it loses a session to the others. Thread-safe.
+/// member's records when it is closed or the connection that opened it ends. At a limit, an owner (see
+/// <c>FairShare</c>) that uses over half of it can have a session evicted. Thread-safe.
 /// </summary>
 /// <param name="maxPartitions">Across all sessions.</param>
 internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, long maxPartitions)
@@ -142,8 +142,9 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
     private void Release(Session session) => queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
 
     /// <summary>
-    /// Removes a session of the largest owner, if that has over twice as much as the one that grows. Up to half of the
-    /// limit is safe, or a client that keeps inventing group names could evict nearly all sessions of the others.
+    /// Evicts a session of the largest owner, if that owner uses over twice as much as the growing one. An owner with
+    /// at most half of the limit is exempt, or a client that keeps inventing group names could evict nearly all other
+    /// sessions.
     /// </summary>
     private Session? Evict(string owner, Func<Session, int> sizeOf, long limit, int growth)
     {

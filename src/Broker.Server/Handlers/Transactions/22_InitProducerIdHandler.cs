@@ -7,9 +7,10 @@ using Broker.Server.Services;
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// InitProducerId, versions 0 to 5. An idempotent producer gets a new id with epoch 0, also one that brings its old id
-/// (KIP-360). A transactional one gets the id of its transactional id with the next epoch, from the coordinator; what
-/// another one had left open is aborted first (CONCURRENT_TRANSACTIONS until then).
+/// InitProducerId, versions 0 to 5. An idempotent producer gets a new id with epoch 0, even if it sends its old id
+/// (KIP-360). A transactional producer gets its transactional id's producer id with the next epoch, from the
+/// coordinator. A transaction that the previous producer left open is aborted first, and until then the result is
+/// CONCURRENT_TRANSACTIONS.
 /// </summary>
 internal sealed class InitProducerIdHandler(TransactionService transactions, IClusterView cluster)
     : MessageHandler<InitProducerIdRequest, InitProducerIdResponse>(ApiKey.InitProducerId)

@@ -11,8 +11,8 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// AddPartitionsToTxn, versions 0 to 5. From 4 on a request holds several transactions, and may only verify them.
-/// All partitions or none: where one is not known, the others are OPERATION_NOT_ATTEMPTED.
+/// AddPartitionsToTxn, versions 0 to 5. From 4 on, a request holds several transactions, and may only verify them. It
+/// adds all partitions or none: if one is unknown or denied, the others get OPERATION_NOT_ATTEMPTED.
 /// </summary>
 internal sealed class AddPartitionsToTxnHandler(TransactionService transactions)
     : MessageHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(ApiKey.AddPartitionsToTxn)

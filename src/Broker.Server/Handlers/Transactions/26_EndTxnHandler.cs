@@ -9,10 +9,10 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// EndTxn, versions 0 to 5. Answered when the decision is committed: from then on it is carried out, whoever dies. What
-/// readers see changes with the markers, soon after. An outcome that is not known is COORDINATOR_NOT_AVAILABLE, on
-/// which clients ask again. From version 5 on the producer goes on with the epoch that it is told (KIP-890, part 2); in
-/// a cluster whose feature level does not allow that yet, that is its old one.
+/// EndTxn, versions 0 to 5. Responds when the decision is committed, after which it is carried out even if brokers
+/// fail. Consumers see the outcome once the markers are written, soon after. An unknown outcome returns
+/// COORDINATOR_NOT_AVAILABLE, which clients retry. From version 5 on, the producer continues with the epoch in the
+/// response (KIP-890, part 2), which is its old one if the feature level does not allow a bump yet.
 /// </summary>
 internal sealed class EndTxnHandler(TransactionService transactions)
     : MessageHandler<EndTxnRequest, EndTxnResponse>(ApiKey.EndTxn)

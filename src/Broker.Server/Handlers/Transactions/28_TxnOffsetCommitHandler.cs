@@ -11,9 +11,9 @@ using PartitionAnswer = Broker.Protocol.Messages.TxnOffsetCommitResponse.TxnOffs
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// TxnOffsetCommit, versions 0 to 5, to the group's coordinator. The offsets are pending until the transaction ends.
-/// That it is open is verified with its coordinator, as for records; from version 5 on the group's partition is added
-/// to it in the same step.
+/// TxnOffsetCommit, versions 0 to 5, on the group's coordinator. The offsets are pending until the transaction ends. As
+/// for records, the transaction coordinator verifies that the transaction is open. From version 5 on, the same step
+/// adds the group's partition to it.
 /// </summary>
 internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
     : MessageHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(ApiKey.TxnOffsetCommit)

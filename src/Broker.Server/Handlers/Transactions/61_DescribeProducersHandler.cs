@@ -11,8 +11,8 @@ using PartitionAnswer = Broker.Protocol.Messages.DescribeProducersResponse.Parti
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// DescribeProducers, version 0, at any replica (KIP-664): what its committed log says, so that
-/// a transaction that hangs can be found.
+/// DescribeProducers, version 0, on any replica (KIP-664). Returns the producer state of the committed log, in which
+/// hanging transactions can be found.
 /// </summary>
 internal sealed class DescribeProducersHandler(PartitionService partitions)
     : MessageHandler<DescribeProducersRequest, DescribeProducersResponse>(ApiKey.DescribeProducers)

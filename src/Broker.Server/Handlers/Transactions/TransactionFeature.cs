@@ -3,8 +3,8 @@ using Broker.Metadata;
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// What clients look at before they speak transactions V2 (KIP-890): level 2 of Kafka's feature. It follows the
-/// cluster's own level, and is not raised by itself.
+/// The Kafka feature whose level 2 makes clients use transactions V2 (KIP-890). It is derived from the cluster's
+/// feature level, and cannot be updated directly.
 /// </summary>
 internal static class TransactionFeature
 {
