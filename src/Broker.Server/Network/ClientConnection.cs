@@ -9,15 +9,14 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Network;
 
 /// <summary>
-/// One client's connection from its first byte to its last: one loop reads requests and begins them, one takes
-/// responses and
-/// writes them. Ends when the client does, when it breaks the protocol or a limit, or when the broker stops.
+/// One client connection. One loop reads and starts requests, and another writes the responses. It ends when the client
+/// disconnects, violates the protocol or a limit, or the broker stops.
 /// </summary>
 public sealed class ClientConnection : IDisposable
 {
     internal const string IdleReason = "it was idle";
 
-    /// <summary>Finished responses are sent together up to so many bytes.</summary>
+    /// <summary>Completed responses are batched into one send until they reach this size.</summary>
     private const int GatheredBytes = 256 * 1024;
 
     private static readonly TimeSpan MaxTurn = TimeSpan.FromMilliseconds(5);
@@ -66,13 +65,13 @@ public sealed class ClientConnection : IDisposable
 
     internal ConnectionClock Clock => _clock;
 
-    /// <summary>Serves the client until the connection has ended; throws nothing.</summary>
+    /// <summary>Serves the client until the connection ends. Never throws.</summary>
     public Task RunAsync() => RunQueueContext.Start(ServeAsync);
 
-    /// <summary>Answers what has begun, then closes.</summary>
+    /// <summary>Closes the connection after responding to the requests in flight.</summary>
     public void Stop() => _session.End();
 
-    /// <summary>Breaks the connection now.</summary>
+    /// <summary>Aborts the connection immediately.</summary>
     public void CutOff(string reason)
     {
         Interlocked.CompareExchange(ref _cutOff, reason, null);
@@ -116,7 +115,7 @@ public sealed class ClientConnection : IDisposable
                 if (!_reader.HasBufferedBytes || _time.GetElapsedTime(turnStart) < MaxTurn)
                     continue;
 
-                // A client that always has another request ready must not keep the thread from Raft.
+                // A client that always has another request ready must not starve Raft work on this thread.
                 await Task.Yield();
                 turnStart = _time.GetTimestamp();
             }
@@ -158,7 +157,7 @@ public sealed class ClientConnection : IDisposable
             Report(lost);
         }
 
-        // Ends the reading side too, where the broker stops or the client no longer takes what it asked for.
+        // Also ends the read loop, if the broker is stopping or the client no longer reads its responses.
         _transport.Abort();
         _account.Close();
         _session.End();
@@ -166,8 +165,8 @@ public sealed class ClientConnection : IDisposable
         await DropRestAsync();
     }
 
-    // Where nothing is under way the writing loop has nothing to do. Until it had its turn, the client may have sent
-    // the next request, and would not know what became of it.
+    // Closes an idle connection here instead of in the write loop. Before that loop runs, the client could send another
+    // request, whose outcome it would not know.
     private void EndIfIdle()
     {
         if (_session.IsIdle)
@@ -193,7 +192,7 @@ public sealed class ClientConnection : IDisposable
         _sending.Clear();
     }
 
-    /// <summary>Waits for what is still under way, so that its memory is given back.</summary>
+    /// <summary>Waits for the requests in flight and drops their responses, to release their memory.</summary>
     private async Task DropRestAsync()
     {
         while (true)
@@ -207,7 +206,7 @@ public sealed class ClientConnection : IDisposable
             }
             catch (ClientLostException)
             {
-                // Said already; what comes after it is waited for all the same.
+                // The connection's end is already logged. The later requests must still be awaited.
             }
         }
     }

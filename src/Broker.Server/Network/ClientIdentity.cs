@@ -5,12 +5,11 @@ using Broker.Server.Security;
 
 namespace Broker.Server.Network;
 
-/// <summary>Who is at the other end.</summary>
-/// <param name="Listener">The name of the listener that it came in by; it is told the addresses of the same
-/// one.</param>
+/// <summary>The client at the other end of a connection.</summary>
+/// <param name="Listener">The listener that it connected to. Responses give the brokers' addresses on it.</param>
 public sealed record ClientIdentity(string Listener, string Address)
 {
-    /// <summary>Another broker, which passes on what a client asked of it.</summary>
+    /// <summary>True if the request was forwarded by another broker on behalf of a client.</summary>
     public bool IsBroker { get; private init; }
 
     public Principal Principal { get; init; } = Principal.Anonymous;

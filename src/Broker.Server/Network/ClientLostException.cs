@@ -1,6 +1,6 @@
 namespace Broker.Server.Network;
 
-/// <summary>A client connection that is of no more use: reset, aborted, or not speaking the protocol.</summary>
+/// <summary>A client connection is unusable: it was reset or aborted, or the client violated the protocol.</summary>
 public sealed class ClientLostException : Exception
 {
     public ClientLostException(string message)

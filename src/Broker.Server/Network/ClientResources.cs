@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Network;
 
-/// <summary>What all client connections of a broker share.</summary>
+/// <summary>The resources that all client connections of a broker share.</summary>
 public sealed class ClientResources
 {
     private long _lastConnectionId;
@@ -47,9 +47,7 @@ public sealed class ClientResources
 
     internal ConcurrentQueue<KafkaListener> Listeners { get; } = [];
 
-    /// <summary>
-    /// A connection that runs as soon as its RunAsync is called; a simulator brings its own transport.
-    /// </summary>
+    /// <summary>Creates a connection, which the caller runs. A simulator passes its own transport.</summary>
     public ClientConnection Connect(IClientTransport transport, string listener) => new(transport, listener, this);
 
     internal long NextConnectionId() => Interlocked.Increment(ref _lastConnectionId);

@@ -9,11 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Network;
 
 /// <summary>
-/// One client's requests and responses, without the socket that they travel on; a simulated client drives the same.
-/// <para>Order: requests begin one after another. One whose API overlaps (Produce after its append, Fetch while it
-/// waits)
-/// lets the next begin; any other is finished first. Responses come out in the order of their requests.</para>
-/// <para>Two callers: one that begins requests, one at a time, and one that takes responses.</para>
+/// One client's requests and responses, independent of the socket, so that a simulated client can use it too.
+/// <para>Requests start in order. One whose API overlaps (such as Produce after its append, or a waiting Fetch) lets
+/// the next one start; any other must finish first. Responses are returned in request order.</para>
+/// <para>It has two callers: one starts requests, one at a time, and the other takes the responses.</para>
 /// </summary>
 public sealed class ClientSession : IDisposable
 {
@@ -41,10 +40,10 @@ public sealed class ClientSession : IDisposable
     /// <summary>Replaced when the client authenticates.</summary>
     public ClientIdentity Client { get; set; }
 
-    /// <summary>Lets the client's network know what has been received, before an answer does.</summary>
+    /// <summary>Sends a TCP acknowledgement for the received bytes without waiting for a response.</summary>
     public Action AcknowledgeNow { get; init; } = static () => { };
 
-    /// <summary>Ends waits that nobody is interested in any more: a fetch's for records.</summary>
+    /// <summary>Cancelled when the session ends, to stop waits such as a fetch's long poll.</summary>
     public CancellationToken Closed => _closed.Token;
 
     /// <summary>Whether the client identified itself as the .NET SDK.</summary>
@@ -53,7 +52,7 @@ public sealed class ClientSession : IDisposable
     /// <summary>The name and version of the client library, if it sent them.</summary>
     internal string? Software { get; set; }
 
-    /// <summary>That of the latest request.</summary>
+    /// <summary>The client id of the latest request.</summary>
     internal string? ClientId { get; set; }
 
     internal ConnectionMute Mute { get; } = new();
@@ -65,16 +64,18 @@ public sealed class ClientSession : IDisposable
 
     public bool IsIdle => InFlight == 0;
 
-    /// <summary>Requests that have come and are not answered yet.</summary>
+    /// <summary>The requests that have started and whose responses have not been sent.</summary>
     public int InFlight => Volatile.Read(ref _inFlight);
 
-    /// <summary>Waits until the outcome is known of all that was asked before this request.</summary>
+    /// <summary>Waits until all earlier requests have finished.</summary>
     public Task UntilNextAsync(RequestFrame request) => WaitAsync(request, forOutcomes: true);
 
-    /// <summary>Waits until this request can't overtake any that was asked before it.</summary>
+    /// <summary>
+    /// Waits until this request cannot overtake an earlier one: each has finished or is <see cref="Placed"/>.
+    /// </summary>
     public Task UntilInOrderAsync(RequestFrame request) => WaitAsync(request, forOutcomes: false);
 
-    /// <summary>Those behind this request can't overtake it any more, although its outcome is not known.</summary>
+    /// <summary>Declares that later requests can no longer overtake this one, although it has not finished.</summary>
     public void Placed(RequestFrame request)
     {
         lock (_gate)
@@ -86,8 +87,8 @@ public sealed class ClientSession : IDisposable
     }
 
     /// <summary>
-    /// A request waits for something to happen. It is told to end that when one of another API comes, whose answer
-    /// would have to wait, too; at once if there is one already.
+    /// Registers a long poll. <paramref name="end"/> is called when a request of another API arrives, because its
+    /// response would be blocked behind the poll. If one has already arrived, it is called at once.
     /// </summary>
     public void BeginWait(short api, Action end)
     {
@@ -108,7 +109,7 @@ public sealed class ClientSession : IDisposable
             _waits.Remove((api, end));
     }
 
-    /// <summary>Nothing begins any more, and every answer has been taken.</summary>
+    /// <summary>Whether the session has ended and every response has been taken.</summary>
     public bool IsOver
     {
         get
@@ -121,7 +122,7 @@ public sealed class ClientSession : IDisposable
     private bool HasRoom => InFlight < (_dispatcher.AllowsPipelining ? _limits.MaxInFlight : 1)
         && Interlocked.Read(ref _finishedBytes) < _limits.MaxResponseBytes;
 
-    /// <summary>Begins a request, whose frame it takes over; done when the next one may begin.</summary>
+    /// <summary>Starts a request and takes ownership of its frame. Completes when the next request may start.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask BeginAsync(RequestFrame frame)
     {
@@ -168,7 +169,7 @@ public sealed class ClientSession : IDisposable
             await _roomForRequest.WaitAsync();
     }
 
-    /// <summary>No more requests will begin; the responses of those that did still come.</summary>
+    /// <summary>Accepts no further requests. Those in flight still get their responses.</summary>
     public void End()
     {
         lock (_gate)
@@ -180,7 +181,7 @@ public sealed class ClientSession : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // Over already: the connection's clock and the watch over memory may come when it has just ended.
+            // Already disposed: a timeout or a memory eviction can race with the end of the connection.
         }
 
         _roomForRequest.Set();
@@ -188,10 +189,9 @@ public sealed class ClientSession : IDisposable
     }
 
     /// <summary>
-    /// The next response in order, the caller's until <see cref="Sent"/>; null when there are no more.
+    /// Returns the next response in order, which the caller owns until <see cref="Sent"/>; null if there are no more.
     /// </summary>
-    /// <exception cref="ClientLostException">The next request cannot be answered: the connection is to be
-    /// closed.</exception>
+    /// <exception cref="ClientLostException">The next request failed: the connection must be closed.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ResponseFrame?> NextAsync()
     {
@@ -204,10 +204,10 @@ public sealed class ClientSession : IDisposable
         }
     }
 
-    /// <summary>The next response if it is finished already; what failed is left to <see cref="NextAsync"/>.</summary>
+    /// <summary>Takes the next response if it is complete. A failure is left to <see cref="NextAsync"/>.</summary>
     public bool TryNext([NotNullWhen(true)] out ResponseFrame? response) => TryNext(false, out response, out _);
 
-    /// <summary>A response has left, or never will; its memory is given back.</summary>
+    /// <summary>Releases a response that has been sent or dropped.</summary>
     public void Sent(ResponseFrame response)
     {
         Interlocked.Add(ref _finishedBytes, -response.Length);
@@ -244,7 +244,7 @@ public sealed class ClientSession : IDisposable
         }
     }
 
-    // Under the lock.
+    // Call under the lock.
     private void WakeWaiting()
     {
         bool isKnown = true;
@@ -316,7 +316,7 @@ public sealed class ClientSession : IDisposable
     }
 
     /// <summary>
-    /// A request's place in the order of responses. Guarded by the session's lock once it is finished.
+    /// A request's position in the response order. Once it has finished, the session's lock guards it.
     /// </summary>
     private sealed class BegunRequest(RequestFrame frame)
     {
@@ -324,7 +324,7 @@ public sealed class ClientSession : IDisposable
 
         public short Api { get; } = frame.ApiKey;
 
-        /// <summary>Ends when it may go on; there only where somebody waits for that.</summary>
+        /// <summary>Completes when the request's wait for earlier ones is over. Null unless it has waited.</summary>
         public TaskCompletionSource? Turn { get; set; }
 
         public bool WaitsForOutcomes { get; set; }

@@ -4,10 +4,9 @@ using Broker.Server.Timing;
 namespace Broker.Server.Network;
 
 /// <summary>
-/// Watches one connection for silence: a client that stops in the middle of a request or does not take what it is
-/// sent is
-/// cut off after the stall time, one that wants nothing after the idle time. Looks only now and then, so that a request
-/// costs no more than noting the time.
+/// Enforces a connection's timeouts: the stall time for a client that stops in the middle of a request or does not read
+/// its responses, and the idle time for one that sends nothing. It checks periodically, so that a request costs only a
+/// timestamp.
 /// </summary>
 internal sealed class ConnectionClock(
     TimeProvider time, Deadlines deadlines, ConnectionLimits limits, Func<bool> isIdle, Action<string> cutOff)

@@ -2,7 +2,7 @@ using Broker.Server.Configuration;
 
 namespace Broker.Server.Network;
 
-/// <summary>How many clients are connected, in all and from each address.</summary>
+/// <summary>The number of client connections, in total and per address.</summary>
 internal sealed class ConnectionCounts
 {
     private readonly Lock _gate = new();
@@ -11,7 +11,7 @@ internal sealed class ConnectionCounts
 
     public int Total => Volatile.Read(ref _total);
 
-    /// <summary>Counts one more; null, or the limit that forbids it.</summary>
+    /// <summary>Counts a new connection and returns null, or returns the limit that it would exceed.</summary>
     public SettingDefinition? Enter(string address, ConnectionLimits limits)
     {
         lock (_gate)

@@ -2,13 +2,13 @@ using Broker.Model;
 
 namespace Broker.Server.Network;
 
-/// <summary>A place where clients connect.</summary>
+/// <summary>Accepts client connections on one address.</summary>
 public interface IClientListener : IDisposable
 {
-    /// <summary>With the port that the system chose, where 0 was asked for.</summary>
+    /// <summary>The bound address. If port 0 was requested, it has the port that the system chose.</summary>
     HostAndPort BoundAddress { get; }
 
     /// <summary>The next connection; null once the listener is disposed.</summary>
-    /// <exception cref="ClientLostException">This one could not be taken; the next may be.</exception>
+    /// <exception cref="ClientLostException">This connection could not be accepted; the next one may be.</exception>
     ValueTask<IClientTransport?> AcceptAsync();
 }

@@ -1,13 +1,12 @@
 namespace Broker.Server.Network;
 
 /// <summary>
-/// The bytes of one client connection, in order and both ways; the simulator has one of its own. One receive and one
-/// send
-/// may run at the same time.
+/// The byte stream of one client connection, in both directions. The simulator has its own implementation. One receive
+/// and one send may run at the same time.
 /// </summary>
 public interface IClientTransport : IDisposable
 {
-    /// <summary>The client's address without its port: what limits per address count by.</summary>
+    /// <summary>The client's address without its port, which is the key of the per-address limits.</summary>
     string RemoteAddress { get; }
 
     /// <summary>Whether bytes have arrived that were not received yet; false if the transport cannot tell.</summary>
@@ -21,19 +20,19 @@ public interface IClientTransport : IDisposable
     /// <exception cref="ClientLostException">The connection is broken or aborted.</exception>
     ValueTask<int> ReceiveAsync(Memory<byte> into);
 
-    /// <summary>Sends all of the segments as if they were one; the list may be used again afterwards.</summary>
+    /// <summary>Sends all segments as one sequence of bytes. The list may be reused afterwards.</summary>
     /// <exception cref="ClientLostException">The connection is broken or aborted.</exception>
     ValueTask SendAsync(List<ArraySegment<byte>> segments);
 
     /// <summary>
-    /// Acknowledges what has been received without waiting for an answer to go with it. Many clients keep a small
-    /// request back until the last one is acknowledged (Nagle): up to 40 ms.
+    /// Sends a TCP acknowledgement now instead of with the response. Many clients hold back a small request until the
+    /// previous one is acknowledged (Nagle's algorithm), which can take 40 ms.
     /// </summary>
     void AcknowledgeNow();
 
     /// <summary>
-    /// <see cref="Abort"/> will follow what is sent next: the client gets both at once, where the network can do that,
-    /// and sends nothing in between.
+    /// Announces that <see cref="Abort"/> follows the next send. If the network allows it, the client gets the data and
+    /// the close together, and so sends no request in between.
     /// </summary>
     void BeginLast();
 
@@ -42,6 +41,6 @@ public interface IClientTransport : IDisposable
     {
     }
 
-    /// <summary>Breaks the connection: what is waiting on it ends. Any thread, any number of times.</summary>
+    /// <summary>Breaks the connection and ends its pending operations. Any thread, any number of times.</summary>
     void Abort();
 }

@@ -2,7 +2,7 @@ using Broker.Server.Network.Frames;
 
 namespace Broker.Server.Network;
 
-/// <summary>Finds the handler of a request: what the network knows of the APIs.</summary>
+/// <summary>Routes requests to their handlers. This is the network layer's only view of the APIs.</summary>
 public interface IRequestDispatcher
 {
     /// <summary>While true, clients that do not read their responses are disconnected early.</summary>
@@ -15,9 +15,8 @@ public interface IRequestDispatcher
     TimeSpan? ChargeConnection(string address) => TimeSpan.Zero;
 
     /// <summary>
-    /// Why a request of this API and version cannot be answered at all, so that the connection is closed before the
-    /// rest of
-    /// it is read; null if it can.
+    /// Why this API or version is not supported, or null if it is. An unsupported request closes the connection before
+    /// its body is read.
     /// </summary>
     string? Objection(short apiKey, short version);
 
@@ -25,8 +24,9 @@ public interface IRequestDispatcher
     bool Overlaps(short apiKey);
 
     /// <summary>
-    /// Handles one request. What has to be in order, the append of a produce above all, is done when this returns; the
-    /// response may come later. Takes the frame over. Null: no response is sent.
+    /// Handles one request and takes ownership of its frame. Work that must happen in order, above all a produce's
+    /// append, is queued before the call first yields; the response may come later. Returns null if no response is
+    /// sent.
     /// </summary>
     /// <exception cref="ClientLostException">The request is malformed: the connection is closed.</exception>
     ValueTask<ResponseFrame?> HandleAsync(ClientSession session, RequestFrame frame);

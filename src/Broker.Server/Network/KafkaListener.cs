@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Network;
 
-/// <summary>Takes Kafka clients at one address, within the limits of how many there may be, and serves each.</summary>
+/// <summary>Accepts Kafka clients on one address, within the connection limits, and serves them.</summary>
 public sealed class KafkaListener : IDisposable
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
@@ -34,9 +34,8 @@ public sealed class KafkaListener : IDisposable
     public HostAndPort BoundAddress => _listener.BoundAddress;
 
     /// <summary>
-    /// Serves clients until the token is cancelled; then no more are taken, requests that have begun are answered,
-    /// and after
-    /// the grace time what is left is cut off.
+    /// Serves clients until the token is cancelled. It then stops accepting, finishes the requests in flight, and
+    /// aborts the connections that remain after the grace period.
     /// </summary>
     public async Task RunAsync(TimeSpan grace, CancellationToken token)
     {
@@ -70,7 +69,7 @@ public sealed class KafkaListener : IDisposable
             }
             catch (ClientLostException failed)
             {
-                // Perhaps no file handle is free: trying again at once would only burn a core.
+                // The process may be out of file descriptors, and an immediate retry would spin.
                 NetworkLog.AcceptFailed(_logger, _name, failed.Message);
                 await Task.Delay(PauseAfterFailure, _resources.Time);
             }
@@ -131,7 +130,7 @@ public sealed class KafkaListener : IDisposable
         using (enough.Token.Register(() => _drained.TrySetResult()))
             await _drained.Task;
 
-        // Not waited for: requests that are still under way end when their partitions do.
+        // Does not wait for these: requests that are still in flight end when their partitions stop.
         ForEachConnection(connection => connection.CutOff("the broker is shutting down"));
     }
 

@@ -3,7 +3,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Network;
 
-/// <summary>What Linux lets a connection say about its packets. Elsewhere nothing happens.</summary>
+/// <summary>Linux-specific TCP socket options. On other platforms, setting them does nothing.</summary>
 internal static class LinuxTcp
 {
     private const int Tcp = 6;
@@ -12,13 +12,13 @@ internal static class LinuxTcp
 
     private static ReadOnlySpan<byte> On => [1, 0, 0, 0];
 
-    /// <summary>Holds for what has been received; Linux forgets the wish, so it is told each time.</summary>
+    /// <summary>Acknowledges the received bytes. TCP_QUICKACK is not permanent, so it is set each time.</summary>
     public static void AcknowledgeNow(Socket socket) => Set(socket, QuickAckOption);
 
-    /// <summary>Keeps what is sent next for <see cref="EndWithWhatIsCorked"/>, for 0.2 s at most.</summary>
+    /// <summary>Holds back the next sends until <see cref="EndWithWhatIsCorked"/>, for at most 0.2 s.</summary>
     public static void Cork(Socket socket) => Set(socket, CorkOption);
 
-    /// <summary>Sends the end in one packet with what was kept.</summary>
+    /// <summary>Sends the FIN in the same packet as the corked data.</summary>
     public static void EndWithWhatIsCorked(Socket socket)
     {
         try
@@ -27,7 +27,7 @@ internal static class LinuxTcp
         }
         catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
         {
-            // Nobody is left to hear it.
+            // The connection is already closed.
         }
     }
 
@@ -42,7 +42,7 @@ internal static class LinuxTcp
         }
         catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
         {
-            // The connection has ended: whoever receives or sends next is told.
+            // The connection has ended. The next receive or send reports that.
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace Broker.Server.Network;
 
-/// <summary>How far a client may run ahead of its responses.</summary>
-/// <param name="MaxInFlight">Requests that are begun and whose responses have not left.</param>
-/// <param name="MaxResponseBytes">Finished responses that have not left, in bytes.</param>
+/// <summary>The limits on a connection's pipelining.</summary>
+/// <param name="MaxInFlight">Requests that have started and whose responses have not been sent.</param>
+/// <param name="MaxResponseBytes">The bytes of completed responses that have not been sent.</param>
 public readonly record struct SessionLimits(int MaxInFlight, int MaxResponseBytes);

@@ -20,7 +20,7 @@ public sealed class SocketListener : IClientListener
 
     public HostAndPort BoundAddress { get; }
 
-    /// <exception cref="ListenerException">The address is in use, or is none of this machine.</exception>
+    /// <exception cref="ListenerException">The address is in use or not local.</exception>
     public static SocketListener Listen(string name, HostAndPort bind)
     {
         Socket? socket = null;

@@ -7,7 +7,7 @@ using Broker.Server.Network.Splicing;
 namespace Broker.Server.Network;
 
 /// <summary>
-/// A client connection on a TCP socket, received straight into the caller's memory and sent by gathering.
+/// A client connection on a TCP socket. It receives directly into the caller's memory, and sends with gathered writes.
 /// </summary>
 public sealed class SocketTransport : IClientTransport
 {
@@ -100,7 +100,9 @@ public sealed class SocketTransport : IClientTransport
         LinuxTcp.Cork(_socket);
     }
 
-    /// <summary>Disposing ends a receive and a send that wait; an orderly shutdown would let them wait on.</summary>
+    /// <summary>
+    /// Disposes the socket, which ends a pending receive and send. A shutdown would leave them waiting.
+    /// </summary>
     public void Abort()
     {
         if (_isLast)

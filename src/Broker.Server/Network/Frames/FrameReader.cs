@@ -6,10 +6,9 @@ using Broker.Storage;
 namespace Broker.Server.Network.Frames;
 
 /// <summary>
-/// Cuts requests out of what a client sends. A small buffer of the connection takes what comes first; the rest of a
-/// large
-/// frame is received straight into the buffer that the request will own. Size and first bytes are judged, and memory is
-/// taken, before that buffer exists.
+/// Splits a client's byte stream into request frames. Bytes first go into a small per-connection buffer, and the rest
+/// of a large frame is received directly into the buffer that the request will own. That buffer is allocated only after
+/// the length, API key and version are validated and the memory is reserved.
 /// </summary>
 internal sealed class FrameReader
 {
@@ -69,9 +68,10 @@ internal sealed class FrameReader
         return [.. message];
     }
 
-    /// <summary>The next request; null where the client has ended its side between two requests.</summary>
-    /// <exception cref="ClientLostException">The connection broke, or what came is no request that is
-    /// served.</exception>
+    /// <summary>Returns the next request, or null if the client closed the connection between requests.</summary>
+    /// <exception cref="ClientLostException">
+    /// The connection broke, or the request is invalid or unsupported.
+    /// </exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RequestFrame?> ReadAsync()
     {
@@ -97,7 +97,7 @@ internal sealed class FrameReader
         if (_dispatcher.Objection(key, BinaryPrimitives.ReadInt16BigEndian(head[2..])) is { } objection)
             throw new ClientLostException(objection);
 
-        // Waiting for memory is no silence of the client's.
+        // The wait for memory must not count as a stall of the client.
         _clock.Received(midFrame: false);
         if (!await _account.TakeAsync(length))
             throw new ClientLostException("it closed while waiting for memory", new OperationCanceledException());
@@ -148,7 +148,7 @@ internal sealed class FrameReader
     }
 
     /// <summary>
-    /// Has at least so many bytes in the small buffer. False where there is no more and none is there.
+    /// Receives until the small buffer has this many bytes. Returns false if the stream ends while the buffer is empty.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<bool> FillAsync(int count)

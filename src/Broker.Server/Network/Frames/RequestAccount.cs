@@ -2,9 +2,7 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Network.Frames;
 
-/// <summary>
-/// What one connection holds of the memory for requests. Its waiting state is guarded by the memory's lock.
-/// </summary>
+/// <summary>One connection's share of the request memory. That memory's lock guards the waiting state.</summary>
 internal sealed class RequestAccount(RequestMemory memory, Action abort)
 {
     private readonly Wake _granted = new();
@@ -15,15 +13,17 @@ internal sealed class RequestAccount(RequestMemory memory, Action abort)
     /// <summary>Bytes of requests that are being received or handled.</summary>
     internal long Held => Volatile.Read(ref _held);
 
-    /// <summary>What it waits for; 0 if it does not wait.</summary>
+    /// <summary>The bytes that it is waiting for; 0 if it is not waiting.</summary>
     internal int Wanted { get; set; }
 
     internal bool IsClosed { get; set; }
 
-    /// <summary>Its place among the memory's accounts; negative before its first request and once closed.</summary>
+    /// <summary>
+    /// Its index in the memory's list of accounts; negative before its first request and once closed.
+    /// </summary>
     internal int Place { get; set; } = -1;
 
-    /// <summary>Whether it has taken memory for a frame that is not complete.</summary>
+    /// <summary>Whether it has reserved memory for a frame that is not fully received.</summary>
     internal bool IsReceiving
     {
         get => _isReceiving;
@@ -34,7 +34,7 @@ internal sealed class RequestAccount(RequestMemory memory, Action abort)
 
     internal long Received => Volatile.Read(ref _received);
 
-    /// <summary>Waits until the bytes are granted. False: the connection was closed meanwhile.</summary>
+    /// <summary>Waits until the bytes are granted. Returns false if the connection was closed meanwhile.</summary>
     public async ValueTask<bool> TakeAsync(int bytes)
     {
         if (memory.TryTake(this, bytes))
@@ -46,21 +46,19 @@ internal sealed class RequestAccount(RequestMemory memory, Action abort)
 
     public void Give(int bytes) => memory.Give(this, bytes);
 
-    /// <summary>Bytes of a frame have come in.</summary>
+    /// <summary>Records received bytes of the current frame.</summary>
     public void Progress(int bytes) => Volatile.Write(ref _received, _received + bytes);
 
-    /// <summary>The frame for which memory was taken is complete.</summary>
+    /// <summary>Records that the frame for which memory was reserved is no longer being received.</summary>
     public void FrameComplete() => _isReceiving = false;
 
-    /// <summary>Ends a wait; what is held stays held until it is given back.</summary>
+    /// <summary>Ends any wait. Reserved memory stays reserved until it is released.</summary>
     public void Close() => memory.Close(this);
 
     internal void Hold(int bytes) => Interlocked.Add(ref _held, bytes);
 
     internal void Grant() => _granted.Set();
 
-    /// <summary>
-    /// Called for a connection that holds memory for a frame and does not send it, while others wait.
-    /// </summary>
+    /// <summary>Aborts a connection that reserved memory for a frame and stalls while other connections wait.</summary>
     internal void Evict() => abort();
 }

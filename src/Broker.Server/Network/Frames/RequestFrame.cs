@@ -4,13 +4,12 @@ using Broker.Storage;
 namespace Broker.Server.Network.Frames;
 
 /// <summary>
-/// One request as it came in, without its length prefix. Whoever holds the frame ends it by <see cref="Release"/>,
-/// which
-/// gives its memory back to the budget. Before the frame lies room in which a partition may seal an entry's header.
+/// One received request, without its length prefix. Its owner calls <see cref="Release"/>, which returns its memory to
+/// the budget. The buffer has headroom before the frame, in which a partition may write a log entry's header.
 /// </summary>
 public sealed class RequestFrame
 {
-    /// <summary>Bytes of the buffer before the frame that belong to nobody.</summary>
+    /// <summary>The unused bytes in the buffer before the frame.</summary>
     public const int Headroom = 64;
 
     /// <summary>API key, version and correlation id: every request has these.</summary>
@@ -26,7 +25,7 @@ public sealed class RequestFrame
         _account = account;
     }
 
-    /// <summary>A frame that was not received but made, and counts against no budget.</summary>
+    /// <summary>Copies bytes into a frame that counts against no budget.</summary>
     public static RequestFrame Of(ReadOnlySpan<byte> bytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytes.Length, MinLength);

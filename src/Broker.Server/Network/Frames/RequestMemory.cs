@@ -3,16 +3,15 @@ using Broker.Server.Timing;
 namespace Broker.Server.Network.Frames;
 
 /// <summary>
-/// The memory that requests of all clients together may take, from before a frame is received until it is answered.
-/// When it is used up, connections wait, which stops their reading: TCP slows the clients down. While no connection
-/// waits, requests take no lock.
-/// <para>Fairness: a quarter is kept for connections that hold nothing, and they are served first, so that connections
-/// with requests in flight cannot shut others out. While one waits, a connection that took memory for a frame and then
-/// hardly sends it is cut off.</para>
+/// The memory budget for the requests of all clients, from before a frame is received until it is released. When it is
+/// used up, connections stop reading, and TCP slows the clients down. While no connection waits, requests take no lock.
+/// <para>For fairness, a quarter is reserved for connections that hold no memory, and they are served first, so that
+/// connections with requests in flight cannot starve them. While any connection waits, one that has reserved memory for
+/// a frame and sends it too slowly is closed.</para>
 /// </summary>
 internal sealed class RequestMemory : Deadline
 {
-    /// <summary>A frame under way must bring so much between two looks, while others wait for memory.</summary>
+    /// <summary>The bytes that an incomplete frame must gain between two checks while connections wait.</summary>
     private const int LeastReceived = 16 * 1024;
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
@@ -26,7 +25,7 @@ internal sealed class RequestMemory : Deadline
     private long _used;
     private bool _isWatching;
 
-    /// <summary>Set before a waiter's last look at the free memory, and read after every release.</summary>
+    /// <summary>Set before a waiter's last check of the free memory, and read after every release.</summary>
     private bool _hasWaiters;
 
     public RequestMemory(long capacity, Deadlines deadlines)
@@ -99,7 +98,7 @@ internal sealed class RequestMemory : Deadline
         }
     }
 
-    /// <summary>The look at who sits on memory, once a second while somebody waits.</summary>
+    /// <summary>Evicts stalled connections that hold memory. Runs once a second while any connection waits.</summary>
     protected internal override void Expired()
     {
         List<RequestAccount> stalled;

@@ -4,9 +4,8 @@ using Broker.Storage;
 namespace Broker.Server.Network.Frames;
 
 /// <summary>
-/// A response as it will be sent, its length prefix included, and the buffers that pieces of it lie in, held until it
-/// is
-/// sent. Records of a fetch are such pieces and are never copied on the way out. Comes from a pool and goes back to it.
+/// An encoded response with its length prefix. It holds the buffers that its segments refer to until it is sent, so
+/// fetched records are not copied into it. Instances are pooled.
 /// </summary>
 public sealed class ResponseFrame
 {
@@ -19,17 +18,17 @@ public sealed class ResponseFrame
 
     internal ResponseFrame(ResponsePool pool) => _pool = pool;
 
-    /// <summary>What the response is written by, once.</summary>
+    /// <summary>Encodes the response, once per use of the frame.</summary>
     public ProtocolWriter Writer { get; } = new();
 
     public int Length => (int)Writer.Length;
 
     public IReadOnlyList<ReadOnlyMemory<byte>> Segments => Writer.Segments;
 
-    /// <summary>Takes over the caller's hold of a buffer.</summary>
+    /// <summary>Takes over the caller's reference to a buffer.</summary>
     public void Hold(SharedBuffer buffer) => _held.Add(buffer);
 
-    /// <summary>Takes over what the response's memory is counted by.</summary>
+    /// <summary>Takes over the lease that accounts for the response's memory.</summary>
     public void Hold(IDisposable lease) => _lease = lease;
 
     internal long Reserved { get; private set; }
@@ -37,7 +36,7 @@ public sealed class ResponseFrame
     /// <summary>Takes over a reservation, which is released with the response.</summary>
     internal void Hold(MemoryBudget budget, long reserved) => (_budget, Reserved) = (budget, reserved);
 
-    /// <summary>Sent, or not to be sent any more.</summary>
+    /// <summary>Call once the response is sent or dropped.</summary>
     public void Release()
     {
         foreach (SharedBuffer buffer in _held)

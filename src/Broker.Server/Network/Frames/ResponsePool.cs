@@ -2,7 +2,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Network.Frames;
 
-/// <summary>Keeps a bounded number of responses to be used again, by any thread.</summary>
+/// <summary>A bounded pool of response frames. Thread-safe.</summary>
 public sealed class ResponsePool
 {
     private const int MostKept = 512;

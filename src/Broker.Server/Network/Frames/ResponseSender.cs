@@ -4,9 +4,8 @@ using Broker.Storage;
 namespace Broker.Server.Network.Frames;
 
 /// <summary>
-/// Sends responses by gathering their pieces: as they are where they are large, copied side by side where they are
-/// small,
-/// because a piece costs more than its bytes then. No send is so large that a slow client would seem to stand still.
+/// Sends responses with gathered writes. Small segments are copied together, because a separate segment costs more than
+/// the copy. Each send is limited in size, so that a slow client does not appear stalled.
 /// </summary>
 internal sealed class ResponseSender(IClientTransport transport, ConnectionClock clock)
 {
