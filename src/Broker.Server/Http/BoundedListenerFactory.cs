@@ -42,7 +42,8 @@ internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets,
             bool isCrowded = IsCrowded();
             if (isCrowded || _open.Count >= maxConnections + maxWaiting)
             {
-                // In a flood, the oldest are those whose handshakes are about to finish. Slow ones keep half at most.
+                // In a flood, the oldest connections are about to finish their handshakes, so they are protected. That
+                // ends when over half are protected, so that slow handshakes cannot take every slot.
                 bool protects = _open.Count(static open => open.Use.IsProtected) <= maxConnections / 2;
                 int oldest = _open.FindIndex(open => !open.Use.IsBusy && !(isCrowded && open.Use.HasWaited)
                     && !(protects && open.Use.IsProtected));

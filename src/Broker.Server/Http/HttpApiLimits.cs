@@ -20,7 +20,7 @@ internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resou
         options.MaxWaitingRequests,
         resources.HttpWaitingConnectionsBeside(maxConnections) + (resources.HttpConnections / 2));
 
-    /// <summary>One user always leaves an eighth of the places to the others.</summary>
+    /// <summary>One user always leaves an eighth of the slots to other users.</summary>
     public int MaxWaitingPerUser => Math.Min(options.MaxWaitingRequestsPerUser, MaxWaiting - (MaxWaiting / 8));
 
     /// <summary>An administrative request uses an SDK client, which may hold a connection to every broker.</summary>

@@ -19,9 +19,9 @@ using OpenTelemetry.Metrics;
 namespace Broker.Server.Http;
 
 /// <summary>
-/// What operators and their machines ask over HTTP: <c>/health/live</c> (the process answers), <c>/health/ready</c>
-/// (another broker can safely be stopped; otherwise 503 with the reason) and <c>/metrics</c> (Prometheus text).
-/// Not part of what is simulated: it only looks.
+/// The HTTP endpoints for monitoring: <c>/health/live</c> (the process responds), <c>/health/ready</c> (another broker
+/// can safely be stopped; otherwise 503 with the reason) and <c>/metrics</c> (Prometheus text). They only read the
+/// broker's state, so the simulator does not run them.
 /// </summary>
 public sealed class HttpServer : IAsyncDisposable
 {
@@ -35,11 +35,11 @@ public sealed class HttpServer : IAsyncDisposable
         BoundAddress = bound;
     }
 
-    /// <summary>With the port that the system chose, where 0 was asked for.</summary>
+    /// <summary>The bound address. If port 0 was requested, it has the port that the system chose.</summary>
     public HostAndPort BoundAddress { get; }
 
     /// <summary>Serves until it is disposed.</summary>
-    /// <exception cref="ListenerException">The address is in use, or is none of this machine.</exception>
+    /// <exception cref="ListenerException">The address is in use or not local.</exception>
     public static Task<HttpServer> StartAsync(
         HostAndPort bind, Func<bool> isReady, ILoggerFactory loggers, CancellationToken cancellation) =>
         StartAsync(bind, isReady, null, loggers, cancellation);

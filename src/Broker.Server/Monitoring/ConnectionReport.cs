@@ -17,7 +17,7 @@ internal sealed record ConnectionQuery(string Search, long After, int Limit);
 
 /// <param name="Id">Counts from 1 in each run of the broker.</param>
 /// <param name="Principal">Null until the client has authenticated.</param>
-/// <param name="ClientId">That of the latest request.</param>
+/// <param name="ClientId">The client id of the latest request.</param>
 /// <param name="Software">The name and version of the client library, if it sent them.</param>
 /// <param name="IdleMs">The time since the latest request or response.</param>
 internal sealed record ConnectionSummary(

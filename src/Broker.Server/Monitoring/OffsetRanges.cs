@@ -23,7 +23,9 @@ internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions parti
         ? new Bounds(found.Replica.LogStart.Value, found.HighWatermark.Value)
         : null;
 
-    /// <summary>Omits what the peer does not host, and everything if it is down or predates this call.</summary>
+    /// <summary>
+    /// Omits the partitions that the peer does not host, and all if it is down or predates this call.
+    /// </summary>
     public async Task<Dictionary<PartitionId, Bounds>> FetchAsync(BrokerId peer, IEnumerable<PartitionId> wanted)
     {
         Dictionary<PartitionId, Bounds> found = [];

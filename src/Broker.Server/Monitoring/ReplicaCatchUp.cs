@@ -15,7 +15,10 @@ namespace Broker.Server.Monitoring;
 internal sealed class ReplicaCatchUp(
     IClusterView cluster, Func<PartitionId, CancellationToken, Task<ReplicaCatchUp.Reading?>> read, TimeProvider time)
 {
-    /// <summary>Under load a follower never reaches the current commit index, but one that is this recent.</summary>
+    /// <summary>
+    /// Under load a follower never reaches the current commit index, so reaching one that is at most this old counts as
+    /// caught up.
+    /// </summary>
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan WaitForBrokers = TimeSpan.FromSeconds(5);

@@ -88,7 +88,7 @@ internal sealed class PeerAdmission(BrokerOptions options, PeerKeys keys, Func<B
         return isMember && !isInUse && proof >= ExpectedOfNewDisk(self, peer);
     }
 
-    // A broker on a replaced disk has its previous config, so it can show as much as it did before.
+    // A broker on a replaced disk keeps its config, so it must give as strong a proof as before.
     private PeerProof ExpectedOfNewDisk(PeerIdentity self, PeerIdentity peer)
     {
         if (_image.ClusterId.IsEmpty)

@@ -51,7 +51,7 @@ internal sealed class Authenticator(
         Convert.ToBase64String(mechanism.StoredKey(mechanism.ClientKey(saltedPassword))),
         Convert.ToBase64String(mechanism.ServerKey(saltedPassword)));
 
-    /// <summary>An unknown user gets a stable credential that no password matches, to hide who exists.</summary>
+    /// <summary>An unknown user gets a stable credential that no password matches, to hide which users exist.</summary>
     public ScramCredential CredentialOf(string user, ScramMechanism mechanism)
     {
         if (Stored(user, mechanism) is { } stored)

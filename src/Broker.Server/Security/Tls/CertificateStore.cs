@@ -39,7 +39,7 @@ internal sealed partial class CertificateStore
 
     public EndpointCertificates Current => Refresh(CheckInterval);
 
-    /// <summary>What needs an operator, as of the last use; null if nothing does. Reads no file.</summary>
+    /// <summary>The problem that needs an operator, as of the last use; null if there is none. Reads no file.</summary>
     public string? Warning => _refusal is { } refusal
         ? $"TLS on '{_use.Name}' keeps its previous certificates until the broker restarts: {refusal}"
         : ExpiresSoon ? $"TLS on '{_use.Name}': {DescribeExpiry()}. Replace it." : null;

@@ -1,6 +1,6 @@
 namespace Broker.Server.Security.Tls;
 
-/// <summary>When a client's handshake is no longer worth starting. A handshake that has started is finished.</summary>
+/// <summary>Decides when a queued handshake is no longer worth starting. A started one is finished.</summary>
 /// <param name="Timeout">
 /// The time for the whole login. Half of it may pass in the queue, so that the handshake at its head can finish.
 /// </param>

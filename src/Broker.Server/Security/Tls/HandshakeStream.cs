@@ -4,9 +4,9 @@ namespace Broker.Server.Security.Tls;
 
 /// <summary>
 /// The stream that a TLS handshake runs on. Signing and validating take milliseconds, so the steps between two reads
-/// run on the thread pool, never on an I/O thread, and each step takes one of a port's few turns. Thousands of
-/// reconnecting clients therefore cannot fill the pool ahead of Raft's timers, and a client that waits holds no turn.
-/// After the handshake the stream only forwards.
+/// run on the thread pool, never on an I/O thread, and each step takes one of a port's few permits (turns). Thousands
+/// of reconnecting clients therefore cannot fill the pool ahead of Raft's timers, and a handshake that waits for its
+/// client holds no permit. After the handshake the stream only forwards.
 /// </summary>
 /// <param name="rank">The order of arrival, so that the steps of a started handshake precede new handshakes.</param>
 internal sealed class HandshakeStream(Stream inner, Turns turns, long rank = 0) : DuplexStream
@@ -90,7 +90,8 @@ internal sealed class HandshakeStream(Stream inner, Turns turns, long rank = 0) 
             await (mayBeDropped ? WaitUntilOverdueAsync(token) : turns.EnterAsync(rank, token));
         _hasTurn = true;
 
-        // To the end of the pool's shared queue. A thread would otherwise run the step that it woke ahead of all that.
+        // Moves to the end of the pool's global queue. Otherwise the thread that woke this step would run it ahead of
+        // all queued work.
         await Task.Yield();
         if (mayBeDropped && Queueing!.IsAbandoned())
             throw new EndOfStreamException("the connection was closed before its TLS handshake started");
