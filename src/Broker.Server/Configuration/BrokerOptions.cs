@@ -7,15 +7,15 @@ using Broker.Server.Transactions;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>A broker's configuration, read and checked once at its start; nothing changes afterwards.</summary>
+/// <summary>A broker's static configuration, read and validated at startup. Immutable.</summary>
 public sealed record BrokerOptions
 {
     public required BrokerId Id { get; init; }
 
-    /// <summary>Null if the broker stands in no named rack.</summary>
+    /// <summary>Null if no rack is configured.</summary>
     public string? Rack { get; init; }
 
-    /// <summary>Consumers read from a replica of their own rack, where there is one.</summary>
+    /// <summary>Whether consumers read from a replica in their own rack, if there is one.</summary>
     public bool HasNearReaders { get; init; }
 
     public required string DataDirectory { get; init; }
@@ -53,14 +53,14 @@ public sealed record BrokerOptions
 
     public required IReadOnlyList<MetadataVoter> MetadataVoters { get; init; }
 
-    /// <summary>Used where this broker founds the cluster.</summary>
+    /// <summary>The initial feature level, if this broker bootstraps the cluster.</summary>
     public required int FoundingLevel { get; init; }
 
     public required TopicOptions Topics { get; init; }
 
     internal RemoteLogOptions RemoteLog { get; init; } = new();
 
-    /// <summary>What the controller needs to plan topics and validate their configs.</summary>
+    /// <summary>The defaults that the controller needs to plan topics and validate their configs.</summary>
     internal TopicDefaults TopicDefaults =>
         Topics.Defaults with { Configs = Topics.Configs.Values, HasRemoteStorage = RemoteStorage.IsEnabled };
 
@@ -110,7 +110,7 @@ public sealed record BrokerOptions
     /// <summary>How long a jump of the system clock must last before a broker without peers accepts it.</summary>
     internal TimeSpan ClockStepDelay { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>What was written, by key; what is left at its default is not listed.</summary>
+    /// <summary>The configured values, by key. Settings that are left at their defaults are not listed.</summary>
     public required IReadOnlyDictionary<string, string> Given { get; init; }
 
     /// <summary>The configured sizes of state budgets, by name.</summary>

@@ -8,14 +8,13 @@ using Broker.Server.Transactions;
 namespace Broker.Server.Configuration;
 
 /// <summary>
-/// Binds file, environment and command line to <see cref="BrokerOptions"/>; all that is wrong is told at once.
+/// Binds the file, environment and command line to <see cref="BrokerOptions"/>, and reports all errors together.
 /// </summary>
 public static class BrokerOptionsLoader
 {
     /// <summary>The environment overrides the file, and the command line overrides both.</summary>
-    /// <param name="fileName">What messages call the file.</param>
-    /// <exception cref="ConfigurationException">A key is unknown, missing or wrong, or two contradict each
-    /// other.</exception>
+    /// <param name="fileName">The file's name in error messages.</param>
+    /// <exception cref="ConfigurationException">A key is unknown, missing or invalid, or two keys conflict.</exception>
     public static BrokerOptions Load(
         string fileName,
         string json,

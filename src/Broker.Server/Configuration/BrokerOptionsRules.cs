@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>What must hold between keys, once each of them is allowed by itself.</summary>
+/// <summary>Validates the constraints between settings, once each value is valid by itself.</summary>
 internal static class BrokerOptionsRules
 {
     public static void Check(BrokerOptions options, List<string> errors)
@@ -61,7 +61,7 @@ internal static class BrokerOptionsRules
         }
     }
 
-    /// <summary>A wildcard says where to listen, not where somebody else can connect to.</summary>
+    /// <summary>A wildcard address can be bound, but clients and peers cannot connect to it.</summary>
     private static void CheckAdvertised(string key, HostAndPort address, List<string> errors)
     {
         if (AddressDefaults.IsWildcard(address.Host))

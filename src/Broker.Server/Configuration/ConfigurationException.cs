@@ -1,8 +1,6 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>
-/// A configuration that a broker does not start with; the message has one line for each thing that is wrong.
-/// </summary>
+/// <summary>The configuration is invalid, so the broker does not start. The message has one line per error.</summary>
 public sealed class ConfigurationException(IReadOnlyList<string> errors) : Exception(string.Join('\n', errors))
 {
     public IReadOnlyList<string> Errors { get; } = errors;

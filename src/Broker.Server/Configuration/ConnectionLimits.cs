@@ -1,6 +1,6 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>What one client connection may take, and how many there may be.</summary>
+/// <summary>The limits on the number of client connections, and on each one's resources and timeouts.</summary>
 public sealed record ConnectionLimits
 {
     public required int MaxConnections { get; init; }

@@ -2,7 +2,7 @@ using Broker.Server.Groups.Consumer;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>What consumer groups may ask for, and how long they wait.</summary>
+/// <summary>The limits and timeouts of consumer groups.</summary>
 public sealed record GroupOptions
 {
     /// <summary>How long an empty group waits for more members after the first.</summary>
@@ -12,10 +12,10 @@ public sealed record GroupOptions
 
     public required TimeSpan MaxSessionTimeout { get; init; }
 
-    /// <summary>Members of one group.</summary>
+    /// <summary>The maximum number of members in a classic group.</summary>
     public required int MaxSize { get; init; }
 
-    /// <summary>Of the newer protocol.</summary>
+    /// <summary>The options of groups that use the consumer protocol (KIP-848).</summary>
     public required ConsumerGroupOptions Consumers { get; init; }
 
     internal ShareGroupOptions Share { get; init; } = new();

@@ -1,15 +1,15 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>How leaderships go back to preferred replicas, the first of each list.</summary>
+/// <summary>How leadership returns to each partition's preferred (first) replica.</summary>
 public sealed record LeadershipOptions
 {
     public required bool IsRebalanced { get; init; }
 
     /// <summary>
-    /// How long the preferred broker has to be up, and the partition to be led by another, before it goes back.
+    /// How long the preferred broker must be up, with another one leading, before leadership returns.
     /// </summary>
     public required TimeSpan RebalanceDelay { get; init; }
 
-    /// <summary>The most that a broker gives back in a second.</summary>
+    /// <summary>The maximum preferred leader transfers per broker per second.</summary>
     public required int RebalanceRate { get; init; }
 }

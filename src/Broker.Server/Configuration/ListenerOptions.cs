@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>One place where Kafka clients are listened for, and how clients reach it.</summary>
+/// <summary>One listener for Kafka clients: its name, bind address and advertised address.</summary>
 public sealed record ListenerOptions(string Name, HostAndPort Bind, HostAndPort Advertised);

@@ -4,7 +4,7 @@ using Broker.Model;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>A voter of the metadata group, as the configuration lists it for the first start.</summary>
+/// <summary>A voter of the metadata quorum, as the configuration lists it for the first start.</summary>
 public sealed record MetadataVoter(BrokerId Id, HostAndPort Address)
 {
     /// <summary>Reads <c>id@host:port</c>.</summary>

@@ -1,11 +1,11 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>How much of a broker the replicas may take that are being filled from it.</summary>
+/// <summary>The limits on copying data from this broker to new and lagging replicas.</summary>
 public sealed record MoveLimits
 {
-    /// <summary>Of so many partitions at the same time.</summary>
+    /// <summary>The maximum number of led partitions that copy to new replicas at a time.</summary>
     public required int ConcurrentPartitions { get; init; }
 
-    /// <summary>What is read from the disk for replicas that are far behind, all together.</summary>
+    /// <summary>The maximum total rate of disk reads for replicas that lag far behind.</summary>
     public required long CatchUpBytesPerSecond { get; init; }
 }

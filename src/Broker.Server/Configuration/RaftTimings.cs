@@ -1,6 +1,6 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>The times by which silence is judged, for the partitions' groups and for the metadata group.</summary>
+/// <summary>The heartbeat intervals and timeouts of the partitions' Raft groups and the metadata quorum.</summary>
 public sealed record RaftTimings
 {
     public required TimeSpan Tick { get; init; }
@@ -15,7 +15,7 @@ public sealed record RaftTimings
 
     public required TimeSpan MetadataElectionMax { get; init; }
 
-    /// <summary>Silence of this length fences a broker.</summary>
+    /// <summary>A broker that sends no heartbeat for this long is fenced.</summary>
     public required TimeSpan BrokerSession { get; init; }
 
     public required TimeSpan ReplicaLag { get; init; }

@@ -1,13 +1,13 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>How replicas of brokers that are gone are rebuilt elsewhere, by the metadata leader.</summary>
+/// <summary>How the metadata leader rebuilds the replicas of lost brokers on other brokers.</summary>
 public sealed record RebuildOptions
 {
     public required bool IsOn { get; init; }
 
-    /// <summary>How long a broker is waited for.</summary>
+    /// <summary>How long a broker must be down before its replicas are rebuilt.</summary>
     public required TimeSpan Delay { get; init; }
 
-    /// <summary>Of so many partitions at the same time.</summary>
+    /// <summary>The maximum number of partitions that are rebuilt at a time.</summary>
     public required int ConcurrentPartitions { get; init; }
 }

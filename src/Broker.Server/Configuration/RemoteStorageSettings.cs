@@ -1,6 +1,6 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>Where the object store is and how to reach it. A text that is not set is null.</summary>
+/// <summary>Where the object store is and how to reach it. A string that is not set is null.</summary>
 internal sealed record RemoteStorageOptions
 {
     public string? Url { get; init; }

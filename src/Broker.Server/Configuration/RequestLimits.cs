@@ -1,6 +1,6 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>How large requests and responses may be, alone and all together.</summary>
+/// <summary>The size limits of requests and responses, individually and in total.</summary>
 public sealed record RequestLimits
 {
     public required int MaxRequestBytes { get; init; }
@@ -13,9 +13,9 @@ public sealed record RequestLimits
 
     public required int MaxFetchBytes { get; init; }
 
-    /// <summary>So many fetch sessions are remembered.</summary>
+    /// <summary>The maximum number of fetch sessions.</summary>
     public required int FetchSessions { get; init; }
 
-    /// <summary>How long an unused fetch session keeps its slot against a new one.</summary>
+    /// <summary>The idle time after which a new fetch session may evict an existing one.</summary>
     public required TimeSpan FetchSessionPatience { get; init; }
 }

@@ -28,7 +28,7 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     /// <summary>For requests forwarded to a new leader. Each is copied several times, on both brokers.</summary>
     internal int ForwardingBytes => Share(96, MaxReplicatedBatchBytes);
 
-    /// <summary>For the unanswered writes on one routing lane, and as much for its undecoded responses.</summary>
+    /// <summary>For the writes in flight on one routing lane, and as much for its undecoded responses.</summary>
     internal int LaneBytes => Share(96, 32 * MiB);
 
     internal int BufferPoolBytes => Share(16, 256 * MiB);
@@ -62,7 +62,7 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     public static ResourceLimits OfProcess() => new(
         GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, PosixFileSystem.ReadDescriptorLimit() ?? int.MaxValue);
 
-    /// <summary>A configured max.connections goes before <see cref="HttpWaitingConnections"/>.</summary>
+    /// <summary>A configured max.connections takes precedence over <see cref="HttpWaitingConnections"/>.</summary>
     internal int HttpWaitingConnectionsBeside(int maxConnections) =>
         Math.Clamp(ClientConnections - maxConnections, 0, HttpWaitingConnections);
 

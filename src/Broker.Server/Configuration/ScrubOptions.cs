@@ -1,9 +1,9 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>How often and how fast a broker reads again what it keeps, to meet damage.</summary>
+/// <summary>How often and how fast a broker scrubs its logs to detect corruption.</summary>
 public sealed record ScrubOptions
 {
-    /// <summary>From the beginning of one pass to that of the next; zero: never.</summary>
+    /// <summary>From the start of one pass to the start of the next; zero disables scrubbing.</summary>
     public required TimeSpan Interval { get; init; }
 
     public required long BytesPerSecond { get; init; }

@@ -2,22 +2,22 @@ using Broker.Metadata;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>One key of a broker's configuration: its name, what it may be, and what it is when nobody says.</summary>
+/// <summary>One key of a broker's configuration: its name, allowed values and default.</summary>
 public abstract class SettingDefinition(string key, string? @default, string allowed, string meaning)
 {
     public string Key { get; } = key;
 
-    /// <summary>The value in the form in which it would be written; null if the key has to be given.</summary>
+    /// <summary>The default as it would be written in a file; null if the key is required.</summary>
     public string? Default { get; } = @default;
 
-    /// <summary>What the value may be, as an operator reads it.</summary>
+    /// <summary>Describes the allowed values, for an operator.</summary>
     public string Allowed { get; } = allowed;
 
     public string Meaning { get; } = meaning;
 
-    /// <summary>The type of its values, as Kafka numbers them.</summary>
+    /// <summary>The type of its values, with Kafka's type codes.</summary>
     public abstract TopicConfigType Type { get; }
 
-    /// <summary>The value that the text stands for, or null if it is none that is allowed.</summary>
+    /// <summary>Parses a value. Returns null if it is invalid.</summary>
     internal abstract object? Read(string text);
 }

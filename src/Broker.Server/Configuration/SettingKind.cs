@@ -3,7 +3,7 @@ using Broker.Model;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>The kinds of values that keys take: each says what it allows and reads exactly that.</summary>
+/// <summary>Creates settings of each value type, with a parser and a matching description of allowed values.</summary>
 internal static class SettingKind
 {
     public static Setting<int> Integer(string key, int? @default, int min, int max, string meaning) =>
@@ -25,13 +25,13 @@ internal static class SettingKind
     public static Setting<string> Text(string key, string? @default, string allowed, string meaning) =>
         new(key, @default, allowed, meaning, text => @default is null && text.Length == 0 ? null : text);
 
-    /// <summary>One of an enum's names, in small letters.</summary>
+    /// <summary>One of an enum's names, in lower case.</summary>
     public static Setting<T> Choice<T>(string key, T @default, string meaning)
         where T : struct, Enum =>
         new(key, NameOf(@default), string.Join(", ", Enum.GetValues<T>().Select(NameOf)), meaning,
             text => Enum.GetValues<T>().Where(each => NameOf(each) == text).Cast<object?>().FirstOrDefault());
 
-    /// <summary>Some of the names that there are, in the order of preference, each once.</summary>
+    /// <summary>A non-empty list of distinct known names, in order of preference.</summary>
     public static Setting<IReadOnlyList<string>> Names(
         string key, string @default, IReadOnlyList<string> known, string meaning) =>
         new(key, @default, $"a list of {string.Join(", ", known)}, none twice", meaning,
@@ -47,7 +47,7 @@ internal static class SettingKind
     public static Setting<IReadOnlyList<MetadataVoter>> Voters(string key, string meaning) =>
         new(key, null, "a list of id@host:port, no id twice", meaning, VotersOrNull);
 
-    /// <summary>What an address that may be left empty is read as; null would say "not allowed".</summary>
+    /// <summary>The parsed value of an optional address that is empty. Null would mean invalid.</summary>
     internal static readonly object NoAddress = new();
 
     private static string Range(long min, long max) => (min, max) switch

@@ -2,9 +2,7 @@ using System.Text.Json;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>
-/// Reads what was written in a file, in the environment and on the command line; judges nothing but form.
-/// </summary>
+/// <summary>Reads settings from a file, the environment and the command line. Checks only the syntax.</summary>
 internal static class SettingSource
 {
     private const string VariablePrefix = "BROKER__";
@@ -31,9 +29,7 @@ internal static class SettingSource
         return isJson ? FromJson(name, content, errors) : PropertiesFile.Parse(name, content, errors, warnings);
     }
 
-    /// <summary>
-    /// Objects within objects are the same as keys with dots; a list is the same as its items between commas.
-    /// </summary>
+    /// <summary>Nested objects become dotted keys, and an array becomes a comma-separated list.</summary>
     public static IReadOnlyList<SettingText> FromJson(string origin, string json, List<string> errors)
     {
         var found = new List<SettingText>();

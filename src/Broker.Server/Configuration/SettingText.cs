@@ -1,7 +1,7 @@
 namespace Broker.Server.Configuration;
 
-/// <summary>A value as somebody wrote it, and where.</summary>
-/// <param name="Origin">A file, a variable, an argument: what a message names.</param>
+/// <summary>An unparsed setting and its origin.</summary>
+/// <param name="Origin">The file, variable or argument, as error messages name it.</param>
 internal readonly record struct SettingText(string Key, string Value, string Origin)
 {
     /// <summary>Set for a properties file, which may hold any Kafka or plugin setting.</summary>

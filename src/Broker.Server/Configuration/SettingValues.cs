@@ -5,7 +5,7 @@ using Broker.Server.Configuration.Authentication;
 namespace Broker.Server.Configuration;
 
 /// <summary>
-/// What all sources together say: later ones win, unknown keys and wrong values are collected as errors.
+/// The merged settings of all sources. Later ones win; unknown keys and invalid values are collected as errors.
 /// </summary>
 internal sealed class SettingValues(List<string> errors)
 {
@@ -14,7 +14,7 @@ internal sealed class SettingValues(List<string> errors)
     private readonly HashSet<string> _invalid = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _listeners = new(StringComparer.Ordinal);
 
-    /// <summary>What every key was set to, by key; what is left at its default is not listed.</summary>
+    /// <summary>The configured values, by key. Settings that are left at their defaults are not listed.</summary>
     public IReadOnlyDictionary<string, string> Given => _texts;
 
     /// <summary>The names of all listeners, in ordinal order.</summary>
@@ -51,7 +51,7 @@ internal sealed class SettingValues(List<string> errors)
         }
     }
 
-    /// <summary>The value, or the default; a key that has to be given and is not is an error.</summary>
+    /// <summary>The value, or else the default. A missing required key adds an error.</summary>
     public T? Get<T>(Setting<T> setting) => Get(setting.Key, setting) is T value ? value : default;
 
     public HostAndPort? Address(Setting<HostAndPort?> setting) => Get(setting.Key, setting) as HostAndPort?;

@@ -6,8 +6,8 @@ using Broker.Server.Groups.Moving;
 namespace Broker.Server.Configuration;
 
 /// <summary>
-/// Every key that a configuration may have, but for the listeners, which are named by the operator
-/// (<see cref="ListenerSettings"/>). docs/configuration.md is compared with this list by a test.
+/// Every configuration key, except those of the listeners, which the operator names (<see cref="ListenerSettings"/>). A
+/// test compares docs/configuration.md with this list.
 /// </summary>
 public static class Settings
 {

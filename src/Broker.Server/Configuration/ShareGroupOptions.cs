@@ -8,10 +8,10 @@ internal sealed record ShareGroupOptions
 {
     public ShareGroupConfig Defaults { get; init; } = new();
 
-    /// <summary>Members of one group.</summary>
+    /// <summary>The maximum number of members in one group.</summary>
     public int MaxSize { get; init; } = 200;
 
-    /// <summary>Share sessions on this broker.</summary>
+    /// <summary>The maximum number of share sessions on this broker.</summary>
     public int MaxSessions { get; init; } = 2_000;
 
     public IReadOnlyList<ShareConfigBounds> Bounds { get; init; } = [];

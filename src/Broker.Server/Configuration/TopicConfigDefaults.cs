@@ -4,7 +4,7 @@ using Broker.Metadata;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>The broker's own defaults of topic configs: what holds for a topic on which nothing is set.</summary>
+/// <summary>The broker's defaults for the topic configs that a topic does not set.</summary>
 public sealed class TopicConfigDefaults
 {
     private readonly ImmutableSortedDictionary<string, (SettingDefinition Setting, string Value)> _byConfig;
@@ -34,7 +34,7 @@ public sealed class TopicConfigDefaults
     /// <summary>By topic config name.</summary>
     internal ImmutableSortedDictionary<string, string> Values => _values;
 
-    /// <summary>What is in force for that topic.</summary>
+    /// <summary>The topic's effective settings.</summary>
     public TopicSettings SettingsOf(TopicImage topic) =>
         InternalTopics.Writable(topic, TopicSettings.From(_values.SetItems(topic.Configs)));
 

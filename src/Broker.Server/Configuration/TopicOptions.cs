@@ -3,7 +3,7 @@ using Broker.Metadata;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>What holds for a topic that does not say otherwise.</summary>
+/// <summary>The broker's defaults and limits for topics.</summary>
 public sealed record TopicOptions
 {
     public required int Partitions { get; init; }
@@ -16,10 +16,10 @@ public sealed record TopicOptions
 
     public required int MaxNameLength { get; init; }
 
-    /// <summary>Negative: for ever.</summary>
+    /// <summary>Negative for no limit.</summary>
     public required TimeSpan RetentionTime { get; init; }
 
-    /// <summary>Negative: all.</summary>
+    /// <summary>Negative for no limit.</summary>
     public required long RetentionBytes { get; init; }
 
     public required TimeSpan RetentionCheckInterval { get; init; }
@@ -35,12 +35,12 @@ public sealed record TopicOptions
     /// <summary>Defaults of the topic configs that have no property here, by topic config name.</summary>
     public ImmutableDictionary<string, string> OtherDefaults { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>For those who plan topics.</summary>
+    /// <summary>The defaults that the topic planner needs.</summary>
     public TopicDefaults Defaults => new(Partitions, ReplicationFactor, TopicDefaults.Default.MaxPartitions)
     {
         MinInSyncReplicas = MinInSyncReplicas,
     };
 
-    /// <summary>The same as topic configs. Made anew at each call.</summary>
+    /// <summary>These defaults as topic configs. Each call builds a new instance.</summary>
     public TopicConfigDefaults Configs => new(this);
 }

@@ -17,7 +17,7 @@ public sealed class DynamicSetting
 
     public string Key => Definition.Key;
 
-    /// <summary>The metadata leader goes by it, for everybody: it can't differ between brokers.</summary>
+    /// <summary>Whether it is cluster-wide: the metadata leader applies it, so it cannot be set per broker.</summary>
     public bool IsOfCluster { get; private init; }
 
     /// <summary>False if a dynamic value is only stored, for compatibility with Kafka.</summary>
@@ -26,7 +26,7 @@ public sealed class DynamicSetting
     /// <summary>The feature level from which every broker applies it.</summary>
     internal int RequiredLevel { get; private init; } = FeatureLevel.BrokerConfigs;
 
-    /// <summary>The options with that value; null if it is none that is allowed.</summary>
+    /// <summary>Returns the options with this value applied, or null if the value is invalid.</summary>
     public BrokerOptions? Set(BrokerOptions options, string value) => _with(options, value);
 
     /// <summary>The same setting, which can be changed only from a feature level on.</summary>

@@ -3,8 +3,8 @@ using Broker.Metadata;
 namespace Broker.Server.Configuration.Live;
 
 /// <summary>
-/// The settings that can be changed while brokers run (KIP-226), of one broker or of all. All others are read at a
-/// broker's start. docs/configuration.md is compared with this list by a test.
+/// The settings that can be changed while brokers run (KIP-226), for one broker or for all. All others are read at
+/// startup. A test compares docs/configuration.md with this list.
 /// </summary>
 public static class DynamicSettings
 {
@@ -51,12 +51,12 @@ public static class DynamicSettings
         Throttle("replica.alter.log.dirs.io.max.bytes.per.second", "No effect: a broker has one log directory."),
     ];
 
-    /// <summary>Null if there is none of that name, or it is read at the start only.</summary>
+    /// <summary>Returns null if the key is unknown or not dynamic.</summary>
     public static DynamicSetting? Find(string key) =>
         All.Concat(Throttles).Append(BalancerSettings.Maintenance).FirstOrDefault(setting => setting.Key == key)
         ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
 
-    /// <summary>Null if a setting of that name can be changed there, or why not.</summary>
+    /// <summary>Returns null if the key can be changed in this scope, and otherwise the reason.</summary>
     internal static string? CheckName(string key, bool ofAllBrokers)
     {
         if (key == BalancerSettings.Maintenance.Key && ofAllBrokers)
@@ -83,8 +83,8 @@ public static class DynamicSettings
         return $"There is no broker config '{key}'.{suggestion}";
     }
 
-    /// <summary>Null if a broker would go by these values, or what is wrong with them.</summary>
-    /// <param name="configs">Of names that can be changed.</param>
+    /// <summary>Returns null if the values are valid for this broker, and otherwise the errors.</summary>
+    /// <param name="configs">Their keys must be dynamic.</param>
     internal static string? CheckValues(BrokerOptions own, IEnumerable<KeyValuePair<string, string>> configs)
     {
         List<string> errors = [];
@@ -98,7 +98,7 @@ public static class DynamicSettings
                 errors.Add($"{key}: found '{value}'; allowed: {setting.Definition.Allowed}.");
         }
 
-        // Only what the change breaks counts: defaults derived from a small heap need not meet the rules for files.
+        // Only new errors count: defaults derived from a small heap need not meet the rules for files.
         List<string> before = [], after = [];
         BrokerOptionsRules.Check(own, before);
         BrokerOptionsRules.Check(changed, after);

@@ -5,18 +5,19 @@ using Broker.Model;
 namespace Broker.Server.Configuration.Live;
 
 /// <summary>
-/// What a broker goes by: its own configuration, and before it what is set on all brokers, and before that what is set
-/// on itself. It follows from the cluster's image, so nobody has to be told when it changes. Any thread.
+/// A broker's effective options. Per-broker dynamic configs override cluster-wide ones, which override the static
+/// configuration. They are derived from the image, so a change needs no notification. Any thread.
 /// </summary>
 public sealed class LiveOptions(BrokerOptions own)
 {
     private volatile Reading _last = new(ClusterImage.Empty.BrokerConfigs, own);
 
-    /// <summary>As the broker was started.</summary>
+    /// <summary>The static configuration that the broker was started with.</summary>
     public BrokerOptions Own => own;
 
-    /// <summary>In force with that image. Cheap: worked out anew only when the image's brokers have other
-    /// configs.</summary>
+    /// <summary>
+    /// The effective options at this image. Cheap: they are recomputed only if its broker configs changed.
+    /// </summary>
     public BrokerOptions At(ClusterImage image)
     {
         Reading last = _last;
@@ -25,7 +26,7 @@ public sealed class LiveOptions(BrokerOptions own)
         return last.Options;
     }
 
-    // What can't be read was set by a newer version that allows more: this one stays with what it has.
+    // A value that this version cannot parse was set by a newer one that allows more, and is ignored.
     private BrokerOptions Read(ClusterImage image) =>
         image.ConfigsOf(BrokerId.None).Concat(image.ConfigsOf(own.Id)).Aggregate(
             own, (options, config) => DynamicSettings.Find(config.Key)?.Set(options, config.Value) ?? options);
