@@ -3,9 +3,7 @@ using MessagePack;
 
 namespace Broker.Replication;
 
-/// <summary>
-/// The calls of this broker that wait for an answer of one peer, and the layout of calls and answers.
-/// </summary>
+/// <summary>This broker's in-flight calls to one peer, and the wire format of requests and responses.</summary>
 internal sealed class PeerCalls(PeerMeshContext context)
 {
     private readonly Lock _gate = new();
@@ -45,7 +43,7 @@ internal sealed class PeerCalls(PeerMeshContext context)
         Take(id)?.TrySetResult(new PeerReply(status, frame.Payload.ToArray()));
     }
 
-    /// <summary>The session has ended: nobody will answer.</summary>
+    /// <summary>Fails all in-flight calls, because the session has ended.</summary>
     public void Lose()
     {
         List<TaskCompletionSource<PeerReply>> lost;

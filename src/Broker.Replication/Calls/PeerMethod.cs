@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Broker.Replication;
 
-/// <summary>The number of a call between brokers; whoever registers a handler owns its meaning.</summary>
+/// <summary>Identifies the type of a call between brokers. The registered handler defines its meaning.</summary>
 public readonly record struct PeerMethod(int Number)
 {
     public override string ToString() => Number.ToString(CultureInfo.InvariantCulture);

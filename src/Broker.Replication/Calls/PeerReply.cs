@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-/// <summary>The answer to a call; the body is there only with <see cref="PeerCallStatus.Ok"/>.</summary>
+/// <summary>The response to a call. Only <see cref="PeerCallStatus.Ok"/> comes with a body.</summary>
 public readonly record struct PeerReply(PeerCallStatus Status, ReadOnlyMemory<byte> Body)
 {
     public bool IsOk => Status == PeerCallStatus.Ok;

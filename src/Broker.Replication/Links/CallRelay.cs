@@ -37,7 +37,7 @@ internal sealed class CallRelay
     {
         if (call.Target == _mesh.Self.Broker)
         {
-            // What the handshake would have refused must not arrive by way of a broker that is less strict.
+            // A caller that the handshake would reject must not get in through a less strict broker.
             if (Handshake.ClusterMismatch(_mesh.Self, call.Origin) is not null || (RequiresProof && call.IsUnverified))
                 return new PeerReply(PeerCallStatus.Unavailable, default);
 

@@ -15,7 +15,7 @@ internal sealed record LinkReport(
     ImmutableSortedSet<BrokerId> TwoWay,
     ImmutableSortedDictionary<BrokerId, int> Hops)
 {
-    /// <summary>Ignores what a later version appends.</summary>
+    /// <summary>Ignores trailing fields that a later version adds.</summary>
     public static LinkReport Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);

@@ -50,7 +50,7 @@ public sealed class PeerTopology
     /// <summary>The links with all peers, in the order of their ids.</summary>
     public IReadOnlyList<PeerLinkState> Links => [.. _mesh.DirectLinks.Select(WithRelay)];
 
-    /// <summary>How many calls of this broker or of others it has sent through another broker.</summary>
+    /// <summary>How many calls, its own or forwarded ones, this broker has sent through another broker.</summary>
     public long RelayedCalls => _relay.Calls;
 
     /// <summary>Null if the broker is not a peer.</summary>

@@ -5,24 +5,24 @@ using MessagePack;
 namespace Broker.Replication;
 
 /// <summary>
-/// The first frame each way: who is there, for what, and which versions of the peer protocol it speaks.
+/// The first frame in each direction: the sender's identity, the lane and the peer protocol versions.
 /// </summary>
 internal static class Handshake
 {
     public const int OldestVersion = 1;
     public const int NewestVersion = 1;
 
-    /// <summary>A greeting is small; a longer first frame is somebody else's protocol.</summary>
+    /// <summary>Handshake frames are small, so a longer first frame belongs to another protocol.</summary>
     public const int MaxLength = 4096;
 
     private const string Magic = "broker-peer";
     private const int HelloFields = 6;
     private const int WelcomeFields = 4;
 
-    /// <summary>What the dialling side says. <paramref name="Target"/> is whom it wants, or none.</summary>
+    /// <summary>The dialer's first frame. <paramref name="Target"/> is the expected broker, or none for any.</summary>
     public readonly record struct Hello(PeerIdentity From, BrokerId Target, PeerLane Lane, int Oldest, int Newest);
 
-    /// <summary>What the listening side answers: no refusal text means welcome.</summary>
+    /// <summary>The listener's response. A null refusal accepts the connection.</summary>
     public readonly record struct Welcome(PeerIdentity From, int Version, string? Refusal);
 
     public static byte[] WriteHello(PeerIdentity self, BrokerId target, PeerLane lane)
@@ -87,7 +87,7 @@ internal static class Handshake
         PeerFrameKind.Identity,
         reader => ReadIdentity(ref reader));
 
-    /// <summary>Why the listening side does not talk to this one; null if it does.</summary>
+    /// <summary>Returns the reason for the listener to reject this dialer, or null to accept it.</summary>
     public static string? Refusal(PeerIdentity self, in Hello hello)
     {
         if (hello.Oldest > NewestVersion || hello.Newest < OldestVersion)
@@ -108,8 +108,8 @@ internal static class Handshake
     }
 
     /// <summary>
-    /// Not while another process of that data directory is connected: a copy of it would speak in its name. One that
-    /// has ended loses its connection at once, or at the next ping.
+    /// Rejects a process while another one with the same data directory is connected, because a copy would impersonate
+    /// it. A process that has exited loses its connection at once, or at the next ping.
     /// </summary>
     public static string? Twin(PeerIdentity? connected, PeerIdentity other) =>
         connected is { } first && first.Incarnation == other.Incarnation && first.Process != other.Process
@@ -117,7 +117,7 @@ internal static class Handshake
                 + $"({first}); stop one of them"
             : null;
 
-    /// <summary>Not a mismatch while one of them does not know its cluster yet.</summary>
+    /// <summary>Returns null if the cluster ids match, or if either broker does not know its cluster yet.</summary>
     public static string? ClusterMismatch(PeerIdentity self, PeerIdentity other) =>
         self.Cluster.IsEmpty || other.Cluster.IsEmpty || self.Cluster == other.Cluster
             ? null

@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-/// <summary>Takes the frames of a channel, one at a time and in order.</summary>
+/// <summary>Receives the frames of a channel, one at a time and in order.</summary>
 internal interface IPeerChannelReceiver
 {
     /// <summary>The receiver releases the frame.</summary>

@@ -1,17 +1,15 @@
 namespace Broker.Replication;
 
-/// <summary>
-/// Takes the frames of groups that come in from brokers of this cluster. Called by the receiving loops.
-/// </summary>
+/// <summary>Receives the Raft frames from brokers of this cluster. Called by the receive loops.</summary>
 internal interface IPeerMessageReceiver
 {
     /// <summary>The receiver releases the frame.</summary>
-    /// <exception cref="PeerConnectionException">The frame is not ours; ends the connection.</exception>
+    /// <exception cref="PeerConnectionException">The frame is invalid; ends the connection.</exception>
     void Received(PeerIdentity from, in ReceivedFrame frame);
 
     /// <summary>
-    /// A session that a peer began with this broker has begun or, after the last frame of it, ended: what was sent in
-    /// between has arrived, in order.
+    /// An inbound session has begun or, after its last frame, ended. Between two such calls, frames arrive in order and
+    /// without gaps.
     /// </summary>
     void SessionChanged(PeerIdentity from);
 }

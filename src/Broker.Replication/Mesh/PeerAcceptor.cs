@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
-/// <summary>Takes what peers dial: greets, refuses by name, and serves each connection by its lane.</summary>
+/// <summary>Accepts peer connections: runs the handshake, rejects with a reason, and dispatches by lane.</summary>
 internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory directory, LaneRelay relay)
     : IPeerChannelReceiver
 {
@@ -130,7 +130,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         }
     }
 
-    // Null: refused.
+    // Returns null if the dialer was rejected or the handshake timed out.
     private async Task<Handshake.Hello?> GreetAsync(IPeerConnection connection)
     {
         using var expiry = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Time);

@@ -3,7 +3,7 @@ using MessagePack;
 namespace Broker.Replication;
 
 /// <summary>
-/// A connection after its handshake: one loop sends what is queued, one receives. Either failing ends both.
+/// A connection after its handshake, with one send loop and one receive loop. A failure of either ends both.
 /// </summary>
 internal sealed class PeerChannel(
     IPeerConnection connection, PeerIdentity remote, PeerMeshContext context, IPeerChannelReceiver receiver)
@@ -27,7 +27,7 @@ internal sealed class PeerChannel(
 
     public TimeSpan Silence => Activity.Silence;
 
-    /// <summary>Takes the frame over, whatever the outcome.</summary>
+    /// <summary>Takes ownership of the frame, whatever the outcome.</summary>
     public bool TrySend(PeerFrame frame, bool isData = false)
     {
         bool queued = _queue.TryAdd(frame, isData);
@@ -43,7 +43,7 @@ internal sealed class PeerChannel(
             Pings.Dropped();
     }
 
-    /// <summary>Takes one of the places for calls in hand.</summary>
+    /// <summary>Takes a slot for an inbound call. Returns false if the peer has too many in flight.</summary>
     public bool TryEnterCall()
     {
         if (Interlocked.Increment(ref _calls) <= context.Options.CallsPerPeer)
@@ -56,7 +56,7 @@ internal sealed class PeerChannel(
     public void LeaveCall() => Interlocked.Decrement(ref _calls);
 
     /// <summary>
-    /// Runs until the connection ends; says how it ended (null: the other end closed it between two frames).
+    /// Runs until the connection ends. Returns the failure, or null if it was closed between two frames.
     /// </summary>
     public async Task<PeerConnectionException?> RunAsync()
     {

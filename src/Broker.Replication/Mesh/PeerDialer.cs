@@ -3,12 +3,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
-/// <summary>Opens a connection and shakes hands, within a time.</summary>
+/// <summary>Opens a connection and runs the handshake, each with a timeout.</summary>
 internal sealed class PeerDialer(PeerMeshContext context)
 {
     /// <exception cref="PeerConnectionException">
-    /// Protocol: it answered, and refused or is not who was asked for. Otherwise what the network said; a connection
-    /// that closed before the answer counts as reset.
+    /// With Protocol, the peer responded but one side rejected the other, or it is the wrong broker. Otherwise it
+    /// carries the network's error; a connection that closed before the response counts as reset.
     /// </exception>
     public async Task<(IPeerConnection Connection, PeerIdentity Remote)> DialAsync(
         BrokerId target, HostAndPort address, PeerLane lane, CancellationToken token)

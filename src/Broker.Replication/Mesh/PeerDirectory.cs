@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>
-/// What incoming connections need of the mesh: who answers which call, and where messages and streams go.
+/// The mesh's registry for inbound connections: the call handlers, and the receivers of messages and streams.
 /// </summary>
 internal sealed class PeerDirectory(
     Action<BrokerId> heardOf, Func<BrokerId, PeerIdentity?> sessionWith, CancellationToken stopping)

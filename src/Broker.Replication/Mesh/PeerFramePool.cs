@@ -2,7 +2,7 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>Frames to be used again. A frame that is not returned is only garbage.</summary>
+/// <summary>A pool of outgoing frames. A frame that is not returned is simply garbage-collected.</summary>
 internal sealed class PeerFramePool
 {
     private const int Kept = 1024;

@@ -2,7 +2,9 @@ using Broker.Model;
 
 namespace Broker.Replication;
 
-/// <summary>Who a broker says it is. The cluster id is empty until the broker knows it (first start).</summary>
+/// <summary>
+/// The identity that a broker presents. At first start, the cluster id is empty until the broker learns it.
+/// </summary>
 public sealed record PeerIdentity(
     ClusterId Cluster, BrokerId Broker, Incarnation Incarnation, ProcessIncarnation Process)
 {

@@ -3,10 +3,10 @@ namespace Broker.Replication;
 /// <summary>What a connection between two brokers is for. Numbers are part of the peer protocol.</summary>
 public enum PeerLane
 {
-    /// <summary>Messages of groups, heartbeats, calls.</summary>
+    /// <summary>Raft messages, heartbeats and calls.</summary>
     Main = 0,
 
-    /// <summary>Catch-up and what replicas are built from, so that it cannot delay the main lane.</summary>
+    /// <summary>Catch-up entries and snapshots, which must not delay the main lane.</summary>
     Bulk = 1,
 
     /// <summary>The metadata voters' own protocol, as raw bytes.</summary>

@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// This broker's own connection to one peer on one lane: dialled again, with back-off, as long as the link is wanted.
-/// States: down → (dial, greet) → up → (reset, end, silence) → dial at once → up | down. Only the main lane tells
-/// observers.
+/// This broker's outbound connection to one peer on one lane, redialled with backoff until the link is stopped. States:
+/// down → (dial, handshake) → up → (reset, close or silence) → immediate redial → up or down. Only the main lane
+/// notifies observers.
 /// </summary>
 internal sealed class PeerLink : IPeerChannelReceiver
 {
@@ -50,7 +50,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
     public void Start() => _running = RunAsync();
 
-    /// <summary>The peer has just been heard of: don't wait out the back-off.</summary>
+    /// <summary>Cuts the backoff short, because the peer has just connected to this broker.</summary>
     public void Hurry()
     {
         if (_channel is null)
@@ -67,7 +67,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
         _stop.Dispose();
     }
 
-    /// <summary>Asks for a sign of life; gives a connection up that has been silent for too long.</summary>
+    /// <summary>Sends a ping, or closes the connection if it has been silent for too long.</summary>
     public void Ping()
     {
         if (_channel is not { } channel)
@@ -84,17 +84,17 @@ internal sealed class PeerLink : IPeerChannelReceiver
         _ = GiveUpAsync(channel);
     }
 
-    /// <summary>Tells the peer of which cluster this broker is, once that is known.</summary>
+    /// <summary>Sends this broker's cluster id to the peer, if it is known.</summary>
     public void Announce()
     {
-        // Either the session's beginning sees the new identity, or whoever sets that sees the session.
+        // Either a starting session sees the new identity, or the thread that sets the identity sees the session.
         Interlocked.MemoryBarrier();
         PeerIdentity self = _context.Self;
         if (!self.Cluster.IsEmpty)
             _channel?.TrySend(Handshake.WriteIdentity(_context.Frames.Begin(PeerFrameKind.Identity), self));
     }
 
-    /// <summary>As if the connection had been lost: it is dialled again at once.</summary>
+    /// <summary>Closes the connection as if it had been lost. It is redialled at once.</summary>
     public void EndSession()
     {
         if (_channel is { } channel)
@@ -160,7 +160,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
         if (_stop.IsCancellationRequested)
             await channel.CloseAsync();
 
-        // The cluster id may have become known while the greeting was under way, on either lane.
+        // The cluster id may have become known during the handshake, on either lane.
         Announce();
         if (_lane == PeerLane.Main)
         {
@@ -176,7 +176,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
             _observer.SessionDown(remote);
         }
 
-        // Last: whoever hears that a call was lost finds everybody told of the session's end.
+        // Last, so that observers know that the session has ended before any caller sees its call fail.
         _calls.Lose();
     }
 

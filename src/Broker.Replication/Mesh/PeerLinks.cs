@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-/// <summary>This broker's own connections to one peer.</summary>
+/// <summary>This broker's outbound connections to one peer.</summary>
 internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer, PeerAddress peer)
 {
     public PeerAddress Peer { get; } = peer;
@@ -15,7 +15,7 @@ internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer,
         Bulk.Start();
     }
 
-    /// <summary>Tells the peer which cluster this broker is of.</summary>
+    /// <summary>Sends this broker's cluster id to the peer.</summary>
     public void Announce()
     {
         Main.Announce();

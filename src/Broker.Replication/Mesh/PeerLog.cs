@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
-/// <summary>What is logged about connections between brokers.</summary>
+/// <summary>The log messages about connections between brokers.</summary>
 internal static partial class PeerLog
 {
     [LoggerMessage(3001, LogLevel.Information, "Listening for peers on {Address}")]

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// This broker's connections with its peers: dials every peer that it was told of (main and bulk lane), takes what they
-/// dial, and carries messages of groups, calls, and the metadata voters' raw streams. All members: any thread.
+/// This broker's connections with its peers. It dials every configured peer on the main and bulk lanes, accepts their
+/// connections, and carries Raft messages, calls and the metadata voters' raw streams. All members: any thread.
 /// </summary>
 public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
 {
@@ -41,9 +41,9 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
 
     internal IEnumerable<PeerLinkState> DirectLinks => _links.Select(StateOf);
 
-    /// <summary>Listens, and begins to dial. Register handlers and observers before.</summary>
-    /// <returns>The address with its real port.</returns>
-    /// <exception cref="PeerConnectionException">The address is in use or not ours.</exception>
+    /// <summary>Starts listening and pinging. Register handlers and observers first.</summary>
+    /// <returns>The bound address, with the actual port.</returns>
+    /// <exception cref="PeerConnectionException">The address is in use or not local.</exception>
     public HostAndPort Start(HostAndPort bind)
     {
         _listener = _context.Network.Listen(bind);
@@ -54,16 +54,16 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         return _listener.Address;
     }
 
-    /// <summary>Answers a call from now on; one handler per method.</summary>
+    /// <summary>Registers the handler of a method. Each method has at most one.</summary>
     public void Handle(PeerMethod method, PeerHandler handler) => _directory.Handle(method, handler);
 
-    /// <summary>Takes the metadata lane's connections from now on; the stream is the taker's to dispose.</summary>
+    /// <summary>Accepts connections of the metadata lane from now on. The receiver disposes the stream.</summary>
     public void AcceptStreams(Action<PeerIdentity, Stream> taker) => _directory.Streams = taker;
 
     /// <summary>Reports this broker's and the peer's cluster id at every handshake. Call before starting.</summary>
     public void ObserveClusters(Action<ClusterId, ClusterId> observer) => _context.ClusterObserver = observer;
 
-    /// <summary>Hears of sessions from now on.</summary>
+    /// <summary>Registers an observer of sessions.</summary>
     public void Observe(IPeerObserver observer)
     {
         lock (_gate)
@@ -71,8 +71,8 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     }
 
     /// <summary>
-    /// The brokers to keep sessions with; this one is left out. Sessions with others end; a new address is dialled
-    /// anew.
+    /// Sets the brokers to keep sessions with, ignoring this one. Sessions with other brokers end, and a changed
+    /// address is redialled.
     /// </summary>
     public void SetPeers(IReadOnlyList<PeerAddress> peers)
     {
@@ -96,7 +96,10 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
             links.Start();
     }
 
-    /// <summary>The cluster was founded or joined: tells every peer. Group messages flow only from then on.</summary>
+    /// <summary>
+    /// Sets the cluster id after bootstrapping or joining, and sends it to every peer. Raft messages flow only
+    /// afterwards.
+    /// </summary>
     public void SetClusterId(ClusterId cluster)
     {
         _context.Self = _context.Self with { Cluster = cluster };
@@ -125,15 +128,15 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken token) =>
         CallAsync(Find(peer)?.Main, method, body, timeout, token);
 
-    /// <summary>The same on the bulk lane: for answers that are so large that heartbeats would wait for them.</summary>
+    /// <summary>Calls on the bulk lane, for responses that are large enough to delay heartbeats.</summary>
     internal ValueTask<PeerReply> CallInBulkAsync(
         BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken token) =>
         CallAsync(Find(peer)?.Bulk, method, body, timeout, token);
 
     /// <summary>
-    /// Opens a connection of the metadata lane to whoever listens there; the stream is the caller's to dispose.
+    /// Opens a connection of the metadata lane to any broker at the address. The caller disposes the stream.
     /// </summary>
-    /// <exception cref="PeerConnectionException">Nobody is there, or it refused.</exception>
+    /// <exception cref="PeerConnectionException">No broker is there, or it refused the connection.</exception>
     public ValueTask<(
         PeerIdentity Peer, Stream Stream)> OpenStreamAsync(HostAndPort address, CancellationToken token) =>
         OpenStreamAsync(BrokerId.None, address, token);
@@ -189,7 +192,7 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         _stopping.Dispose();
     }
 
-    /// <summary>Closes what peers have dialled, as a network does that drops connections; they dial again.</summary>
+    /// <summary>Closes all inbound connections, as a network fault would. The peers redial.</summary>
     internal ValueTask ResetIncomingAsync() => _acceptor.CloseAllAsync();
 
     internal PeerLinkState? DirectLinkWith(BrokerId peer) => Find(peer) is { } links ? StateOf(links) : null;
@@ -198,7 +201,9 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
 
     internal void Deliver(IPeerMessageReceiver receiver) => _directory.Messages = receiver;
 
-    /// <summary>Takes the frame over. False: no session or no room; the frame is gone.</summary>
+    /// <summary>
+    /// Takes ownership of the frame. Drops it and returns false if there is no session or the queue is full.
+    /// </summary>
     internal bool Send(BrokerId peer, PeerFrame frame, PeerLane lane)
     {
         PeerLinks? links = Find(peer);
@@ -223,14 +228,16 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         return false;
     }
 
-    /// <summary>A sign of life, to all.</summary>
+    /// <summary>Sends a broker heartbeat to every connected peer.</summary>
     internal void SendBeats(TimeSpan backoff)
     {
         foreach (PeerLinks links in _links)
             links.Main.Channel?.TrySend(BeatCodec.Write(_context.Frames.Begin(PeerFrameKind.Beat), backoff));
     }
 
-    /// <summary>Something could not be said that must not be missing: a new session begins without what was.</summary>
+    /// <summary>
+    /// Restarts the session after an essential message was dropped, so that the peer notices the loss.
+    /// </summary>
     internal void EndSession(BrokerId peer) => Find(peer)?.Main.EndSession();
 
     void IPeerObserver.SessionUp(PeerIdentity peer)

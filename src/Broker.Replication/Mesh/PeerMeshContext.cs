@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
-/// <summary>What all parts of a mesh share.</summary>
+/// <summary>The state and dependencies that all parts of a mesh share.</summary>
 internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options, PeerMeshEnvironment environment)
 {
     private volatile PeerIdentity _self = self;
@@ -22,7 +22,7 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
     /// <summary>Receives this broker's and the peer's cluster id at every authenticated handshake.</summary>
     public Action<ClusterId, ClusterId>? ClusterObserver { get; set; }
 
-    /// <summary>Of the open connections on which peers send their replication traffic.</summary>
+    /// <summary>The activity of each peer's inbound main connection, which carries its replication traffic.</summary>
     public ConcurrentDictionary<BrokerId, PeerActivity> Inbound { get; } = [];
 
     public ToldRefusals Refusals { get; } = new();
@@ -37,13 +37,13 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
 
     public ILogger Log { get; } = environment.Loggers.CreateLogger<PeerMesh>();
 
-    /// <summary>A delay with jitter: between half of it and all of it.</summary>
+    /// <summary>Returns a random delay between half of the given one and all of it.</summary>
     public TimeSpan Jitter(TimeSpan delay)
     {
         lock (environment.Random)
             return delay * (0.5 + (0.5 * environment.Random.NextDouble()));
     }
 
-    /// <summary>Only brokers that know that they are of one cluster exchange messages of groups.</summary>
+    /// <summary>Brokers exchange Raft messages only once both know that they belong to the same cluster.</summary>
     public bool IsOfThisCluster(PeerIdentity other) => !other.Cluster.IsEmpty && other.Cluster == Self.Cluster;
 }

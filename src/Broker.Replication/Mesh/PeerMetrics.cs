@@ -11,7 +11,7 @@ internal sealed class PeerMetrics : IDisposable
     private long _receivedBytes;
     private long _dropped;
 
-    /// <param name="meter">Its own from now on.</param>
+    /// <param name="meter">Owned and disposed by this instance.</param>
     public PeerMetrics(BrokerId broker, Meter meter)
     {
         _meter = meter;

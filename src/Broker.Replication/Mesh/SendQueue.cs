@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Broker.Replication;
 
 /// <summary>
-/// What waits to be sent over one connection: control frames go before entries. Both have a bound in bytes; what does
-/// not fit is refused, never queued for ever, and the sender is told.
+/// The send queue of one connection. Control frames go before entries, and each kind has a limit in bytes. A frame that
+/// does not fit is rejected, which the sender sees in the result.
 /// </summary>
 internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
 {
@@ -16,7 +16,9 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
     private long _dataBytes;
     private bool _closed;
 
-    /// <summary>Takes the frame over, whatever the outcome. False: refused, the queue is full or closed.</summary>
+    /// <summary>
+    /// Takes ownership of the frame, whatever the outcome. Returns false if the queue is full or closed.
+    /// </summary>
     public bool TryAdd(PeerFrame frame, bool isData)
     {
         lock (_gate)
@@ -32,7 +34,9 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
         return false;
     }
 
-    /// <summary>Waits for frames and moves a batch of them into the list. False: closed.</summary>
+    /// <summary>
+    /// Waits for frames and moves a batch of them into the list. Returns false once the queue is closed.
+    /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> TakeAsync(List<PeerFrame> into)
     {
@@ -70,7 +74,7 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
         _signal.Set();
     }
 
-    // A single frame larger than the bound is let in when nothing else waits: progress.
+    // An empty queue accepts even a frame above the limit, which could otherwise never be sent.
     private bool AddControl(PeerFrame frame)
     {
         if (_controlBytes > 0 && _controlBytes + frame.Length > options.ControlQueueBytes)

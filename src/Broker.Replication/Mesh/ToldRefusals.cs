@@ -3,18 +3,18 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>
-/// Which refusals were logged already: a broker that does not belong here tries again and again, on every lane. Any
+/// Remembers the handshake rejections that were logged, because a rejected broker keeps retrying on every lane. Any
 /// thread.
 /// </summary>
 internal sealed class ToldRefusals
 {
-    /// <summary>Then all are forgotten: whoever can connect must not fill the memory.</summary>
+    /// <summary>The set is cleared at this size, so that remote callers cannot exhaust memory.</summary>
     private const int Most = 1000;
 
     private readonly Lock _gate = new();
     private readonly HashSet<(ProcessIncarnation Process, string Reason)> _told = [];
 
-    /// <summary>True once for each reason and process of the other side.</summary>
+    /// <summary>Returns true once for each combination of remote process and reason.</summary>
     public bool IsNews(ProcessIncarnation process, string reason)
     {
         lock (_gate)

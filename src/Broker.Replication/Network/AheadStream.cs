@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-/// <summary>A stream of which some bytes had been read already: gives those first.</summary>
+/// <summary>Returns bytes that were already read from a stream, and then the rest of that stream.</summary>
 public sealed class AheadStream(ReadOnlyMemory<byte> ahead, Stream rest) : Stream
 {
     private ReadOnlyMemory<byte> _ahead = ahead;

@@ -1,8 +1,8 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// Frames in order, both ways, over one connection. One sender and one receiver at a time. Disposing ends both; frames
-/// in flight may be lost.
+/// A connection that carries ordered frames in both directions, with one sender and one receiver at a time. Disposing
+/// ends both; frames in flight may be lost.
 /// </summary>
 public interface IPeerConnection : IAsyncDisposable
 {
@@ -16,8 +16,8 @@ public interface IPeerConnection : IAsyncDisposable
     bool IsAuthenticated => false;
 
     /// <summary>
-    /// Sends the frames in order, as few system calls as possible. The caller keeps them and releases them afterwards,
-    /// whatever the outcome.
+    /// Sends the frames in order, with as few system calls as possible. The caller keeps ownership and releases them
+    /// afterwards, whatever the outcome.
     /// </summary>
     /// <exception cref="PeerConnectionException">The connection is broken.</exception>
     ValueTask SendAsync(IReadOnlyList<PeerFrame> frames, CancellationToken token);
@@ -30,8 +30,8 @@ public interface IPeerConnection : IAsyncDisposable
     ValueTask<ReceivedFrame?> ReceiveAsync(int maxLength, CancellationToken token);
 
     /// <summary>
-    /// The connection from here on as raw bytes, for a protocol of somebody else's (the metadata voters). Frames can't
-    /// be used any more; disposing the stream closes the connection.
+    /// Turns the connection into a raw byte stream for another protocol, such as the metadata quorum's. Frames cannot
+    /// be used afterwards. Disposing the stream closes the connection.
     /// </summary>
     /// <exception cref="PeerConnectionException">The connection is already closed.</exception>
     Stream DetachStream();

@@ -5,7 +5,7 @@ namespace Broker.Replication;
 /// <summary>A bound address that peers connect to. Disposing stops listening; accepted connections live on.</summary>
 public interface IPeerListener : IAsyncDisposable
 {
-    /// <summary>The address with its real port.</summary>
+    /// <summary>The bound address, with the actual port.</summary>
     HostAndPort Address { get; }
 
     /// <summary>The next connection; null when the listener was disposed.</summary>

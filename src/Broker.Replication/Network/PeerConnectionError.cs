@@ -1,17 +1,17 @@
 namespace Broker.Replication;
 
-/// <summary>Why a peer could not be reached or was lost. Only the first two speak of the peer's process.</summary>
+/// <summary>Why a peer connection failed. Only the first two values indicate the state of the peer's process.</summary>
 public enum PeerConnectionError
 {
-    /// <summary>Nobody listens there.</summary>
+    /// <summary>No process listens at the address.</summary>
     Refused,
 
-    /// <summary>Somebody was there and is gone: reset, or closed in the middle of something.</summary>
+    /// <summary>The connection was reset, or closed in the middle of a frame or handshake.</summary>
     Reset,
 
-    /// <summary>No answer, no route, no such name: says nothing about the process.</summary>
+    /// <summary>A timeout, no route or an unknown host name. The process may still be running.</summary>
     Unreachable,
 
-    /// <summary>What came is not our protocol, or larger than allowed.</summary>
+    /// <summary>The data is not valid in the peer protocol or is too large, or the handshake was rejected.</summary>
     Protocol,
 }

@@ -1,6 +1,8 @@
 namespace Broker.Replication;
 
-/// <summary>The one exception of a broken peer connection; caught by the loop that owns the connection.</summary>
+/// <summary>
+/// The only exception that a broken peer connection throws. The loop that owns the connection catches it.
+/// </summary>
 public sealed class PeerConnectionException(PeerConnectionError error, string message, Exception? cause = null)
     : Exception(message, cause)
 {

@@ -5,9 +5,9 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// A frame on its way out: a header that is written into it, and raw payload slices that it refers to. One owner at a
-/// time; <see cref="Release"/> gives back the slices' buffers. On the wire, little-endian: u32 length of what follows
-/// the eight bytes | u8 kind | u24 length of the header | header | payload.
+/// An outgoing frame: a header that is written into it, and references to raw payload slices. It has one owner at a
+/// time; <see cref="Release"/> releases the slices' buffers. On the wire, little-endian: u32 length after the 8-byte
+/// prefix | u8 kind | u24 length of the header | header | payload.
 /// </summary>
 public sealed class PeerFrame : IBufferWriter<byte>
 {
@@ -23,7 +23,7 @@ public sealed class PeerFrame : IBufferWriter<byte>
 
     public PeerFrameKind Kind { get; private set; }
 
-    /// <summary>All bytes on the wire.</summary>
+    /// <summary>The total size on the wire, in bytes.</summary>
     public int Length => _headLength + _payloadLength;
 
     public int HeaderLength => _headLength - PrefixSize;
@@ -35,7 +35,7 @@ public sealed class PeerFrame : IBufferWriter<byte>
 
     public IReadOnlyList<ReadOnlyMemory<byte>> Payload => _payload;
 
-    /// <summary>Starts the frame anew; it must have been released.</summary>
+    /// <summary>Resets the frame for reuse. It must have been released.</summary>
     public PeerFrame Begin(PeerFrameKind kind)
     {
         Kind = kind;
@@ -57,7 +57,7 @@ public sealed class PeerFrame : IBufferWriter<byte>
         return _head.AsSpan(_headLength);
     }
 
-    /// <summary>Adds a slice of memory that stays as it is until the frame is released.</summary>
+    /// <summary>Adds a slice, which must not change until the frame is released.</summary>
     public void AddPayload(ReadOnlyMemory<byte> slice)
     {
         _payload.Add(slice);

@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-/// <summary>What a frame between brokers is. Numbers are part of the peer protocol.</summary>
+/// <summary>The type of a frame between brokers. The values are part of the peer protocol.</summary>
 public enum PeerFrameKind : byte
 {
     Hello = 1,
@@ -11,13 +11,13 @@ public enum PeerFrameKind : byte
     Request = 6,
     Response = 7,
 
-    /// <summary>Messages of groups, without entries.</summary>
+    /// <summary>Raft messages without entries.</summary>
     Messages = 8,
 
-    /// <summary>One append message, its entries' frames as raw bytes behind the header.</summary>
+    /// <summary>One AppendEntries request. The entries' frames follow the header as raw bytes.</summary>
     Entries = 9,
 
-    /// <summary>A sign of life of the sender's groups, all of them; nothing else.</summary>
+    /// <summary>A broker heartbeat, which stands for all of the sender's groups.</summary>
     Beat = 10,
 
     /// <summary>The listener's nonce. Sent only in response to a Hello that carries one.</summary>

@@ -2,14 +2,14 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>A frame that came in, in one buffer that its receiver owns: header first, payload behind it.</summary>
+/// <summary>A received frame in one buffer, which its receiver owns: the header, followed by the payload.</summary>
 public readonly struct ReceivedFrame(PeerFrameKind kind, SharedBuffer buffer, int headerLength, int length)
 {
     public PeerFrameKind Kind { get; } = kind;
 
     public SharedBuffer Buffer { get; } = buffer;
 
-    /// <summary>Header and payload.</summary>
+    /// <summary>The size of the header and payload, in bytes.</summary>
     public int Length { get; } = length;
 
     /// <summary>Where the payload begins in the buffer.</summary>

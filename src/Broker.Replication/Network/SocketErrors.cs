@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Broker.Replication;
 
-/// <summary>What a socket's failure says about the peer.</summary>
+/// <summary>Maps socket errors to <see cref="PeerConnectionError"/>.</summary>
 internal static class SocketErrors
 {
     public static PeerConnectionException ToPeerError(this SocketException failure, string remote)

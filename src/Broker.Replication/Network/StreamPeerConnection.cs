@@ -9,7 +9,7 @@ namespace Broker.Replication;
 
 /// <summary>Frames over a stream, such as TLS, that is layered on another connection's bytes.</summary>
 /// <param name="handshake">
-/// Runs within the first send or receive, so the greeting's timeout covers it and the accept loop never waits.
+/// Runs within the first send or receive, so the peer handshake's timeout covers it and the accept loop never waits.
 /// </param>
 public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, CancellationToken, Task<Stream>> handshake)
     : IPeerConnection

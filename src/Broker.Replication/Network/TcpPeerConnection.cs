@@ -7,8 +7,8 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// Frames over a TCP socket. Small frames are cut out of one receive buffer into buffers of their own size; what is
-/// missing of a large one is received straight into its buffer, so its bytes are copied once, by the kernel.
+/// Frames over a TCP socket. Small frames are copied from one receive buffer into buffers of their own. The remainder
+/// of a large frame is received directly into its buffer, so only the kernel copies those bytes.
 /// </summary>
 internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IPeerConnection
 {
@@ -99,7 +99,7 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
 
     private Stream AfterReceived(Stream rest) => _from == _to ? rest : new AheadStream(_received[_from.._to], rest);
 
-    // False: closed between two frames.
+    // Returns false if the peer closed the connection between two frames.
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<bool> FillPrefixAsync(CancellationToken token)
     {
@@ -121,7 +121,7 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<SharedBuffer> ReceiveBodyAsync(int length, CancellationToken token)
     {
-        // Of few sizes, so that the pool has one: what is sent together is as large as it happens to be.
+        // Frame sizes vary freely. Rounding up to a power of two lets the pool reuse its buffers.
         SharedBuffer body = SharedBuffer.Rent((int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(length, 1)));
         try
         {

@@ -21,7 +21,7 @@ internal sealed class TcpPeerListener(Socket socket, HostAndPort address) : IPee
             }
             catch (SocketException) when (!_disposed)
             {
-                // The connection died in the backlog; the next one may live.
+                // The connection failed while it was in the backlog. Accept the next one.
             }
             catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
             {

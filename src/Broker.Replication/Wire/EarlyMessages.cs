@@ -4,8 +4,8 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// Requests for votes in groups that have not begun here yet: a new topic's first leader asks before all replicas
-/// exist. Bounded in number; the oldest goes first. One caller at a time.
+/// Buffers vote requests for groups that have not started here yet, because a new topic's first leader campaigns before
+/// all replicas exist. The size is bounded, and the oldest request is dropped first. One caller at a time.
 /// </summary>
 internal sealed class EarlyMessages
 {

@@ -3,13 +3,13 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>The entries of one received append, verified, in the buffer in which they came. Holds the buffer.</summary>
+/// <summary>The verified entries of one received AppendEntries. Owns the receive buffer that holds them.</summary>
 internal sealed class EntryBatch
 {
     private readonly List<LogEntry> _entries = [];
     private SharedBuffer? _buffer;
 
-    /// <summary>What the batch occupies in memory.</summary>
+    /// <summary>The batch's size in memory.</summary>
     public int Bytes { get; private set; }
 
     public int Count => _entries.Count;
@@ -17,8 +17,8 @@ internal sealed class EntryBatch
     public LogEntry this[int at] => _entries[at];
 
     /// <summary>
-    /// Cuts the frame's payload into entries and takes the frame over, if they are what the message says: consecutive,
-    /// of its entries' term, every checksum right. False: the frame is still the caller's.
+    /// Splits the frame's payload into entries, and takes ownership of the frame if they match the message: consecutive
+    /// indexes, the stated term and valid checksums. If it returns false, the caller still owns the frame.
     /// </summary>
     public bool TryTake(in ReceivedFrame frame, in RaftMessage message)
     {

@@ -5,8 +5,8 @@ using MessagePack;
 namespace Broker.Replication;
 
 /// <summary>
-/// Group messages in MessagePack, one array each; who sent it and to whom is known from the connection. Readers skip
-/// fields that are added behind.
+/// Encodes each Raft message as one MessagePack array. The connection implies the sender and receiver. Readers skip
+/// trailing fields that they do not know.
 /// </summary>
 internal static class GroupMessageCodec
 {
@@ -41,7 +41,7 @@ internal static class GroupMessageCodec
         writer.Flush();
     }
 
-    /// <exception cref="MessagePackSerializationException">Not a message.</exception>
+    /// <exception cref="MessagePackSerializationException">The bytes are not a valid message.</exception>
     public static GroupMessage Read(ref MessagePackReader reader, BrokerId from, BrokerId to)
     {
         int fields = reader.ReadArrayHeader();

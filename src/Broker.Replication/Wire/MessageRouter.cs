@@ -6,8 +6,8 @@ using MessagePack;
 namespace Broker.Replication;
 
 /// <summary>
-/// From the connections to the mailboxes: decodes what peers say, verifies their entries, and wakes each owner once per
-/// frame. Runs on the receiving loops.
+/// Routes received frames to the groups' mailboxes: decodes the messages, verifies their entries, and wakes each owner
+/// loop once per frame. Runs on the receive loops.
 /// </summary>
 internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonitor stalls, Action<ReplicaEvent> tellAll)
     : IPeerMessageReceiver
@@ -16,7 +16,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonit
     private readonly Lock _gate = new();
     private readonly EarlyMessages _early = new();
 
-    /// <summary>From now on the group hears its peers; what they asked it already comes first.</summary>
+    /// <summary>Starts routing messages to the group, and delivers a vote request that arrived early.</summary>
     public void Add(GroupOwner owner)
     {
         GroupMessage? early;
@@ -84,7 +84,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonit
 
         if (!memory.TryTake(frame.Buffer.Capacity))
         {
-            // No room: the group hears where its leader stands, and is sent the entries again.
+            // The memory budget is full. Deliver the message without its entries, which the leader sends again.
             RaftMessage bare = message.Message with { LastIndex = message.Message.PrevIndex, EntriesTerm = Term.Zero };
             owner.Loop.Post(ReplicaEvent.Received(owner, message with { Message = bare }, null));
             frame.Release();

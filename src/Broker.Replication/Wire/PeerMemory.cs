@@ -14,7 +14,7 @@ internal sealed class PeerMemory(long limit)
 
     public bool TryTake(int bytes)
     {
-        // Something always fits into an empty budget: progress, whatever the largest entry is.
+        // An empty budget accepts any size, so that even the largest entry makes progress.
         long used = Interlocked.Add(ref _used, bytes);
         if (used <= limit || used == bytes)
             return true;
