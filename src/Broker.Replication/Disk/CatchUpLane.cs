@@ -6,9 +6,9 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// Reads from disk, for followers that are far behind, what memory no longer holds, and sends it over the bulk lane:
-/// one read at a time, at a bounded pace, so that it delays neither heartbeats nor producers. What finds no room is let
-/// go; its group asks again. Segments that go to a replica as a whole are read here too.
+/// Serves lagging followers whose entries are no longer in memory: reads them from disk and sends them on the bulk
+/// lane. Reads are serial and throttled, so that they delay neither heartbeats nor producers. A read that does not fit
+/// in the queue is dropped, and its group retries. Snapshot segments are read here too.
 /// </summary>
 internal sealed class CatchUpLane : IDisposable
 {
@@ -41,7 +41,7 @@ internal sealed class CatchUpLane : IDisposable
 
     private readonly record struct Wanted(GroupOwner Owner, RaftMessage Message, int Truncations);
 
-    /// <summary>OWNER. False: no room.</summary>
+    /// <summary>OWNER. Returns false if the queue is full.</summary>
     public bool TryAdd(GroupOwner owner, in RaftMessage message)
     {
         lock (_gate)
@@ -58,8 +58,8 @@ internal sealed class CatchUpLane : IDisposable
     }
 
     /// <summary>
-    /// Any thread. Reads something else for a peer, in turn and at the same pace. Null: there is nothing to be read, or
-    /// no room.
+    /// Any thread. Runs another read for a peer, through the same queue and throttle. Returns null if nothing could be
+    /// read, or the queue is full.
     /// </summary>
     public Task<ReadOnlyMemory<byte>?> ReadAsync(PartitionId id, Func<ReadOnlyMemory<byte>?> read)
     {
@@ -77,7 +77,7 @@ internal sealed class CatchUpLane : IDisposable
         return answer.Task;
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Sets the throttle. Any thread.</summary>
     public void Pace(long bytesPerSecond) => _pace.BytesPerSecond = bytesPerSecond;
 
     public void Dispose()
@@ -128,7 +128,7 @@ internal sealed class CatchUpLane : IDisposable
         }
         catch (Exception failure) when (failure is StorageException or ObjectDisposedException)
         {
-            // Closed meanwhile, or damaged: then the log says so itself.
+            // The log was closed meanwhile, or is corrupt. It reports corruption itself.
             Failed(wanted, failure.Message);
         }
         finally

@@ -1,8 +1,8 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// Limits work in the background to so many bytes per second, with a burst of a tenth of a second. One loop only, but
-/// for the rate.
+/// A token bucket that throttles background work in bytes per second, with a burst of a tenth of a second. Not
+/// thread-safe, except for the rate.
 /// </summary>
 internal sealed class CatchUpPace(long bytesPerSecond, TimeProvider time)
 {
@@ -10,14 +10,14 @@ internal sealed class CatchUpPace(long bytesPerSecond, TimeProvider time)
     private long _allowance = Math.Max(bytesPerSecond / 10, 1);
     private long _last = time.GetTimestamp();
 
-    /// <summary>Any thread. In force from the next look on.</summary>
+    /// <summary>Any thread. Takes effect at the next call of <see cref="Wait"/>.</summary>
     public long BytesPerSecond
     {
         get => Volatile.Read(ref _rate);
         set => Volatile.Write(ref _rate, value);
     }
 
-    /// <summary>How long to wait before more may be sent; zero to go on.</summary>
+    /// <summary>The delay until more bytes may be spent; zero if they may be spent now.</summary>
     public TimeSpan Wait
     {
         get

@@ -2,6 +2,6 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>What the disk lanes share.</summary>
+/// <summary>The dependencies that the disk lanes share.</summary>
 internal sealed record LaneServices(
     ReplicationMetrics Metrics, DiskReserve Reserve, TimeProvider Time, Action<Exception> Fatal);

@@ -5,20 +5,20 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// Reads again all that this broker's logs have flushed, and their checkpoints, one log after another and at a bounded
-/// pace, so that damage is met while others can still repair it. One loop and one timer for all groups: none of them is
-/// woken or told anything, unless it is damaged. Votes are few, and known: each pass writes them anew.
+/// Verifies the flushed data and the checkpoint of every local log, one at a time and throttled, so that corruption is
+/// found while other replicas can still repair it. All groups share one loop and one timer, and only a corrupt group is
+/// notified. Votes are small and held in memory, so each pass simply rewrites them.
 /// </summary>
 /// <remarks>
-/// A pass begins with the start of the one before plus the interval, and soon after the start of the process. Where it
-/// was is not remembered over a restart: instead every process begins at another place, so that restarts which come
-/// too often for a pass to end do not always leave out the same logs.
+/// The first pass starts soon after the process does, and each later one an interval after the start of the previous
+/// one. The position is not persisted. Instead each process starts at a random log, so that frequent restarts do not
+/// always leave the same logs unchecked.
 /// </remarks>
 internal sealed class ScrubLane : IDisposable
 {
     private const long StepBytes = 1 << 20;
 
-    /// <summary>What an empty log costs too: a file that is opened.</summary>
+    /// <summary>The minimum bytes charged to the throttle for a step: even an empty log opens a file.</summary>
     private const long LeastCost = 4 << 10;
 
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMinutes(1);
@@ -60,7 +60,7 @@ internal sealed class ScrubLane : IDisposable
         _wake = services.Time.CreateTimer(_ => _loop.Signal(), null, _rest, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Sets the throttle. Any thread.</summary>
     public void Pace(long bytesPerSecond) => _pace.BytesPerSecond = bytesPerSecond;
 
     public void Dispose()
@@ -165,7 +165,7 @@ internal sealed class ScrubLane : IDisposable
         }
         catch (StorageFullException)
         {
-            // They stay where they are, and are written anew after the next pass.
+            // The votes stay in their current file, and the next pass retries.
         }
     }
 }

@@ -2,17 +2,17 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>What the scrub has done so far. Written by its loop; the totals are read by any thread.</summary>
+/// <summary>The scrub's counters. Written by the scrub loop; any thread may read the totals.</summary>
 internal sealed class ScrubRecord
 {
     private long _bytes;
     private long _damaged;
     private long _lastPass;
 
-    /// <summary>Read and checked since the process began.</summary>
+    /// <summary>The bytes verified since the process started.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>How often damage was met since then.</summary>
+    /// <summary>The corruptions found since the process started.</summary>
     public long Damaged => Volatile.Read(ref _damaged);
 
     /// <summary>When a pass over all logs last ended, in Unix seconds; 0 if none has.</summary>

@@ -3,13 +3,13 @@ using Broker.Model;
 
 namespace Broker.Replication;
 
-/// <summary>Which logs a pass of the scrub reads, and in which order.</summary>
+/// <summary>Selects the logs of a scrub pass, and their order.</summary>
 internal sealed class ScrubTargets(
     Func<IReadOnlyList<Replica>> replicas, Func<PartitionId, Replica?> find, ProcessIncarnation process)
 {
     /// <summary>
-    /// All that are here now, in turn, from one on that is another one for every process. By their ids: a replica that
-    /// ends or is opened anew meanwhile is not held.
+    /// All local partitions, starting at one that is random per process. Returns ids, so that the queue holds no
+    /// reference to a replica that is stopped or reopened during the pass.
     /// </summary>
     public Queue<PartitionId> All()
     {

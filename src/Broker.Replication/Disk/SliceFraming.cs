@@ -2,7 +2,7 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>Hands what was read from a log to a frame, which holds it until it is sent.</summary>
+/// <summary>Adds slices of a log to a frame, which retains their buffers until it is sent.</summary>
 internal static class SliceFraming
 {
     public static void AddTo(this LogSlices slices, PeerFrame frame)

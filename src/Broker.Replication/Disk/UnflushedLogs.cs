@@ -44,7 +44,7 @@ internal sealed class UnflushedLogs
             if (at < 0)
                 return;
 
-            // The last one takes its place: all of them may leave the list in one round.
+            // Swap with the last element for O(1) removal, because all groups may leave the list in one round.
             GroupOwner last = _groups[^1];
             (_groups[at], last.Unflushed.ListedAt) = (last, at);
             _groups.RemoveAt(_groups.Count - 1);

@@ -4,8 +4,8 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// What a log has written and not flushed, and whether that may wait. In a relaxed group it may, but not for long, nor
-/// when it is much; and the group's own entries don't wait, who votes above all. DISK only.
+/// Tracks a log's unflushed writes and decides when to flush them. Only a relaxed group defers flushes, within limits
+/// of time and size, and never for Raft's own entries such as configurations. DISK only.
 /// </summary>
 internal sealed class UnflushedWrites(GroupLog log, bool isRelaxed, long mostBytes)
 {
@@ -18,10 +18,10 @@ internal sealed class UnflushedWrites(GroupLog log, bool isRelaxed, long mostByt
     /// <summary>Its position in the lane's <see cref="UnflushedLogs"/>, or -1.</summary>
     public int ListedAt { get; set; } = -1;
 
-    /// <summary>Any thread. The next round flushes it.</summary>
+    /// <summary>Any thread. Makes the log's next round flush.</summary>
     public void Demand() => _isDue = true;
 
-    /// <summary>Whether a round that writes so many bytes would flush what a relaxed log has accumulated.</summary>
+    /// <summary>Whether a round that writes this many bytes would flush a relaxed log's backlog.</summary>
     public bool IsBacklogDue(long bytes) => isRelaxed && (_isDue || _bytes + bytes >= mostBytes);
 
     public bool MustFlush(in WriteOutcome outcome)

@@ -4,8 +4,8 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// Makes terms and votes durable: all that has come in since the last flush shares the next one. A loop of its own, so
-/// that an election does not wait for data.
+/// Persists terms and votes; all that arrived since the last flush share the next one. It has its own loop, so that an
+/// election does not wait for data writes.
 /// </summary>
 internal sealed class VoteLane : IDisposable
 {
@@ -28,7 +28,7 @@ internal sealed class VoteLane : IDisposable
 
     public VoteJournal Journal => _journal;
 
-    /// <summary>Any thread. The owner hears of it when it is durable.</summary>
+    /// <summary>Any thread. Notifies the owner once the state is durable.</summary>
     public void Save(GroupOwner owner, HardState hard)
     {
         _journal.RecordVote(owner.Id, hard.Term, hard.VotedFor);
@@ -37,7 +37,7 @@ internal sealed class VoteLane : IDisposable
         _loop.Signal();
     }
 
-    /// <summary>Makes what else was recorded durable, marks above all.</summary>
+    /// <summary>Requests a flush of the journal's other records, mainly the logs' flush marks.</summary>
     public void FlushSoon()
     {
         lock (_gate)
@@ -46,8 +46,8 @@ internal sealed class VoteLane : IDisposable
     }
 
     /// <summary>
-    /// Completes when all that was recorded before is durable. After a failure of the lane, or by it, it fails in the
-    /// same way: whoever stops the broker must not wait for it.
+    /// Completes when everything recorded earlier is durable. If the lane fails or has failed, the task fails with the
+    /// same exception, so that a shutdown does not hang on it.
     /// </summary>
     public Task FlushAsync()
     {

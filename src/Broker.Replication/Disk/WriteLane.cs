@@ -3,8 +3,9 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// A disk loop and the groups whose logs it writes. A round writes what waits in each of them, makes all of it durable
-/// with one flush, and reports to each group; what arrives meanwhile goes into the next round.
+/// A disk loop and the groups whose logs it writes. A round writes the pending entries of each log, makes them durable
+/// with one flush, and reports to each group. Entries that arrive meanwhile go into the next round. Members of any type
+/// that are marked DISK run on this loop.
 /// </summary>
 /// <remarks>
 /// Small appends must not wait for slow work, so the loop lends logs with large appends, large flushes or segments to
@@ -55,7 +56,7 @@ internal sealed class WriteLane : IDisposable
     public JournalWriter? Journal { get; set; }
 
     /// <summary>
-    /// DISK: a directory in which something was made; durable before anything is reported that was written since.
+    /// DISK. Adds a directory that has a new entry. It is flushed before any later write is reported.
     /// </summary>
     public void AddDirectory(string path) => _round.AddDirectory(path);
 
@@ -66,7 +67,7 @@ internal sealed class WriteLane : IDisposable
             _loop.Signal();
     }
 
-    /// <summary>Any thread: the free disk space is measured in the next round.</summary>
+    /// <summary>Any thread. Makes the next round measure the free disk space.</summary>
     public void LookSoon()
     {
         _mustLook = true;
@@ -76,7 +77,7 @@ internal sealed class WriteLane : IDisposable
     /// <summary>Any thread: the broker's interval, or that of an unflushed log whose topic has a shorter one.</summary>
     public TimeSpan FlushInterval(TimeSpan longest) => _unflushed.FlushInterval(longest);
 
-    /// <summary>Any thread: what relaxed groups have written is flushed in the next round.</summary>
+    /// <summary>Any thread. Makes the next round flush the relaxed logs.</summary>
     public void FlushSoon()
     {
         if (_unflushed.IsEmpty)
@@ -86,7 +87,7 @@ internal sealed class WriteLane : IDisposable
         _loop.Signal();
     }
 
-    /// <summary>DISK, in a job: what a group has appended is flushed on return, unless the disk is full.</summary>
+    /// <summary>DISK, from a job. Writes and flushes the group's appended entries, unless the disk is full.</summary>
     public void FlushNow(GroupOwner owner)
     {
         owner.Unflushed.Demand();
@@ -95,8 +96,8 @@ internal sealed class WriteLane : IDisposable
     }
 
     /// <summary>
-    /// Any thread: work that blocks on this lane's files, between two rounds. After a failure of the lane, or by it, it
-    /// is not done and fails in the same way: whoever stops the broker must not wait for it.
+    /// Any thread. Runs blocking work on this lane's files between two rounds. If the lane fails or has failed, the job
+    /// is skipped and fails with the same exception, so that a shutdown does not hang on it.
     /// </summary>
     public Task<T> RunAsync<T>(Func<T> job) => Add(job, isForBulk: false);
 
@@ -146,7 +147,7 @@ internal sealed class WriteLane : IDisposable
         }
         catch (Exception failure)
         {
-            // A flush that failed is never tried again: what the disk holds is not known any more.
+            // A failed flush is never retried, because the contents of the disk are unknown afterwards.
             _hasFailed = true;
             _services.Fatal(failure);
             _jobs.Refuse(failure);

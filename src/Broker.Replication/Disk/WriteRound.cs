@@ -33,7 +33,7 @@ internal sealed class WriteRound(
         else if (outcome.NeedsFlush)
             unflushed.Add(owner);
 
-        // A relaxed write counts at once: it need not wait for other logs' flushes.
+        // A relaxed write is reported at once: it need not wait for other logs' flushes.
         if (flushes)
             _written.Add(written);
         else

@@ -1,7 +1,7 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// Hands out the loops on which everything that is not an I/O continuation runs. The simulator has one too.
+/// Creates the loops that run all work other than I/O continuations. The simulator has its own implementation.
 /// </summary>
 public interface IScheduler
 {
@@ -12,8 +12,8 @@ public interface IScheduler
     ILoop CreateLoop(string name, LoopKind kind, Action round);
 
     /// <summary>
-    /// Reports that so many more threads, or fewer if negative, are blocked on a disk. Some may belong to the thread
-    /// pool, which must then run others in their place.
+    /// Reports a change in the number of threads that are blocked on a disk. Some may belong to the thread pool, which
+    /// must then run others in their place.
     /// </summary>
     void CompensateBlockedThreads(int change)
     {

@@ -19,7 +19,7 @@ internal sealed class PoolLoop(Action round) : ILoop
         if (_disposed)
             return;
 
-        // What the caller wrote must be seen before the state is read, or a round that just begins could miss it.
+        // The caller's writes must be visible before the state is read, or a round that is starting could miss them.
         Interlocked.MemoryBarrier();
         int state = Volatile.Read(ref _state);
         while (state is Resting or Running)
@@ -50,8 +50,7 @@ internal sealed class PoolLoop(Action round) : ILoop
         if (Interlocked.CompareExchange(ref _state, Resting, Running) == Running)
             return;
 
-        // Signalled meanwhile. Queue again instead of going on, so that a busy loop leaves the pool to others in
-        // between.
+        // Signalled during the round. Requeue instead of looping, so that a busy loop does not starve other work.
         Interlocked.Exchange(ref _state, Queued);
         Queue();
     }

@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-/// <summary>Loops on real threads: the only place in this room that knows the thread pool or makes a thread.</summary>
+/// <summary>Runs loops on real threads and the thread pool. The simulator replaces it.</summary>
 public sealed class ThreadScheduler : IScheduler
 {
     public ILoop CreateLoop(string name, LoopKind kind, Action round) => kind switch

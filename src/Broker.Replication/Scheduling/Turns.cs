@@ -1,8 +1,8 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// Lets so many in at a time, the others in the order in which they came; each goes on where it waited. (SemaphoreSlim
-/// goes on in the thread pool where a token may end the wait.)
+/// An asynchronous FIFO semaphore whose waiters resume in their own context. SemaphoreSlim would resume a cancellable
+/// wait on the thread pool.
 /// </summary>
 public sealed class Turns(int places)
 {
@@ -23,10 +23,12 @@ public sealed class Turns(int places)
         }
     }
 
-    /// <exception cref="OperationCanceledException">It had no turn by then; there is nothing to leave.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// The wait was cancelled; do not call <see cref="Leave"/>.
+    /// </exception>
     public Task EnterAsync(CancellationToken token) => EnterAsync(rank: 0, token);
 
-    /// <summary>Enters ahead of all that wait with a higher rank.</summary>
+    /// <summary>Enters ahead of all waiters with a higher rank.</summary>
     /// <inheritdoc cref="EnterAsync(CancellationToken)"/>
     public async Task EnterAsync(long rank, CancellationToken token)
     {

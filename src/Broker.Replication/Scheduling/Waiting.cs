@@ -3,14 +3,14 @@ using System.Runtime.ExceptionServices;
 namespace Broker.Replication;
 
 /// <summary>
-/// Waits for a task or something else, or for several tasks. The framework's WaitAsync, WhenAny and WhenAll go on in
-/// the thread pool when what they wait for was completed asynchronously; these go on where the awaiting code runs, as
-/// every plain await does, and so keep a simulated broker on its one thread.
+/// Replacements for the framework's WaitAsync, WhenAny and WhenAll, which continue on the thread pool if the task
+/// completes asynchronously. These continue in the caller's context, as a plain await does, and so keep a simulated
+/// broker on its single thread.
 /// </summary>
 public static class Waiting
 {
-    /// <summary>Ends with the task, or when the token says that it is enough.</summary>
-    /// <exception cref="OperationCanceledException">The task had not ended by then; it goes on.</exception>
+    /// <summary>Waits for the task, or until the token is cancelled.</summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled first; the task keeps running.</exception>
     public static async Task OrCancelledAsync(this Task task, CancellationToken token)
     {
         if (token.CanBeCanceled && !task.IsCompleted)
@@ -36,8 +36,8 @@ public static class Waiting
         return await task;
     }
 
-    /// <summary>False: the task did not end within this time.</summary>
-    /// <exception cref="OperationCanceledException">The token said that it is enough.</exception>
+    /// <summary>Returns false if the task does not complete within the timeout.</summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public static async Task<bool> WithinAsync(
         this Task task, TimeSpan patience, TimeProvider time, CancellationToken token)
     {
@@ -54,7 +54,7 @@ public static class Waiting
         }
     }
 
-    /// <summary>The first that ends, however it does.</summary>
+    /// <summary>Returns the first task that completes, successfully or not.</summary>
     public static async Task<Task> FirstAsync(params Task[] tasks)
     {
         TaskCompletionSource<Task> first = NewRace();
@@ -63,7 +63,7 @@ public static class Waiting
         return await first.Task;
     }
 
-    /// <summary>Ends when all have; throws what the first in the list threw.</summary>
+    /// <summary>Waits for all tasks, and then rethrows the first failure in list order.</summary>
     public static async Task AllAsync(IEnumerable<Task> tasks)
     {
         ExceptionDispatchInfo? failure = null;
@@ -92,7 +92,7 @@ public static class Waiting
         }
         catch (Exception)
         {
-            // Told to whoever awaits the task itself.
+            // Code that awaits the task itself observes the exception.
         }
 
         first.TrySetResult(task);
