@@ -4,12 +4,13 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>
-/// Asks whoever leads a partition up to where it may be compacted, and answers where this broker leads. Any thread.
+/// Fetches a partition's clean point, the index up to which it may be compacted, from the leader, and serves it for the
+/// partitions that this broker leads. Any thread.
 /// </summary>
 /// <remarks>
-/// The answer spares replicas that are a little behind a new beginning: each replica compacts only what it knows to be
-/// committed and covers by a checkpoint, and no record is lost or comes back wherever the point lies. So it need not be
-/// remembered, and stands in no log: asking wakes no group.
+/// The clean point only saves slightly lagging replicas from installing a snapshot. Safety does not depend on it: each
+/// replica compacts only entries that it knows to be committed and has checkpointed, so no record is lost or
+/// resurrected. It is therefore neither persisted nor replicated, and requesting it wakes no group.
 /// </remarks>
 internal sealed class CleanPoints
 {
@@ -24,7 +25,7 @@ internal sealed class CleanPoints
         mesh.Handle(Method, (_, body, token) => AnswerAsync(find(PartitionMessage.Read(body)), token));
     }
 
-    /// <summary>Zero: nobody can say now.</summary>
+    /// <summary>Returns zero if no leader can provide a clean point now.</summary>
     public async Task<LogIndex> FindAsync(Replica replica, CancellationToken token)
     {
         BrokerId leader = replica.Status.Leader;

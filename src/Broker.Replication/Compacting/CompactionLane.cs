@@ -5,13 +5,15 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// Compacts this broker's logs, each replica its own: one pass at a time, the dirtiest log first, at a bounded pace.
-/// One loop and one timer for all groups. Legal transitions: resting → asking for a clean point → passing over a log →
-/// asking, for the next one; back to rest when no log needs it.
+/// Compacts this broker's logs, independently of the other replicas: one throttled pass at a time, the dirtiest log
+/// first. All groups share one loop and one timer. States: idle → fetching a clean point → compacting a log → fetching
+/// the next log's clean point, or idle if no log is due.
 /// </summary>
 internal sealed class CompactionLane : IDisposable
 {
-    /// <summary>What a step costs that finds nothing to read: files are opened.</summary>
+    /// <summary>
+    /// The minimum bytes charged to the throttle for a step, which opens files even if it reads nothing.
+    /// </summary>
     private const long LeastCost = 4 << 10;
 
     private readonly CompactionTargets _targets;
@@ -25,7 +27,7 @@ internal sealed class CompactionLane : IDisposable
     private readonly ITimer _wake;
     private readonly CancellationTokenSource _ended = new();
 
-    /// <summary>Since the last rest: passed over, or refused.</summary>
+    /// <summary>The logs that were compacted or skipped since the lane was last idle.</summary>
     private readonly SortedSet<PartitionId> _done = [];
 
     private long _restedAt;
@@ -52,10 +54,10 @@ internal sealed class CompactionLane : IDisposable
         _wake = services.Time.CreateTimer(_ => _loop.Signal(), null, _interval, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Sets the throttle. Any thread.</summary>
     public void Pace(long bytesPerSecond) => _pace.BytesPerSecond = bytesPerSecond;
 
-    /// <summary>Any thread. The disk has filled up, which shortens the current rest.</summary>
+    /// <summary>Any thread. The disk has filled up, which shortens the current idle interval.</summary>
     public void Wake() => _loop.Signal();
 
     public void Dispose()
@@ -80,7 +82,7 @@ internal sealed class CompactionLane : IDisposable
         }
     }
 
-    /// <summary>When to go on; infinite while somebody else has to wake the loop.</summary>
+    /// <summary>The delay until the next step; infinite while the loop waits for a signal.</summary>
     private TimeSpan Due()
     {
         if (_pass is { } pass)
@@ -132,7 +134,7 @@ internal sealed class CompactionLane : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The broker ends.
+            // The broker is stopping.
             return;
         }
 

@@ -3,8 +3,8 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// A pass over one log. Its loop steps it; files that are ready take their places on the disk loop that writes the log,
-/// and the pass waits for that.
+/// One compaction pass over one log, stepped by the compaction loop. The log's write lane swaps in each finished
+/// segment, and the pass waits for that.
 /// </summary>
 internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompactionPolicy? policy, Action wake)
     : IDisposable
@@ -19,15 +19,15 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
     /// <summary>The pass only removes records before the log start.</summary>
     public bool IsTrim => policy is null;
 
-    /// <summary>Until it wakes its loop.</summary>
+    /// <summary>Whether a segment swap is in flight. The pass signals its loop when the swap ends.</summary>
     public bool IsWaiting => _isWaiting;
 
     public long BytesRead { get; private set; }
 
     public long BytesWritten { get; private set; }
 
-    /// <summary>False: it is over.</summary>
-    /// <exception cref="StorageException">It can't go on.</exception>
+    /// <summary>Runs one step. Returns false if the pass has finished.</summary>
+    /// <exception cref="StorageException">The pass cannot continue.</exception>
     public bool TryStep(out CompactionStep step)
     {
         if (_refused is { } refused)
@@ -63,7 +63,7 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
         }
         catch (Exception failure)
         {
-            // Of a failed flush the disk loop tells the broker.
+            // The write lane itself reports a failed flush to the broker.
             _refused = failure;
         }
 

@@ -2,7 +2,9 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>What compaction has done since the process began. Written by its loop, read by any thread.</summary>
+/// <summary>
+/// Compaction counters since the process started. Written by the compaction loop, read by any thread.
+/// </summary>
 internal sealed class CompactionRecord
 {
     private long _read;
@@ -14,7 +16,7 @@ internal sealed class CompactionRecord
 
     public long BytesWritten => Volatile.Read(ref _written);
 
-    /// <summary>That ended.</summary>
+    /// <summary>The number of completed passes.</summary>
     public long Passes => Volatile.Read(ref _passes);
 
     public long Failed => Volatile.Read(ref _failed);

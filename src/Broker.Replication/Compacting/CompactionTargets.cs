@@ -3,12 +3,13 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>Finds the log that gains most by being compacted, and begins a pass over it.</summary>
+/// <summary>Selects the log that gains most from compaction, and starts a pass over it.</summary>
 internal sealed class CompactionTargets(
     Func<IReadOnlyList<Replica>> replicas, ICompactedLogs logs, CleanPoints points, DiskReserve reserve)
 {
     /// <summary>
-    /// Compaction needs a closed segment that a checkpoint covers. Writes bring about both; this does so for idle logs.
+    /// Compaction needs a closed segment that a checkpoint covers. Writes normally trigger both the roll and the
+    /// checkpoint; this method triggers them for idle logs.
     /// </summary>
     /// <returns>Whether a log can be trimmed as soon as its checkpoint is written.</returns>
     public bool PrepareIdleLogs()
@@ -34,7 +35,9 @@ internal sealed class CompactionTargets(
         return trimsSoon;
     }
 
-    /// <summary>A log to trim, or else the dirtiest by its own commit index; null if none is due.</summary>
+    /// <summary>
+    /// Returns a log that needs trimming, or else the dirtiest up to its local commit index; null if none is due.
+    /// </summary>
     public Replica? Dirtiest(IReadOnlySet<PartitionId> but)
     {
         Replica? dirtiest = null;
@@ -58,7 +61,9 @@ internal sealed class CompactionTargets(
     public Task<LogIndex> CleanPointOfAsync(Replica replica, CancellationToken token) =>
         points.FindAsync(replica, token);
 
-    /// <summary>Null: up to the clean point there is not enough to do, or the topic is compacted no longer.</summary>
+    /// <summary>
+    /// Returns null if there is too little work below the clean point, or the topic is no longer compacted.
+    /// </summary>
     public CompactionPass? Begin(Replica replica, LogIndex cleanPoint, Action wake)
     {
         LogIndex notAbove = LogIndex.Min(cleanPoint, replica.CommitIndex);

@@ -3,11 +3,11 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>How one log is compacted at a moment.</summary>
-/// <param name="OlderThan">Only what was written before (Unix milliseconds).</param>
-/// <param name="Before">Only records below: those behind may be of an open transaction.</param>
-/// <param name="LeastRatio">How much of what could be compacted has to be new, from 0 to 1.</param>
-/// <param name="NewPolicy">What a pass keeps, given what there is to do.</param>
+/// <summary>The parameters for compacting one log, as of now.</summary>
+/// <param name="OlderThan">Only records written before this time (Unix milliseconds) are compacted.</param>
+/// <param name="Before">The last stable offset: later records may belong to an open transaction.</param>
+/// <param name="LeastRatio">The minimum dirty ratio, from 0 to 1.</param>
+/// <param name="NewPolicy">Creates the policy that decides which records a pass keeps, sized for the work.</param>
 public sealed record CompactionTerms(
     long OlderThan, Offset Before, double LeastRatio, Func<CompactionNeed, ICompactionPolicy> NewPolicy)
 {

@@ -2,10 +2,10 @@ using Broker.Model;
 
 namespace Broker.Replication;
 
-/// <summary>Knows which of the logs here are compacted, and how. Called from compaction's loop.</summary>
+/// <summary>Decides which local logs are compacted, and how. Called from the compaction loop.</summary>
 public interface ICompactedLogs
 {
-    /// <summary>Null: it is not, or not now.</summary>
+    /// <summary>Returns null if the log must not be compacted, at least for now.</summary>
     CompactionTerms? TermsOf(PartitionId id);
 
     /// <summary>Whether every broker can read the compacted segment that removing deleted records leaves.</summary>

@@ -2,8 +2,8 @@ using Broker.Model;
 
 namespace Broker.Replication;
 
-/// <summary>What came of a wish to delete records.</summary>
-/// <param name="LogStart">Done: where the log begins now, at or behind what was asked for.</param>
+/// <summary>The result of a request to delete records.</summary>
+/// <param name="LogStart">On success, the new log start offset, at or after the requested offset.</param>
 public readonly record struct DeletionAnswer(DeletionOutcome Outcome, Offset LogStart)
 {
     internal static DeletionAnswer Failed(DeletionOutcome outcome) => new(outcome, new Offset(-1));

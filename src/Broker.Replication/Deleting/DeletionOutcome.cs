@@ -2,18 +2,20 @@ namespace Broker.Replication;
 
 public enum DeletionOutcome : byte
 {
-    /// <summary>The log start is committed, and applied here; or it lay there already.</summary>
+    /// <summary>The log start is committed and applied locally, or was already at or after the offset.</summary>
     Done,
 
-    /// <summary>There is no such place among the committed records: nothing was deleted.</summary>
+    /// <summary>The offset is negative or above the high watermark: nothing was deleted.</summary>
     OutOfRange,
 
-    /// <summary>This replica does not lead, or does not know yet what is committed: nothing was deleted.</summary>
+    /// <summary>
+    /// This replica is not the leader, or has not committed an entry of its term: nothing was deleted.
+    /// </summary>
     NotLeader,
 
-    /// <summary>The group has too much in hand: nothing was deleted.</summary>
+    /// <summary>The group has too many proposals in flight, or its disk is full: nothing was deleted.</summary>
     Busy,
 
-    /// <summary>It was appended; whether it is or will be committed is not known.</summary>
+    /// <summary>The entry was appended, but it is unknown whether it commits.</summary>
     Unknown,
 }

@@ -5,11 +5,11 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// Lets a leader's log begin later, by an entry in the log itself. No file goes that a voter or learner has not got
-/// which got anything lately: it could not catch up by appends. Who holds it back is named, once per holder. Who got
-/// nothing for longer, be it away or its disk full, holds back nothing: the disks of the others would fill up next. It
-/// begins anew when it can. What clients wish gone is hidden from them at once, whoever lacks it; its files go by and
-/// by, as retention finds that all have them. OWNER only.
+/// Advances the log start by appending a log-start entry on the leader. OWNER only.
+/// Segments are kept while a voter or learner that made progress recently still lacks them, because it could not catch
+/// up by appends otherwise. Each such holder is logged once. A member that stays stalled, offline or with a full disk,
+/// holds nothing back, or the other disks would fill too; it installs a snapshot later. Records that a client deletes
+/// are hidden at once, and retention removes their segments once all members have them.
 /// </summary>
 internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext context)
 {
@@ -20,13 +20,13 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
 
     private bool IsUrgent => context.Reserve.IsKept && owner.Room.RefusesRecords;
 
-    /// <summary>Where the log begins for clients: committed, and applied here.</summary>
+    /// <summary>The log start offset for clients: committed, and applied locally.</summary>
     public Offset Now => owner.Log.Log.DeletedBelow;
 
     /// <summary>
-    /// Up to here compaction may touch the log, here and on every other replica: it is committed, and no member that
-    /// was heard of lately would have to be sent any of it. Zero where nobody may: this replica does not lead, or the
-    /// group is relaxed, and what is committed may go back.
+    /// The index up to which any replica may compact: the entries are committed, and no recently heard member still
+    /// needs them. Zero if this replica is not a ready leader, or if the group is relaxed and so may lose committed
+    /// entries.
     /// </summary>
     public LogIndex CleanPoint => core.IsLeaderReady && !owner.Unflushed.IsRelaxed
         ? LogIndex.Min(
@@ -69,8 +69,8 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
     }
 
     /// <summary>
-    /// Whether the log may begin at an offset (null: the high watermark), and what the entry has to say; or the answer,
-    /// if it may not. Only a leader that is ready knows what is committed.
+    /// Validates a new log start offset (null: the high watermark). Returns the error, or null along with the index and
+    /// offset for the log-start entry. Only a ready leader knows what is committed.
     /// </summary>
     public DeletionAnswer? Judge(Offset? before, out LogIndex index, out Offset offset)
     {
@@ -82,9 +82,9 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
         if (offset < Offset.Zero || offset > end)
             return DeletionAnswer.Failed(DeletionOutcome.OutOfRange);
 
-        // By an entry even where it lies below already: a leader of long ago must not say so.
+        // Append an entry even if the records are already deleted: a deposed leader must not report success.
         offset = Offset.Max(offset, Now);
-        // Not the core's commit index: what that is ahead stands behind this high watermark, and stays.
+        // Not the core's commit index: entries that are not applied yet are above this high watermark, and must stay.
         LogIndex held = LogIndex.Min(HeldUpTo(out _), owner.Log.Applied) + 1;
         index = offset == end ? held : LogIndex.Min(owner.Log.Log.FloorOf(offset), held);
         return null;
@@ -118,7 +118,9 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
 
     private LogIndex HeldUpTo(out BrokerId holder) => LowestMatch(static progress => progress.AdvancedAt, out holder);
 
-    /// <summary>Of all whose last sign, of whichever kind, is not older than the patience with them.</summary>
+    /// <summary>
+    /// The lowest match index of the members whose last activity, per <paramref name="signOf"/>, is within the timeout.
+    /// </summary>
     private LogIndex LowestMatch(Func<ReplicaProgress, long> signOf, out BrokerId holder)
     {
         TimeSpan delay = context.Options.RebuildDelay;

@@ -5,7 +5,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Compaction;
 
-/// <summary>Which records belong to aborted transactions, of those whose transactions have ended.</summary>
+/// <summary>Identifies the records of aborted transactions. It covers only transactions that have ended.</summary>
 internal sealed class AbortedRecords
 {
     public static readonly AbortedRecords None = new([]);
@@ -35,7 +35,7 @@ internal sealed class AbortedRecords
         };
     }
 
-    /// <summary>Whether a transactional batch of a producer, at an offset, is of one. May block on the disk.</summary>
+    /// <summary>Whether the producer's transactional batch at an offset was aborted. May block on the disk.</summary>
     /// <param name="next">The offset after the batch. The log may start inside the batch.</param>
     /// <exception cref="StorageException">The log cannot be read.</exception>
     public bool Have(ProducerId producer, Offset at, Offset next)

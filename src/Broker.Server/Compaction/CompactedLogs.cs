@@ -9,7 +9,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Compaction;
 
-/// <summary>Which partitions here are compacted, by the configs of their topics.</summary>
+/// <summary>Derives the compaction parameters of local partitions from their topic configs.</summary>
 internal sealed class CompactedLogs(
     HostedPartitions partitions, Func<ClusterImage> image, LiveOptions live, TimeProvider time) : ICompactedLogs
 {
@@ -17,7 +17,7 @@ internal sealed class CompactedLogs(
 
     public CompactionTerms? TermsOf(PartitionId id)
     {
-        // An older broker could neither read what a pass leaves nor fetch it.
+        // An older broker could neither read nor fetch compacted segments.
         if (image().Level < FeatureLevel.Compaction || partitions.Find(id) is not { } partition)
             return null;
         TopicSettings settings = partition.Settings;

@@ -3,12 +3,12 @@ namespace Broker.Server.Compaction;
 /// <summary>How often, how fast and with how much memory a broker compacts its logs.</summary>
 public sealed record CompactionOptions
 {
-    /// <summary>How long it rests once no log needs it; zero: never.</summary>
+    /// <summary>How long compaction pauses once no log is due. Zero disables compaction.</summary>
     public required TimeSpan Interval { get; init; }
 
     public required long BytesPerSecond { get; init; }
 
-    /// <summary>For the keys of one pass, at most.</summary>
+    /// <summary>The maximum size of one pass's key table.</summary>
     public required long TableBytes { get; init; }
 
     /// <summary>A batch that decompresses to more bytes than this is kept as it is.</summary>

@@ -5,12 +5,12 @@ using Broker.Model;
 namespace Broker.Server.Compaction;
 
 /// <summary>
-/// The last offset of every key, in a fixed amount of memory: open addressing over 128 bits of each key's SHA-256,
-/// which nobody can make collide. Not thread-safe.
+/// Maps each key to its last offset in a fixed amount of memory. It uses open addressing on 128 bits of the key's
+/// SHA-256, so a client cannot feasibly force a collision. Not thread-safe.
 /// </summary>
 internal sealed class KeyTable
 {
-    /// <summary>What a key takes.</summary>
+    /// <summary>The memory per key.</summary>
     public const int SlotBytes = 24;
 
     public const int SmallestBytes = 1 << 8;
@@ -19,7 +19,7 @@ internal sealed class KeyTable
 
     private readonly Slot[] _slots;
 
-    /// <param name="bytes">What it occupies, filled or not.</param>
+    /// <param name="bytes">The table's size, which is allocated up front.</param>
     public KeyTable(long bytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytes, SmallestBytes);
@@ -27,18 +27,16 @@ internal sealed class KeyTable
         Room = (int)(_slots.Length * MostFilled);
     }
 
-    /// <summary>
-    /// What a pass over so many records takes, each with a key and a producer of its own; not above a limit.
-    /// </summary>
+    /// <summary>The table size for this many records, each with a distinct key and producer, up to a limit.</summary>
     public static long BytesFor(long records, long most) =>
         records >= most / SlotBytes ? most : Math.Clamp(3 * SlotBytes * records, SmallestBytes, most);
 
-    /// <summary>How many keys still fit, if all are new.</summary>
+    /// <summary>How many new keys still fit.</summary>
     public int Room { get; private set; }
 
     public long Bytes => (long)_slots.Length * SlotBytes;
 
-    /// <summary>There must be room. A lower offset than the one that is known changes nothing.</summary>
+    /// <summary>A new key needs a free slot. An offset below the key's known one changes nothing.</summary>
     public void Put(ReadOnlySpan<byte> key, Offset offset)
     {
         ref Slot slot = ref Find(key);
@@ -52,11 +50,11 @@ internal sealed class KeyTable
         slot.OffsetPlusOne = Math.Max(slot.OffsetPlusOne, offset.Value + 1);
     }
 
-    /// <summary>Null: the key was not put.</summary>
+    /// <summary>Returns null if the key is not in the table.</summary>
     public Offset? LastOf(ReadOnlySpan<byte> key) =>
         Find(key).OffsetPlusOne is > 0 and var found ? new Offset(found - 1) : null;
 
-    /// <summary>The slot of a key, or the free one where it belongs. There is always a free one.</summary>
+    /// <summary>Returns the key's slot, or the free slot where it belongs. The table always has a free slot.</summary>
     private ref Slot Find(ReadOnlySpan<byte> key)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];

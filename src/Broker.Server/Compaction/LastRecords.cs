@@ -8,8 +8,8 @@ using Broker.Storage.Inspection;
 namespace Broker.Server.Compaction;
 
 /// <summary>
-/// The last record of every key, by offset, as a reader of committed transactions sees it. A deleted key is as good as
-/// one that never was: of two replicas one may have the mark still, and the other not.
+/// The last record of every key as a read_committed consumer sees it, for comparing replicas. A deleted key equals an
+/// absent one, because one replica may still have a tombstone that another has removed.
 /// </summary>
 public sealed class LastRecords : IKeyedView
 {

@@ -6,9 +6,9 @@ using Broker.Storage;
 namespace Broker.Server.Compaction;
 
 /// <summary>
-/// What one pass of compaction keeps: of every key the last record that was not aborted, marks of deleted keys for
-/// their time, and of the last batch of each producer at least its header. Abort markers stay, because readers may need
-/// them; commit markers stay as long as anything of the transaction is left. One pass, one caller at a time.
+/// Decides what one compaction pass keeps: the last non-aborted record of every key, tombstones until their delete
+/// horizon, and at least the header of each producer's last batch. Abort markers stay, because readers may need them;
+/// commit markers stay while any of their transaction is left. For one pass, with one caller at a time.
 /// </summary>
 internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
     private readonly long _producersSince;
     private readonly Dictionary<ProducerId, LogIndex> _producers = [];
 
-    /// <summary>Something is left of the transaction that the next marker of these ends.</summary>
+    /// <summary>The producers for which the pass has kept a batch since their last marker.</summary>
     private readonly HashSet<ProducerId> _inTransaction = [];
     private readonly RecordBatchReader _reader;
     private readonly RecordBatchCleaner _cleaner = new();
@@ -27,11 +27,11 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
     /// <summary>A batch was kept unread. It may hold deleted keys, so the tombstones after it must stay.</summary>
     private bool _keepsTombstones;
 
-    /// <param name="keys">Empty, and for this pass.</param>
-    /// <param name="aborted">All transactions that were, as far as the pass goes: none of them is open.</param>
+    /// <param name="keys">An empty table, which only this pass uses.</param>
+    /// <param name="aborted">All aborted transactions in the pass's range, which contains no open one.</param>
     /// <param name="now">Unix milliseconds.</param>
-    /// <param name="deleteRetentionMs">How long marks of deleted keys stay from now on.</param>
-    /// <param name="producersSince">Producers that wrote last before this time need not be remembered.</param>
+    /// <param name="deleteRetentionMs">How long tombstones are kept, counted from now.</param>
+    /// <param name="producersSince">A producer's last batch need not be kept if it is older than this time.</param>
     public RecordCompaction(
         KeyTable keys,
         AbortedRecords aborted,
@@ -48,14 +48,14 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
         _producersSince = producersSince;
     }
 
-    /// <summary>Records that had no key: they were written before the topic was compacted, and go.</summary>
+    /// <summary>The number of records removed for having no key. They predate the topic's compaction policy.</summary>
     public long Keyless { get; private set; }
 
     public bool TryMap(in LogEntry entry)
     {
         RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
 
-        // A producer counts like a key, so that all of it is bounded by the table's room.
+        // Each producer counts as a key, so that the table's capacity bounds the memory of both.
         if (_keys.Room < header.RecordCount + _producers.Count + 1)
             return false;
         if (header.IsIdempotent)
@@ -93,7 +93,7 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
         header.Attributes.IsTransactional && _aborted.Have(header.ProducerId, entry.Offset, entry.NextOffset);
 
     /// <summary>
-    /// Without its marker a transaction would be open for ever to whoever reads this log without a checkpoint.
+    /// Keeps a marker that still ends a transaction, which a replay without a checkpoint would otherwise leave open.
     /// </summary>
     private CompactionVerdict JudgeMarker(in RecordBatchHeader header, in LogEntry entry, bool isLast)
     {
@@ -103,7 +103,7 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
         return mayGo ? CompactionVerdict.Drop : CompactionVerdict.Keep;
     }
 
-    /// <summary>False for a control batch that means nothing to a transaction, too.</summary>
+    /// <summary>Also false for a control batch that is not a transaction marker.</summary>
     private static bool IsCommit(in LogEntry entry)
     {
         try
@@ -142,8 +142,8 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
     }
 
     /// <summary>
-    /// False: no client can read it either (it came compressed to a topic that was not compacted then, and was not
-    /// looked into). Nothing in it stands for anything else, and it stays as it is.
+    /// Returns false if the batch is unreadable, such as a compressed one that was stored without validation. It then
+    /// supersedes no other record, and is kept unchanged.
     /// </summary>
     private bool TryOpen(in LogEntry entry)
     {
@@ -164,7 +164,8 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
     }
 
     /// <summary>
-    /// Goes over the batch that is open. True: there are marks of deleted keys that stay, and no time for them yet.
+    /// Filters the open batch's records into the cleaner. Returns true if it keeps tombstones and the batch has no
+    /// delete horizon yet.
     /// </summary>
     private bool Judge(Offset baseOffset, long? horizon)
     {
@@ -190,7 +191,7 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
         return hasMarks && !hasHorizon;
     }
 
-    /// <summary>As far as is known; one batch too many does no harm.</summary>
+    /// <summary>Errs towards true, because keeping an extra batch is harmless.</summary>
     private bool IsLastOfProducer(in RecordBatchHeader header, LogIndex index) =>
         header.IsIdempotent && header.MaxTimestamp >= _producersSince
         && (!_producers.TryGetValue(header.ProducerId, out LogIndex last) || last <= index);
