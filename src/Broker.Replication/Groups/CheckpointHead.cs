@@ -7,9 +7,9 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// What stands before a state machine's state in a checkpoint, little-endian: the layout as a negative number, the high
-/// watermark, the index of the configuration that was committed last, its size, and it. Layout 0 had a high watermark,
-/// which is never negative, and nothing else.
+/// The header before the state machine's state in a checkpoint. Little-endian: i64 negated layout version | i64 high
+/// watermark | i64 index of the last committed configuration | i32 its size | the configuration. Layout 0 holds only
+/// the high watermark, which is never negative.
 /// </summary>
 internal static class CheckpointHead
 {
@@ -28,7 +28,7 @@ internal static class CheckpointHead
         into.Advance(FixedSize + size);
     }
 
-    /// <summary>Gives the state machine's state.</summary>
+    /// <summary>Parses the header and returns the state machine's state.</summary>
     public static ReadOnlySpan<byte> Split(
         ReadOnlySpan<byte> checkpoint, out Offset highWatermark, out ConfigurationEntry? committed)
     {

@@ -6,15 +6,15 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// Writes a group's checkpoints: what a restart need not replay. One is due when enough was written since the last, or
-/// when it is old; never two at a time. OWNER only.
+/// Writes a group's checkpoints, which limit the replay after a restart. One is due when enough bytes were written
+/// since the last one, or when that one is old. At most one write is in flight. OWNER only.
 /// </summary>
 internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
 {
-    /// <summary>Less than this is sooner replayed than written as a checkpoint.</summary>
+    /// <summary>Replaying up to this many bytes is cheaper than writing a checkpoint.</summary>
     private const int SmallReplay = 64 << 10;
 
-    // One that lies ahead of the log is not replaced by an older one.
+    // A checkpoint that is ahead of the log must not be replaced by an older one.
     private LogIndex _last = owner.Log.KnownUpTo;
     private long _lastTick;
     private long _bytes;
@@ -22,7 +22,7 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
     private bool _isDamaged;
     private long _refusedAt = long.MinValue / 2;
 
-    /// <summary>Until something else happens, which may be long.</summary>
+    /// <summary>Whether the next checkpoint can be postponed indefinitely, so that the group may hibernate.</summary>
     public bool CanWait => !_isWriting && _bytes <= SmallReplay && !owner.Log.Log.AwaitsCheckpoint;
 
     public void Written(long bytes) => _bytes += bytes;
@@ -41,14 +41,14 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
             Take(core);
     }
 
-    /// <summary>The one on the disk is damaged: another takes its place, be it of the same entry.</summary>
+    /// <summary>Rewrites a corrupt or outdated checkpoint, even if the applied index has not advanced.</summary>
     public void Renew(RaftCore core)
     {
         _isDamaged = true;
         Take(core);
     }
 
-    /// <summary>Null when there is nothing new, or one is being written.</summary>
+    /// <summary>Starts a checkpoint. Returns null if there is no new state to save, or a write is in flight.</summary>
     public Task<bool>? Take(RaftCore core)
     {
         LogIndex index = owner.Log.Applied;
@@ -85,8 +85,8 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
     }
 
     /// <summary>
-    /// DISK. In a relaxed group what is committed may be lost again, by all. Then no state may be left that knows more
-    /// than the logs do: it is kept only when the log is flushed that far.
+    /// DISK. Flushes a relaxed log up to the index, and returns whether that succeeded. All replicas of a relaxed group
+    /// may lose committed entries, so a checkpoint or snapshot must never be ahead of the flushed log.
     /// </summary>
     public static bool HoldsFlushed(GroupOwner owner, LogIndex index)
     {

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>
-/// What becomes true when entries are committed: the high watermark behind each, and a new log start. A ring of the
-/// entries that are not committed yet; truncation takes from its end. OWNER only.
+/// A ring with one mark per uncommitted entry: the high watermark after it and, if it sets one, the new log start. Both
+/// take effect when the entry commits. Truncation removes marks from the end. OWNER only.
 /// </summary>
 internal sealed class CommitMarks
 {
@@ -33,7 +33,7 @@ internal sealed class CommitMarks
         return true;
     }
 
-    /// <summary>The offset behind what remains; null when all that remains is committed.</summary>
+    /// <summary>Returns the next offset after the remaining entries; null if all of them are committed.</summary>
     public Offset? TruncateFrom(LogIndex index)
     {
         while (_count > 0 && At(_count - 1).Index >= index)

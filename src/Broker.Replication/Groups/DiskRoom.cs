@@ -4,17 +4,16 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-// While a group's disk is full, no records are proposed, and:
-//   a leader that knows of a follower with room steps down in its favour; one that knows of none stays, for its
-//     readers' sake
-//   a follower does not campaign, so that one with room leads; once there has been no leader for so long that there
-//     can be none with room, it does: the reserve has room for the entry that begins its term
+// While a replica's disk is full, it proposes no records, and:
+// - As leader, it steps down if it knows a follower with free space. Otherwise it stays, to serve consumers.
+// - As follower, it does not campaign, so that a replica with free space wins. If the group stays leaderless for long,
+//   no such replica exists, and it campaigns anyway: the disk reserve holds the first entry of its term.
 // A leader that has no majority without its full followers refuses records too, and reports itself as full. They then
 // store the records in flight from their reserve, so that deletions and acknowledgements can commit after them.
 
 /// <summary>
-/// Whether a group's disk refuses appends, and who may lead it then. Legal transitions: roomy → full when a round wrote
-/// less than it had or the broker's disk ran short; full → roomy when neither is so any more. OWNER only.
+/// Tracks whether a group's disks are full, and which replicas may lead then. The local replica is full while its last
+/// write was refused or the broker's disk is short of space. OWNER only.
 /// </summary>
 internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTime leaderless, PeerBeats beats)
 {
@@ -31,7 +30,10 @@ internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTim
     /// <summary>The share of the reserve for consumers' progress is used up.</summary>
     public bool IsExhausted => reserve.IsExhausted;
 
-    /// <summary>False also if writes fail for another reason than the reserve's limit.</summary>
+    /// <summary>
+    /// Whether consumers' and transactions' progress may use the reserve. Also false if writes fail for a reason other
+    /// than the reserve's limit.
+    /// </summary>
     public bool AdmitsProgress => reserve.IsKept && !reserve.IsExhausted && (reserve.IsShort || !_refusedWrite);
 
     /// <summary>Entries are waiting for disk space.</summary>
@@ -40,11 +42,13 @@ internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTim
     /// <summary>Any thread, approximate.</summary>
     public bool HasFullMember { get; private set; }
 
-    /// <summary>Nobody takes on more records, so those in hand may use what is kept for other entries.</summary>
+    /// <summary>
+    /// The leader accepts no more records, so those in flight may use the reserve that is kept for other entries.
+    /// </summary>
     public bool MayUseReserve => IsFull
         && (core.Role == RaftRole.Leader ? !SomebodyElseCould() : _fullPeers.Contains(core.Leader));
 
-    /// <summary>As it said itself the last time.</summary>
+    /// <summary>Whether the peer's last message reported a full disk.</summary>
     public bool IsKnownFull(BrokerId peer) => _fullPeers.Contains(peer);
 
     public void Heard(BrokerId peer, bool isFull)
@@ -59,8 +63,8 @@ internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTim
     }
 
     /// <summary>
-    /// Whoever is wanted, if it is able to lead at once, else none: nothing is appended until it does or is given up.
-    /// If it is all the same, the best.
+    /// Picks the target of a leadership transfer. A requested target is returned only if it can lead at once, because
+    /// appends pause until the transfer ends; otherwise the result is none. Without a request, picks the best follower.
     /// </summary>
     public BrokerId Successor(BrokerId? wanted, InSyncReplicas inSync, LogIndex end)
     {
@@ -69,18 +73,18 @@ internal sealed class DiskRoom(RaftCore core, DiskReserve reserve, LeaderlessTim
         return inSync.IsLevel(named, end) && HasRoom(named) ? named : BrokerId.None;
     }
 
-    /// <summary>What a round of writes met. True when the state changed.</summary>
+    /// <summary>Records the result of a write round. Returns whether <see cref="IsFull"/> changed.</summary>
     public bool Report(bool isFull)
     {
         _refusedWrite = isFull;
         return Judge();
     }
 
-    /// <summary>True when the state changed.</summary>
+    /// <summary>Returns whether <see cref="IsFull"/> changed.</summary>
     public bool Tick() => Judge();
 
     /// <summary>
-    /// The follower in sync that is furthest of those that have room, or where none has, of all; none if there is none.
+    /// The in-sync follower with the highest match index, preferring those with free disk space; none if there is none.
     /// </summary>
     private BrokerId BestSuccessor(InSyncReplicas inSync)
     {

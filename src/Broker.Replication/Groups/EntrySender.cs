@@ -13,7 +13,7 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
 
     public void Send(in RaftMessage message, bool isFull)
     {
-        // Nobody there: what follows the next session begins with a probe.
+        // The peer is disconnected. Its next session starts with a probe.
         if (context.Mesh.SessionWith(message.To) is null)
             return;
 
@@ -32,7 +32,7 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
     }
 
     /// <summary>
-    /// Whoever was not sent something is probed anew, a tick later and not at once: there was no room.
+    /// Probes the peers whose entries could not be sent. This waits for the next tick, because a queue was full.
     /// </summary>
     public void Tick(RaftCore core)
     {

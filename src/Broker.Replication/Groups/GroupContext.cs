@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
-/// <summary>What all groups of a broker share.</summary>
+/// <summary>The dependencies that all groups of a broker share.</summary>
 internal sealed class GroupContext
 {
     public required BrokerId Self { get; init; }

@@ -5,8 +5,8 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// A group's log as its owner sees it: what enters and leaves it passes here, so that the state machine, the high
-/// watermark, the log start and the memory of peers follow. OWNER only, but for what says otherwise.
+/// The owner's access to a group's log. Every append and truncation passes through here, which keeps the state machine,
+/// the high watermark, the log start and the memory budgets in step. OWNER only, unless noted.
 /// </summary>
 internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, GroupContext context)
 {
@@ -27,21 +27,21 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
 
     public WriterMark Mark => log.Mark;
 
-    /// <summary>
-    /// What the state machine was told is committed: behind the core's commit index until the step ends.
-    /// </summary>
+    /// <summary>The last applied entry. It lags the core's commit index until the current step ends.</summary>
     public LogIndex Applied { get; private set; }
 
     /// <summary>
-    /// Up to here the state machine knew everything when the log was opened, be it that the log ends before that: all
-    /// of it is committed, and comes again from a leader. The state machine is not told of it twice.
+    /// The index of the checkpoint that the state machine restored. The log may end before it; the missing entries are
+    /// committed, and a leader sends them again. Entries up to this index are not passed to the state machine again.
     /// </summary>
     public LogIndex KnownUpTo { get; set; }
 
-    /// <summary>Any thread. The last entry that is no record: what such say is never left to the page cache.</summary>
+    /// <summary>
+    /// Any thread. The last non-data entry. Such entries are always flushed, even in a relaxed group.
+    /// </summary>
     public LogIndex OwnIndex => new(Volatile.Read(ref _ownIndex));
 
-    /// <summary>Before the first round: an entry that stood in the log already.</summary>
+    /// <summary>Before the first round: replays an entry of the existing log.</summary>
     public void Replay(in LogEntry entry)
     {
         _marks.Push(MarkOf(entry));
@@ -50,14 +50,14 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
             machine.Appended(entry, recovering: true);
     }
 
-    /// <summary>Before the first round: an entry that is committed for certain, and will not be replayed.</summary>
+    /// <summary>Before the first round: applies a committed log-start entry that will not be replayed.</summary>
     public void RestoreLogStart(in LogEntry entry)
     {
         (LogIndex index, Offset offset) = LogStartPayload.Read(entry);
         MoveLogStart(index, offset);
     }
 
-    /// <summary>Before the first round: where the high watermark stands while nothing behind it is committed.</summary>
+    /// <summary>Before the first round: sets the initial high watermark.</summary>
     public void StartAt(Offset highWatermark) => Volatile.Write(ref _highWatermark, highWatermark.Value);
 
     public void Append(in LogEntry entry)
@@ -71,7 +71,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
             machine.Appended(entry, recovering: false);
     }
 
-    /// <summary>An entry of the group's own, which takes no offset.</summary>
+    /// <summary>Appends one of Raft's own entries, which takes no Kafka offset.</summary>
     public void AppendOwn(EntryKind kind, Term term, ReadOnlySpan<byte> payload)
     {
         SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + payload.Length);
@@ -103,7 +103,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         AppendOwn(EntryKind.LogStart, term, payload);
     }
 
-    /// <summary>Carries out what the core decided about a received append; takes the batch over.</summary>
+    /// <summary>Applies the core's decision on a received AppendEntries. Takes ownership of the batch.</summary>
     public void Apply(in LogChange change, in RaftMessage message, EntryBatch? batch)
     {
         if (change.TruncateFrom is { } from)
@@ -126,7 +126,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         batch.Release();
     }
 
-    /// <summary>True once after something was appended or truncated: a disk round is due.</summary>
+    /// <summary>Returns true once after an append or truncation, which needs a disk round.</summary>
     public bool TakePending()
     {
         bool had = _hasPending;
@@ -137,7 +137,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
     /// <summary>Any thread. What <see cref="TakeMaintenance"/> would return.</summary>
     public bool IsMaintenanceDue => _isDue;
 
-    /// <summary>DISK. True once after the log start moved: segments may go.</summary>
+    /// <summary>DISK. Returns true once after the log start moved, so that segments can be deleted.</summary>
     public bool TakeMaintenance()
     {
         bool was = _isDue;
@@ -196,7 +196,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
 
     private void Truncate(LogIndex from)
     {
-        // Only what is not committed can go, and of all that the marks know where it stands.
+        // Only uncommitted entries can be truncated, and each of them has a mark with its offset.
         Offset next = _marks.TruncateFrom(from) ?? HighWatermark;
         log.TruncateFrom(from, next);
         _hasPending = true;
@@ -210,7 +210,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
     /// <summary>Applies a committed log start.</summary>
     public void MoveLogStart(LogIndex index, Offset offset)
     {
-        // Behind a base come entries that were decided before it.
+        // Entries that follow a snapshot may carry an older log start than the snapshot's.
         if (offset <= log.DeletedBelow && index <= log.LogStartIndex)
             return;
 

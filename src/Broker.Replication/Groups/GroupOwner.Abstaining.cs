@@ -2,12 +2,12 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-// A replica that may have lost what it promised abstains; the core decides when that ends.
+// A replica that may have lost votes or acknowledged entries abstains. The core decides when that ends.
 internal sealed partial class GroupOwner
 {
     private bool _isDamaged;
 
-    /// <summary>A read met damage: no vote, no acknowledgement, no lead from here on.</summary>
+    /// <summary>A read found corruption. From now on the replica does not vote, acknowledge or lead.</summary>
     public void Quarantine(LogDamage damage)
     {
         if (_stopped || _isDamaged)

@@ -3,11 +3,11 @@ using Broker.Raft;
 
 namespace Broker.Replication;
 
-// A group with nothing to do sleeps (docs/decisions/0008-hibernation.md). The core decides with its peers; here is what
-// it can't know: whether anything around it still counts ticks, and what has to be said when it ends.
+// An idle group hibernates (docs/decisions/0008-hibernation.md). The core agrees on that with its peers. This part adds
+// what the core cannot know: whether the surrounding components still need ticks, and when the replica stops.
 internal sealed partial class GroupOwner
 {
-    /// <summary>The owner loop's: whether the group is among those that it ticks.</summary>
+    /// <summary>Whether the owner loop ticks this group. Set by that loop.</summary>
     public bool IsTicked { get; set; }
 
     public bool IsAsleep => _core.IsAsleep;
@@ -19,10 +19,10 @@ internal sealed partial class GroupOwner
         && _reads.IsEmpty && _transfers.IsEmpty
         && (_core.Role == RaftRole.Leader ? IsInSyncSetSettled() : Loop.Beats.IsHeard(_core.Leader));
 
-    /// <summary>Nobody sleeps on account of a peer that was lost, or is silent.</summary>
+    /// <summary>Wakes the group if its hibernation depends on a peer that is disconnected or silent.</summary>
     public void PeerLost(BrokerId peer, Func<BrokerId, int> silence) => _core.PeerLost(peer, silence);
 
-    /// <summary>Something that all groups look at in their ticks is not what it was.</summary>
+    /// <summary>Wakes the group because broker-wide state that it checks on each tick has changed.</summary>
     public void Rouse() => _core.Rouse();
 
     /// <summary>
@@ -37,7 +37,7 @@ internal sealed partial class GroupOwner
 
     private void TrySleep()
     {
-        // What the ticks would have recorded by and by.
+        // A hibernating group gets no ticks, which would otherwise record the commit index.
         if (_core.TrySleep(IsIdle))
             RecordCommit();
     }
@@ -54,7 +54,7 @@ internal sealed partial class GroupOwner
         return true;
     }
 
-    /// <summary>Whoever sleeps on account of this replica has to hear that it ends.</summary>
+    /// <summary>Stops the core, and wakes the peers whose hibernation depends on this replica.</summary>
     private void EndCore()
     {
         _core.End();

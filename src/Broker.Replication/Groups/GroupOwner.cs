@@ -5,12 +5,14 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// One group on this broker, as its owner steps it: inputs go to the core, and <see cref="Settle"/> carries out what
-/// the core wants, once for all that came in together. OWNER only, but for what says otherwise.
+/// Drives one Raft group on this broker. Inputs go to the core, and <see cref="Settle"/> carries out the core's output
+/// once per batch of inputs. OWNER only (see <see cref="OwnerLoop"/>), unless noted.
 /// </summary>
 internal sealed partial class GroupOwner
 {
-    /// <summary>After so many elections without a leader, a replica without room stands for election too.</summary>
+    /// <summary>
+    /// After this many election timeouts without a leader, a replica with a full or slow disk campaigns too.
+    /// </summary>
     private const int LeaderlessElections = 4;
 
     private readonly GroupContext _context;
@@ -67,7 +69,7 @@ internal sealed partial class GroupOwner
 
     private bool IsConfigurationCommitted => _core.ConfigurationIndex <= _core.CommitIndex;
 
-    // Compared by reference: the core keeps the one that is in force.
+    // Compared by reference: the core keeps the same instance until the configuration changes.
     private bool HasOtherMembers =>
         !ReferenceEquals(Replica.Status.Configuration, _core.Configuration)
         || Replica.Status.IsConfigurationCommitted != IsConfigurationCommitted;
@@ -94,19 +96,19 @@ internal sealed partial class GroupOwner
 
     public string Directory { get; }
 
-    /// <summary>The write lane's: whether what was written has to be flushed before it counts.</summary>
+    /// <summary>Decides whether a write must be flushed before it is reported. Used by the write lane.</summary>
     public UnflushedWrites Unflushed { get; }
 
-    /// <summary>The owner loop's: whether the group is to be settled in this round.</summary>
+    /// <summary>Whether the group must be settled in this round. Set by the owner loop.</summary>
     public bool IsTouched { get; set; }
 
-    /// <summary>The write lane's: the log has been closed, nothing is written any more.</summary>
+    /// <summary>Whether the log is closed, so that nothing more is written. Set by the write lane.</summary>
     public bool IsClosed { get; set; }
 
-    /// <summary>For the write lane, under its lock.</summary>
+    /// <summary>Guarded by the write lane's lock.</summary>
     public bool IsQueuedForDisk { get; set; }
 
-    /// <summary>The group takes part from here on.</summary>
+    /// <summary>Starts the replica. If requested, it campaigns at once, but only in a new group.</summary>
     public void Begin(bool campaign)
     {
         if (campaign && _core.CurrentTerm == Term.Zero && Log.Log.LastIndex == LogIndex.Zero)
@@ -150,7 +152,7 @@ internal sealed partial class GroupOwner
         }
     }
 
-    /// <summary>True when there is something to settle.</summary>
+    /// <summary>Returns whether <see cref="Settle"/> has work to do.</summary>
     public bool Tick()
     {
         _core.Tick();
@@ -177,11 +179,13 @@ internal sealed partial class GroupOwner
 
         TrySleep();
 
-        // A leader with proposals in hand looks again even without news: who is in sync may have changed.
+        // Pending proposals are checked even without core output, because the ISR may have changed.
         return _core.HasReady || _proposals.HasWaiting || !_proposals.Pending.IsEmpty;
     }
 
-    /// <summary>Carries out what the inputs since the last time brought about.</summary>
+    /// <summary>
+    /// Appends waiting proposals, and carries out the core's output for all inputs since the last call.
+    /// </summary>
     public void Settle()
     {
         if (_stopped)
@@ -276,7 +280,7 @@ internal sealed partial class GroupOwner
             _checkpoints.Renew(_core);
     }
 
-    /// <summary>The group ends here: nothing is answered or sent any more.</summary>
+    /// <summary>Stops the replica: fails all pending requests, and sends no further messages.</summary>
     public void Stop()
     {
         EndCore();
@@ -324,7 +328,7 @@ internal sealed partial class GroupOwner
 
     private void Written(in DiskReport report)
     {
-        // A round that began before the last truncation says nothing of what came since.
+        // Ignore a round that began before the last truncation: its indexes may refer to other entries now.
         if (report.Truncations == Log.Log.Truncations)
         {
             Log.Written(report.Index);
@@ -405,7 +409,7 @@ internal sealed partial class GroupOwner
         PublishStatus();
     }
 
-    // The first entry of a log says who votes; any entry of the own term begins it.
+    // The first entry of a log is the configuration. Any entry of the leader's term serves to start that term.
     private void BeginTerm(LogIndex index)
     {
         if (index.Value == 1)
@@ -431,8 +435,8 @@ internal sealed partial class GroupOwner
         Machine.LeaderReady(_core.CurrentTerm);
     }
 
-    // Only as far as the own disk holds what was committed: behind that it may still hold what a new leader has
-    // replaced in memory, and after a crash that must not be taken for committed.
+    // Only up to the flushed index. After it, the disk may still hold entries that a new leader has replaced in memory,
+    // and recovery from a crash must not treat those as committed.
     private void RecordCommit()
     {
         LogIndex held = LogIndex.Min(_core.PersistedIndex, Log.Log.FlushedIndex);

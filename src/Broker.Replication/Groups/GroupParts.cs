@@ -2,6 +2,6 @@ using Broker.Raft;
 
 namespace Broker.Replication;
 
-/// <summary>What a group is made of when its log has been opened and replayed.</summary>
+/// <summary>The components of a group whose log has been opened and replayed.</summary>
 internal sealed record GroupParts(
     GroupLog Log, IReplicaStateMachine Machine, RaftCore Core, string Directory, bool IsRelaxed);

@@ -5,8 +5,8 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// Who is in sync with a leader: has reached the leader's end, as it was then, within the allowed lag, and whose
-/// process is not known to be gone. OWNER only.
+/// A leader's ISR: the voters that have caught up with its log end within the allowed lag, and whose process is not
+/// known to have exited. OWNER only.
 /// </summary>
 internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks)
 {
@@ -17,7 +17,7 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     public ImmutableArray<BrokerId> Brokers { get; private set; } = [];
 
     /// <summary>
-    /// How many they are where an entry needs so many: while the configuration is joint, in the half that has fewer.
+    /// The ISR size for min.insync.replicas. In a joint configuration, the lower count of the two halves.
     /// </summary>
     public int Count { get; private set; }
 
@@ -30,7 +30,8 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     public void Back(BrokerId peer) => _gone.Remove(peer);
 
     /// <summary>
-    /// In sync, and so close behind the end that it would have the rest at once: proposals wait while it takes over.
+    /// Whether the peer is in sync and close enough to the log end to take over at once. Proposals wait during a
+    /// transfer.
     /// </summary>
     public bool IsLevel(BrokerId peer, LogIndex end) =>
         Brokers.Contains(peer)
@@ -41,7 +42,7 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
     public bool MayThrottle(BrokerId peer) =>
         !IsInSync(peer) && core.Configuration.ReachedByMajority(voter => IsInSync(voter) ? 1 : 0) > 0;
 
-    /// <summary>True when the list is another one now.</summary>
+    /// <summary>Recomputes the ISR. Returns whether it or the configuration changed.</summary>
     public bool Refresh()
     {
         if (core.Role != RaftRole.Leader)

@@ -4,8 +4,8 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// How long a group has had no leader that this replica knows of. Once that is long, those that stay back for a better
-/// one's sake no longer do: there may be none. OWNER only.
+/// Measures how long this replica has known no leader. After a long time, replicas that defer to a better candidate
+/// campaign anyway, because there may be none. OWNER only.
 /// </summary>
 internal sealed class LeaderlessTime(RaftCore core, int patienceTicks)
 {

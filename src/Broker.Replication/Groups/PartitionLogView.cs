@@ -5,8 +5,8 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// A partition's log as its group's core sees it: indexes and terms. To the core it begins where followers can be sent
-/// it from, behind what was compacted.
+/// Adapts a partition's log for the Raft core, which sees only indexes and terms. For the core, the log starts at the
+/// first entry that can be sent to a follower, which is after the compacted part.
 /// </summary>
 internal sealed class PartitionLogView(PartitionLog log) : ILogView
 {

@@ -3,8 +3,8 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// Linearizable reads that wait for a round of heartbeats (thesis 6.4); all that ask between two rounds share one.
-/// OWNER only.
+/// Linearizable reads that wait for a heartbeat round (ReadIndex, thesis 6.4). Reads that arrive together share one
+/// round. OWNER only.
 /// </summary>
 internal sealed class PendingReads
 {
@@ -33,7 +33,7 @@ internal sealed class PendingReads
             if (!_rounds.Remove(state.Context, out List<TaskCompletionSource<bool>>? reads))
                 continue;
 
-            // A leader applies as it commits, so what it confirmed has been applied.
+            // A leader applies entries as it commits them, so the read index is already applied.
             foreach (TaskCompletionSource<bool> read in reads)
                 read.TrySetResult(state.Index is not null);
         }

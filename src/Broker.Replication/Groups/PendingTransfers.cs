@@ -3,7 +3,7 @@ using Broker.Raft;
 
 namespace Broker.Replication;
 
-/// <summary>Those who wait for leadership to be handed over. OWNER only.</summary>
+/// <summary>The callers that wait for a leadership transfer. OWNER only.</summary>
 internal sealed class PendingTransfers
 {
     private readonly List<TaskCompletionSource<bool>> _waiting = [];
@@ -12,7 +12,7 @@ internal sealed class PendingTransfers
 
     public void Add(TaskCompletionSource<bool> transfer) => _waiting.Add(transfer);
 
-    /// <summary>Answers them once the leadership is gone, or the attempt was given up.</summary>
+    /// <summary>Completes them once this replica has lost leadership or abandoned the transfer.</summary>
     public void Advance(RaftCore core)
     {
         if (_waiting.Count == 0 || (core.Role == RaftRole.Leader && core.TransferTarget != BrokerId.None))

@@ -2,9 +2,7 @@ using Broker.Model;
 
 namespace Broker.Replication;
 
-/// <summary>
-/// A group's share of <see cref="PeerMemory"/>: what it took for entries until they are on disk. OWNER only.
-/// </summary>
+/// <summary>A group's share of <see cref="PeerMemory"/>, held for entries until they are written. OWNER only.</summary>
 internal sealed class ReceivedBytes(PeerMemory memory)
 {
     private readonly Queue<(LogIndex Last, int Bytes)> _held = new();
@@ -13,7 +11,7 @@ internal sealed class ReceivedBytes(PeerMemory memory)
 
     public void Hold(LogIndex last, int bytes) => _held.Enqueue((last, bytes));
 
-    /// <summary>Entries up to here are on disk.</summary>
+    /// <summary>Releases the memory of the entries up to the index, which have been written.</summary>
     public void Written(LogIndex index)
     {
         while (_held.TryPeek(out (LogIndex Last, int Bytes) first) && first.Last <= index)

@@ -5,7 +5,7 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// One partition's group on this broker, as everybody but its owner sees it. All members: any thread.
+/// The handle to a partition's Raft group on this broker, for code outside its owner. All members: any thread.
 /// </summary>
 public sealed class Replica
 {
@@ -26,11 +26,11 @@ public sealed class Replica
 
     public PartitionId Id { get; }
 
-    /// <summary>For its members that are marked READER.</summary>
+    /// <summary>Callers may use only the members that <see cref="PartitionLog"/> allows to READERS.</summary>
     public PartitionLog Log { get; }
 
     /// <summary>
-    /// The newest snapshot; commit index and high watermark stand beside it, because they move all the time.
+    /// The latest status. The commit index and high watermark are separate, because they change constantly.
     /// </summary>
     public ReplicaStatus Status => _status;
 
@@ -39,10 +39,10 @@ public sealed class Replica
     /// <summary>Records below it are committed.</summary>
     public Offset HighWatermark => Owner.Log.HighWatermark;
 
-    /// <summary>The replica that has not got what retention would delete; none if nothing is held back.</summary>
+    /// <summary>The lagging replica that blocks retention; none if retention is not blocked.</summary>
     public BrokerId LogStartHolder => new(Volatile.Read(ref _logStartHolder));
 
-    /// <summary>Its group has had nothing to do for a while. It may wake at any moment.</summary>
+    /// <summary>Whether the group is hibernating. It may wake at any moment.</summary>
     public bool IsAsleep => _owner is { IsAsleep: true };
 
     /// <summary>This replica, or a follower while it leads, is out of disk space.</summary>
@@ -56,8 +56,8 @@ public sealed class Replica
     internal GroupOwner Owner => _owner ?? throw new InvalidOperationException($"{Id} has not started yet.");
 
     /// <summary>
-    /// Puts a proposal into the group's mailbox. False: the group has too many or too much in hand; nothing was done
-    /// and the proposal hears nothing. Otherwise it is answered exactly once.
+    /// Queues a proposal for the group. Returns false, with no callback, if the group has too many proposals or bytes
+    /// in flight. Otherwise the proposal gets exactly one outcome.
     /// </summary>
     public bool TryPropose(Proposal proposal)
     {
@@ -69,8 +69,8 @@ public sealed class Replica
     }
 
     /// <summary>
-    /// Confirms leadership by a round of heartbeats that all callers of the moment share (thesis 6.4). True: what was
-    /// committed anywhere before the call is applied here. False: this replica does not lead.
+    /// Confirms leadership with a heartbeat round that concurrent callers share (thesis 6.4). Returns true once every
+    /// entry committed before the call is applied locally, and false if this replica is not the leader.
     /// </summary>
     public Task<bool> ReadIndexAsync(CancellationToken token)
     {
@@ -80,9 +80,9 @@ public sealed class Replica
     }
 
     /// <summary>
-    /// Hands leadership over, to the follower that is furthest, or to the given broker if it is in sync, close behind
-    /// the end, whole and with room. True: this replica leads no more. False: nobody could take it, or not within an
-    /// election timeout.
+    /// Transfers leadership to the follower with the longest log, or to the given broker if it is in sync, nearly
+    /// caught up, not abstaining and has free disk space. Returns true if this replica is no longer the leader, and
+    /// false if no follower could take over, or none did within an election timeout.
     /// </summary>
     public Task<bool> TransferLeadershipAsync(BrokerId? to, CancellationToken token)
     {
@@ -92,10 +92,10 @@ public sealed class Replica
     }
 
     /// <summary>
-    /// Leader: begins to change who votes and who learns, see <see cref="RaftCore.ChangeConfiguration"/>. What came of
-    /// it is in <see cref="Status"/>; whoever wants it asks again until it is there.
+    /// Leader: starts a change of voters and learners, see <see cref="RaftCore.ChangeConfiguration"/>. The result
+    /// appears in <see cref="Status"/>; the caller repeats the request until it does.
     /// </summary>
-    /// <param name="term">In which it leads; in another one nothing is begun.</param>
+    /// <param name="term">The expected leader term. In any other term, nothing is started.</param>
     public Task<ChangeAnswer> ChangeConfigurationAsync(Configuration target, Term term, CancellationToken token)
     {
         var answer = new TaskCompletionSource<ChangeAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -104,9 +104,10 @@ public sealed class Replica
     }
 
     /// <summary>
-    /// Leader: lets the log begin behind the segments that are older than a time (Unix milliseconds) or more than a
-    /// size allows, each -1 for no limit, as far as every member heard of lately has them. Decided by an entry, see
-    /// <see cref="IReplicaStateMachine.LogStartMoved"/>. Elsewhere, or when nothing is due: nothing.
+    /// Leader: advances the log start past the segments that are older than a time (Unix milliseconds) or exceed a
+    /// size, each -1 for no limit, as far as all recently active members have replicated them. The change is a log
+    /// entry, see <see cref="IReplicaStateMachine.LogStartMoved"/>. Does nothing on a follower, or if no segment is
+    /// due.
     /// </summary>
     public void ApplyRetention(long olderThan, long maxBytes) =>
         Tell(owner => owner.LogStarts.Retain(olderThan, maxBytes));
@@ -136,10 +137,10 @@ public sealed class Replica
     }
 
     /// <summary>
-    /// Leader: lets the log begin at an offset, be it in the midst of a segment or a batch. Answered when that is
-    /// committed and applied here. It never goes back: a lower offset than the log's start is done already.
+    /// Leader: advances the log start to an offset, which may be inside a segment or batch. Completes when that is
+    /// committed and applied locally. The log start never decreases: a lower offset succeeds without effect.
     /// </summary>
-    /// <param name="before">The first record that stays; null: none of those that are committed now.</param>
+    /// <param name="before">The first offset to keep; null for the current high watermark.</param>
     public Task<DeletionAnswer> DeleteRecordsAsync(Offset? before)
     {
         var proposal = new DeletionProposal(Owner.LogStarts, before);
@@ -148,9 +149,7 @@ public sealed class Replica
             : Task.FromResult(DeletionAnswer.Failed(DeletionOutcome.Busy));
     }
 
-    /// <summary>
-    /// Writes a checkpoint of the state machine soon. They are also written by themselves now and then.
-    /// </summary>
+    /// <summary>Writes a checkpoint of the state machine soon, in addition to the periodic ones.</summary>
     public void RequestCheckpoint() => Tell(owner => owner.TakeCheckpoint());
 
     /// <summary>
@@ -188,12 +187,12 @@ public sealed class Replica
             owner.RenewCheckpoint();
     });
 
-    /// <summary>The checkpoint on the disk was found damaged: it is written anew.</summary>
+    /// <summary>Rewrites the checkpoint, after the file was found corrupt.</summary>
     internal void RenewCheckpoint() => Tell(owner => owner.RenewCheckpoint());
 
     public override string ToString() => $"{Id} ({_status.Role}, term {_status.Term})";
 
-    /// <summary>The group as this replica sees it, for people who look; null once it has ended here.</summary>
+    /// <summary>This replica's view of the group, for diagnostics; null once the replica has stopped.</summary>
     public Task<GroupView?> ViewAsync(CancellationToken token)
     {
         var view = new TaskCompletionSource<GroupView?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -230,7 +229,7 @@ public sealed class Replica
 
     internal void Begin(GroupOwner owner) => _owner = owner;
 
-    /// <summary>OWNER. False: it is what it was.</summary>
+    /// <summary>OWNER. Returns false if the status is unchanged.</summary>
     internal bool Publish(ReplicaStatus status)
     {
         if (_status.Equals(status))

@@ -3,12 +3,12 @@ using Broker.Raft;
 
 namespace Broker.Replication;
 
-/// <summary>One thing in a mailbox. Which fields a kind uses is said by the maker below that makes it.</summary>
+/// <summary>An item in an owner loop's mailbox. The factory methods show which fields each kind uses.</summary>
 internal readonly struct ReplicaEvent
 {
     public required ReplicaEventKind Kind { get; init; }
 
-    /// <summary>Null: every group of the loop.</summary>
+    /// <summary>Null for an event that goes to every group of the loop.</summary>
     public GroupOwner? Target { get; init; }
 
     public RaftMessage Message { get; init; }
@@ -36,13 +36,13 @@ internal readonly struct ReplicaEvent
     public static ReplicaEvent Proposed(GroupOwner target, Proposal proposal) =>
         new() { Kind = ReplicaEventKind.Proposal, Target = target, Item = proposal };
 
-    /// <summary>A broker gave a sign of life.</summary>
+    /// <summary>A broker heartbeat arrived.</summary>
     public static ReplicaEvent Beat(BrokerId peer) => new() { Kind = ReplicaEventKind.Beat, Peer = peer };
 
-    /// <summary>A session that a peer had with this broker has ended, or another one begun.</summary>
+    /// <summary>A peer's inbound session has ended, or a new one has begun.</summary>
     public static ReplicaEvent PeerLost(BrokerId peer) => new() { Kind = ReplicaEventKind.PeerLost, Peer = peer };
 
-    /// <summary>Every group of the loop wakes.</summary>
+    /// <summary>Wakes every group of the loop.</summary>
     public static ReplicaEvent Rouse() => new() { Kind = ReplicaEventKind.Rouse };
 
     public static ReplicaEvent Written(GroupOwner target, in DiskReport report) =>

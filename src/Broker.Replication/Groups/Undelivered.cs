@@ -1,7 +1,8 @@
 namespace Broker.Replication;
 
-/// <summary>What still comes to a group that has ended: nobody waits for it in vain, and what it holds is given
-/// back.</summary>
+/// <summary>
+/// Disposes of events that reach a stopped group, so that no caller hangs and their resources are released.
+/// </summary>
 internal static class Undelivered
 {
     public static void GiveBack(in ReplicaEvent item, GroupOwner ended, PeerMemory memory)

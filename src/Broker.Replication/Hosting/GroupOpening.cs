@@ -6,15 +6,14 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// Brings a group up from its files: log, votes, checkpoint, replay. On the disk loop that will write the log, before
-/// anybody else knows the group: so nothing is answered, and no leadership taken, before all that was there is known
-/// again.
+/// Opens a group from its files: log, votes, checkpoint and replay. Runs on the log's write lane before the group is
+/// registered, so the replica neither responds to a message nor leads until its whole state is recovered.
 /// </summary>
 internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment environment)
 {
     private const int ReplayStepBytes = 64 << 10;
 
-    /// <summary>Directories whose names, as this process found them, have been flushed.</summary>
+    /// <summary>The directories that this process has flushed, which made their existing entries durable.</summary>
     private readonly HashSet<string> _durable = new(StringComparer.Ordinal);
 
     public GroupOwner Open(ReplicaSpec spec, IReplicaStateMachine machine, OwnerLoop loop, WriteLane lane)
@@ -69,7 +68,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         }
     }
 
-    /// <summary>Durably gone on return.</summary>
+    /// <summary>Deletes the directory. The deletion is durable on return.</summary>
     public void Delete(string directory)
     {
         IFileSystem files = environment.Storage.FileSystem;
@@ -110,7 +109,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         return spec.IsRelaxed;
     }
 
-    // One flush for all the groups of a new topic: it comes with the first round of writes.
+    // The parent is flushed with the first write round, so the groups of a new topic share that flush.
     private void MakeDirectory(string path, WriteLane lane)
     {
         IFileSystem files = environment.Storage.FileSystem;
@@ -126,12 +125,12 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         files.CreateDirectory(path);
         lane.AddDirectory(parent);
 
-        // Opened again by another lane, before this one had a round, it has to be flushed there.
+        // If another lane reopens the directory before this lane's round, that lane must flush the parent itself.
         lock (_durable)
             _durable.Remove(parent);
     }
 
-    // A name that was there before may stand in the page cache alone, left by a process that died (lesson 15).
+    // An existing directory entry may be only in the page cache, if the process that created it crashed.
     private void MakeDurable(string path)
     {
         lock (_durable)
@@ -145,8 +144,8 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
     }
 
     /// <summary>
-    /// Tells the state machine what it knew (checkpoint) and what came behind it (replay), and what of that is
-    /// committed for certain: what was committed at some earlier time, as far as it is still there.
+    /// Restores the state machine from the checkpoint and replays the entries after it. Then applies those that are
+    /// known to be committed: up to the recorded commit index, as far as the log still has them.
     /// </summary>
     private static long Recover(
         PartitionLog log, GroupLog groupLog, IReplicaStateMachine machine, in GroupState known, out LogIndex commit)
@@ -167,7 +166,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
             }
             else if (checkpoint.Index >= log.SendableIndex - 1)
             {
-                // What was compacted is committed, and applied.
+                // Compacted entries are committed, and the checkpoint covers them.
                 groupLog.StartAt(log.SendableOffset);
                 restored = log.SendableIndex - 1;
             }
@@ -195,8 +194,8 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
     }
 
     /// <summary>
-    /// The journal, which keeps the log start, was lost, and what a checkpoint covers is not replayed: where the log
-    /// begins stands in its own entries.
+    /// Recovers the log start from the log's own entries. This is needed when the vote journal, which stores it, was
+    /// lost, because the entries that a checkpoint covers are not replayed.
     /// </summary>
     private static void FindLogStarts(PartitionLog log, GroupLog groupLog, LogIndex upTo)
     {
@@ -212,7 +211,7 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         }
         catch (StorageException) when (log.Damage is not null)
         {
-            // Met by this look: the replica is quarantined, and filled again by a leader that knows the log start.
+            // This scan found corruption. The replica is quarantined, and gets the log start when it is re-replicated.
         }
     }
 }

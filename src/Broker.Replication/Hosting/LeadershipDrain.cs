@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// Hands leaderships over, a few at a time: each election has all its replicas write and flush, and what clients write
-/// to other groups waits behind that.
+/// Transfers leaderships away, a few at a time: each election makes all replicas of the group write and flush, which
+/// delays clients' writes to other groups.
 /// </summary>
-/// <param name="lookAgain">How long those are left alone that nobody could take.</param>
+/// <param name="lookAgain">The delay before retrying the groups that no follower could take over.</param>
 internal sealed class LeadershipDrain(
     Func<IEnumerable<Replica>> replicas,
     Func<IEnumerable<BrokerId>, BrokerId?>? choose,
@@ -18,7 +18,7 @@ internal sealed class LeadershipDrain(
     private const int AtOnce = 8;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Ends when none is left of those that are meant, or when the token says so.</summary>
+    /// <summary>Completes when this broker leads none of the selected groups, or when the token is cancelled.</summary>
     public async Task RunAsync(Func<Replica, bool> isMeant, CancellationToken token)
     {
         long begun = time.GetTimestamp();
@@ -34,7 +34,7 @@ internal sealed class LeadershipDrain(
         }
         catch (OperationCanceledException)
         {
-            // What is left is told below.
+            // The log message below reports how many leaderships remain.
         }
 
         log.Drained(all - Led(isMeant).Count, all, time.GetElapsedTime(begun));

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// Runs all groups of a broker: a few owner loops, a few disk loops, one ticker, one vote journal, the mesh's
-/// connections. Nothing here is made per group but memory. All members: any thread.
+/// Runs all Raft groups of a broker on shared resources: a few owner loops and disk loops, one ticker, one vote journal
+/// and the peer connections. A group gets no thread, timer or connection of its own. All members: any thread.
 /// </summary>
 public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
 {
@@ -99,23 +99,23 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         _ticker = environment.Time.CreateTimer(_ => Tick(), null, options.Tick, options.Tick);
     }
 
-    /// <summary>A replica's status is another one. Called by the group's owner: must not block.</summary>
+    /// <summary>Raised by the group's owner when a replica's status changes. Handlers must not block.</summary>
     public event Action<Replica>? StatusChanged;
 
-    /// <summary>In the order of their ids.</summary>
+    /// <summary>Sorted by partition id.</summary>
     public IReadOnlyList<Replica> Replicas => [.. Volatile.Read(ref _replicas).Values];
 
-    /// <summary>What has been read again in the background, and what was met.</summary>
+    /// <summary>The scrub's counters.</summary>
     internal ScrubRecord Scrub => _context.Metrics.Scrub;
 
-    /// <summary>What compaction has done so far.</summary>
+    /// <summary>The compaction counters.</summary>
     internal CompactionRecord Compaction => _context.Metrics.Compaction;
 
     public ReplicationQuota Quota => _catchUp.Quota;
 
     public Replica? Find(PartitionId id) => Volatile.Read(ref _replicas).GetValueOrDefault(id);
 
-    /// <summary>From here on logs are compacted, as these say. Once, unless the options rule it out.</summary>
+    /// <summary>Starts compaction, unless the options disable it. Call it at most once.</summary>
     public void BeginCompacting(ICompactedLogs logs)
     {
         if (_options.CompactionInterval > TimeSpan.Zero)
@@ -147,7 +147,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             Tell(ReplicaEvent.Rouse());
     }
 
-    /// <summary>How many bytes per second work in the background may take from now on.</summary>
+    /// <summary>Sets the throttles of the background work, in bytes per second.</summary>
     public void Pace(long catchUp, long scrub, long compaction)
     {
         _catchUp.Pace(catchUp);
@@ -156,8 +156,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     }
 
     /// <summary>
-    /// Opens the log, replays what no checkpoint covers, and takes part in the group. The task ends when the replica
-    /// does take part. Damage is no failure: the replica abstains.
+    /// Opens the log, replays the entries after the checkpoint, and completes once the replica has joined its group.
+    /// Corruption does not fail the call: the replica abstains instead.
     /// </summary>
     /// <exception cref="StorageException">The log could not be opened.</exception>
     public async Task<Replica> StartAsync(ReplicaSpec spec, IReplicaStateMachine machine)
@@ -186,8 +186,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     }
 
     /// <summary>
-    /// Ends a replica here. <paramref name="delete"/> removes its files and votes: only after the committed deletion of
-    /// its topic. What was proposed and is not committed yet fails as unknown.
+    /// Stops a local replica. <paramref name="delete"/> also removes its files and votes, which is allowed only after
+    /// the deletion of its topic is committed. Appended but uncommitted proposals fail with an unknown outcome.
     /// </summary>
     public async Task StopAsync(PartitionId id, bool delete)
     {
@@ -217,8 +217,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     }
 
     /// <summary>
-    /// The files of a replica that does not run are going to be deleted, and its group goes on elsewhere: what this
-    /// broker promised still binds it. Durable on return.
+    /// Records that a stopped replica's log is about to be deleted while its group continues on other brokers. Its term
+    /// and vote still bind this broker. Durable when the task completes.
     /// </summary>
     public Task ForgetLogAsync(PartitionId id)
     {
@@ -233,19 +233,20 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     public Func<Func<IEnumerable<BrokerId>, BrokerId?>>? ChooseSuccessors { get; set; }
 
     /// <summary>
-    /// <see cref="DrainAsync"/> for groups that are awake alone. Clients wait for none that sleeps, and to elect a
-    /// leader for each of those takes processors and disks from others that clients do wait for.
+    /// Like <see cref="DrainAsync"/>, but skips hibernating groups. No client waits for those, and their elections
+    /// would take CPU and disk time from the active groups.
     /// </summary>
     public Task DrainAwakeAsync(CancellationToken token) => Drain().RunAsync(replica => !replica.IsAsleep, token);
 
     /// <summary>
-    /// Hands over every leadership that somebody else can take. Ends when there is none left, or when the token says
-    /// so.
+    /// Transfers every leadership that another replica can take. Completes when none is left, or when the token is
+    /// cancelled.
     /// </summary>
     public Task DrainAsync(CancellationToken token) => Drain().RunAsync(_ => true, token);
 
     /// <summary>
-    /// A clean stop: checkpoints, flushes, marks. Leaderships are not handed over, see <see cref="DrainAsync"/>.
+    /// Stops cleanly: writes checkpoints, and flushes the logs and their marks. Does not transfer leaderships, see
+    /// <see cref="DrainAsync"/>.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -270,8 +271,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     }
 
     /// <summary>
-    /// After a fatal failure: everything stops where it is, as when the process is killed. Nothing is written, flushed
-    /// or said any more.
+    /// Stops abruptly after a fatal failure, as if the process were killed. Nothing more is written, flushed or sent.
     /// </summary>
     public async ValueTask AbandonAsync()
     {
@@ -322,8 +322,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         if (_stalls.Tick(missedTicks, hasUnreadData) is { } stall)
             _log.Stalled((long)stall.TotalMilliseconds, (long)_stalls.Backoff.TotalMilliseconds);
 
-        // Sent in the name of all groups: only while all of them do get ticks. But not every one: where there is much
-        // to do, silence would wake all that sleep, and there would be more.
+        // A broker heartbeat stands for all groups, so it is sent only while all loops process ticks. A few missed
+        // ticks are tolerated: under load, silence would wake every hibernating group and add more load.
         bool areAlive = missedTicks <= _options.Raft.ElectionTicks / 2;
         if (areAlive && _ticks % _options.Raft.HeartbeatTicks == 0)
             _environment.Mesh.SendBeats(_stalls.Backoff);
@@ -345,7 +345,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             Tell(ReplicaEvent.Rouse());
         }
 
-        // Marks and commit indexes ride on the flushes of votes; where nobody votes, one flush for all of them.
+        // Flush marks and commit indexes are persisted along with votes. Without elections, flush them periodically.
         if (_ticks % _options.InTicks(_options.MarkInterval) == 0 && _environment.Storage.Journal.HasUnflushed)
             _votes.FlushSoon();
 
@@ -398,7 +398,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         });
     }
 
-    // Without it the next start replays more; that is no reason not to stop, on a full disk least of all.
+    // A failed checkpoint only lengthens the next replay. It must not prevent the stop, least of all on a full disk.
     private async Task LastCheckpointAsync(GroupOwner owner, Task checkpoint)
     {
         try
@@ -416,7 +416,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         if (Interlocked.Exchange(ref _failed, 1) != 0)
             return;
 
-        // Relaxed groups promised what a failed flush may have dropped.
+        // A failed flush may have dropped writes that relaxed groups have acknowledged.
         if (failure is FlushFailedException)
             _environment.Power?.Suspect();
         _log.Fatal(failure);

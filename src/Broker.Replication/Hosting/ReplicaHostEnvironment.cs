@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
-/// <summary>What a host is given from outside.</summary>
+/// <summary>The dependencies of a <see cref="ReplicaHost"/>.</summary>
 public sealed record ReplicaHostEnvironment
 {
     public required PeerMesh Mesh { get; init; }
@@ -14,17 +14,15 @@ public sealed record ReplicaHostEnvironment
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Only used while the host is made.</summary>
+    /// <summary>Used only in the host's constructor.</summary>
     public required Random Random { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }
 
-    /// <summary>Makes a meter of a name.</summary>
+    /// <summary>Creates the meter with the given name.</summary>
     public Func<string, Meter> NewMeter { get; init; } = name => new Meter(name);
 
-    /// <summary>
-    /// Shared by all logs; the vote journal among it is the host's to flush, and its maker's to dispose.
-    /// </summary>
+    /// <summary>Shared by all logs. The host flushes its vote journal, and the caller disposes it.</summary>
     public required LogResources Storage { get; init; }
 
     /// <summary>Used after <see cref="ReplicaHost.EnableSharedJournal"/>. The caller disposes it.</summary>
@@ -33,13 +31,11 @@ public sealed record ReplicaHostEnvironment
     /// <summary>A directory on the file system that holds all logs.</summary>
     public required string DataRoot { get; init; }
 
-    /// <summary>
-    /// Whether what was written here before is still there. Null: not looked after, and no replica may be relaxed.
-    /// </summary>
+    /// <summary>Detects the loss of unflushed writes. If null, no replica may be relaxed.</summary>
     public PowerMark? Power { get; init; }
 
     /// <summary>
-    /// Called once when a flush failed or an invariant is broken: the process has to end without acknowledging any
+    /// Called once if a flush fails or an invariant is broken. The process must exit without acknowledging anything
     /// more.
     /// </summary>
     public required Action<Exception> Fatal { get; init; }

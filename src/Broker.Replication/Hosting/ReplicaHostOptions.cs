@@ -7,23 +7,24 @@ public sealed record ReplicaHostOptions
 {
     public static readonly ReplicaHostOptions Default = new();
 
-    /// <summary>Times of the groups in ticks, and what may be under way to one follower.</summary>
+    /// <summary>Raft's timeouts in ticks, and the limits on entries in flight to one follower.</summary>
     public RaftOptions Raft { get; init; } = RaftOptions.Default;
 
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// A follower that has not reached the leader's end for so long is not in sync (replica.lag.time.max.ms).
+    /// A follower that has not caught up with the leader's log end for this long leaves the ISR
+    /// (replica.lag.time.max.ms).
     /// </summary>
     public TimeSpan LagLimit { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Retention does not wait for a replica that lacks something and got nothing for so long, be it away or its disk
-    /// full: it begins anew when it can.
+    /// Retention stops waiting for a lagging replica that has made no progress for this long, for example because it is
+    /// offline or its disk is full. That replica installs a snapshot later.
     /// </summary>
     public TimeSpan RebuildDelay { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Loops that own groups; 0 takes one per processor.</summary>
+    /// <summary>The number of owner loops; 0 means one per processor.</summary>
     public int OwnerLoops { get; init; }
 
     /// <summary>Loops that write and flush, with threads for small appends, bulk writes and the journal.</summary>
@@ -32,10 +33,10 @@ public sealed record ReplicaHostOptions
     /// <summary>A log with more bytes waiting than this is written by its disk loop's bulk thread.</summary>
     internal long BulkWriteBytes { get; init; } = 128 << 10;
 
-    /// <summary>Proposals of one group that are not answered yet; more are not taken.</summary>
+    /// <summary>The maximum number of proposals in flight per group. Further ones are rejected.</summary>
     public int MaxProposals { get; init; } = 16 * 1024;
 
-    /// <summary>The same in bytes.</summary>
+    /// <summary>The maximum bytes of proposals in flight per group.</summary>
     public long MaxProposalBytes { get; init; } = 64L << 20;
 
     /// <summary>
@@ -44,54 +45,54 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public long PeerMemoryBytes { get; init; } = 256L << 20;
 
-    /// <summary>Entries read from disk for followers that are far behind, in bytes per second.</summary>
+    /// <summary>The throttle on disk reads for lagging followers, in bytes per second.</summary>
     public long CatchUpBytesPerSecond { get; init; } = 128L << 20;
 
-    /// <summary>Catch-up reads that may wait; more are let go and asked for again.</summary>
+    /// <summary>The maximum number of queued catch-up reads. Further ones are dropped and retried.</summary>
     public int MaxCatchUpReads { get; init; } = 1024;
 
     /// <summary>
-    /// From the beginning of one pass of the scrub, which reads all that is flushed, to that of the next; zero: never.
+    /// The time between the starts of two scrub passes, each of which reads all flushed data. Zero disables the scrub.
     /// </summary>
     public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromDays(7);
 
-    /// <summary>How much it reads per second.</summary>
+    /// <summary>The scrub's read throttle.</summary>
     public long ScrubBytesPerSecond { get; init; } = 16L << 20;
 
-    /// <summary>How long compaction rests once no log needs it; zero: nothing is compacted here.</summary>
+    /// <summary>How long compaction pauses once no log is due. Zero disables compaction on this broker.</summary>
     public TimeSpan CompactionInterval { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>How much it reads and writes per second, both together.</summary>
+    /// <summary>The throttle on compaction's reads and writes combined.</summary>
     public long CompactionBytesPerSecond { get; init; } = 64L << 20;
 
-    /// <summary>How often flushed marks are remembered while logs are written.</summary>
+    /// <summary>How often the logs' flush marks are persisted while they are being written.</summary>
     public TimeSpan MarkInterval { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>What relaxed logs have written is flushed after so long.</summary>
+    /// <summary>How often relaxed logs are flushed.</summary>
     public TimeSpan RelaxedFlushInterval { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Or as soon as one of them has written so much that is not flushed.</summary>
+    /// <summary>A relaxed log is also flushed as soon as it has this many unflushed bytes.</summary>
     public long RelaxedFlushBytes { get; init; } = 64L << 20;
 
-    /// <summary>How often the room on the disk is measured.</summary>
+    /// <summary>How often the free disk space is measured.</summary>
     public TimeSpan DiskLook { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How often a full disk is tried again.</summary>
+    /// <summary>How often writes are retried on a full disk.</summary>
     public TimeSpan FullDiskRetry { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Files of logs that were not used for this long, or at most twice as long, are closed.</summary>
     public TimeSpan UnusedFileLimit { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a proposal's fate may stay open after leadership was lost.</summary>
+    /// <summary>How long pending proposals wait for their outcome after this replica loses leadership.</summary>
     public TimeSpan UncertainLimit { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>A checkpoint is due when so much was written since the last.</summary>
+    /// <summary>A checkpoint is due when this many bytes were written since the last one.</summary>
     public long CheckpointBytes { get; init; } = 64L << 20;
 
-    /// <summary>But not more often than this.</summary>
+    /// <summary>The minimum time between checkpoints that <see cref="CheckpointBytes"/> triggers.</summary>
     public TimeSpan ShortestCheckpointInterval { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Or when anything was written and the last one is so old.</summary>
+    /// <summary>A checkpoint is also due when the last one is this old and anything was written since.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(60);
 
     internal int InTicks(TimeSpan time) => Math.Max(1, (int)Math.Ceiling(time / Tick));

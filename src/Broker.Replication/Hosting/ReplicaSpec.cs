@@ -10,28 +10,29 @@ public sealed record ReplicaSpec
     public required PartitionId Id { get; init; }
 
     /// <summary>
-    /// Who votes until the log says otherwise. A replica that is being added is not among them: it does not vote
-    /// before the group says so.
+    /// The voters until the log contains a configuration. A replica that is being added is not among them, so it does
+    /// not vote before the group promotes it.
     /// </summary>
     public required VoterSet Voters { get; init; }
 
-    /// <summary>The log's directory; made if it is missing.</summary>
+    /// <summary>The log's directory. It is created if it is missing.</summary>
     public required string Directory { get; init; }
 
     public LogOptions Log { get; init; } = LogOptions.Default;
 
     /// <summary>
-    /// What is written counts, flushed or not: it survives the death of any number of processes, and a power cut of a
-    /// minority. Alike on all replicas of a group.
+    /// Writes are acknowledged before they are flushed. They survive the crash of any number of processes, and a power
+    /// loss on a minority. Must be the same on all replicas of a group.
     /// </summary>
     public bool IsRelaxed { get; init; }
 
-    /// <summary>A new group's first leader: asks for votes at once. Means nothing once the group has a term.</summary>
+    /// <summary>Campaigns at once, to become a new group's first leader. Ignored once the group has a term.</summary>
     public bool CampaignAtOnce { get; init; }
 
     /// <summary>
-    /// An earlier life of this broker's data directory has voted or acknowledged here: takes entries, but neither votes
-    /// nor leads nor counts until a leader has filled it. Then the vote journal knows, and this means nothing any more.
+    /// An earlier incarnation of this broker's data directory may have voted or acknowledged entries in this group. The
+    /// replica accepts entries, but does not vote, lead or count towards a quorum until it has caught up with a leader.
+    /// The vote journal records that, and this flag is ignored afterwards.
     /// </summary>
     public bool Abstains { get; init; }
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
-/// <summary>What is logged about groups.</summary>
+/// <summary>The log messages about Raft groups.</summary>
 internal static partial class ReplicationLog
 {
     [LoggerMessage(3101, LogLevel.Information, "{Partition}: elected leader in term {Term}")]

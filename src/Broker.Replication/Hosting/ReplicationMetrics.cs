@@ -4,7 +4,7 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>What an operator wants to see of a broker's groups.</summary>
+/// <summary>The metrics of a broker's Raft groups.</summary>
 internal sealed class ReplicationMetrics : IDisposable
 {
     private readonly Meter _meter;
@@ -16,7 +16,7 @@ internal sealed class ReplicationMetrics : IDisposable
     private long _elected;
     private long _caughtUpBytes;
 
-    /// <param name="meter">Its own from now on.</param>
+    /// <param name="meter">Owned and disposed by this instance.</param>
     public ReplicationMetrics(
         BrokerId broker, Meter meter, PeerMemory memory, StallMonitor stalls, Func<IReadOnlyList<Replica>> replicas)
     {

@@ -5,8 +5,8 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// The configuration entries among those that enter a group's log, until the core is told of them; and how a checkpoint
-/// keeps the one that is committed, so that it outlives the entries before the checkpoint. OWNER only.
+/// Buffers the configuration entries that are appended to a group's log until they are passed to the core. Also holds
+/// the committed configuration from the checkpoint, whose entry the log may no longer have. OWNER only.
 /// </summary>
 internal sealed class GroupConfigurations
 {
@@ -23,10 +23,10 @@ internal sealed class GroupConfigurations
         _unsaid.Add(new ConfigurationEntry(entry.Index, configuration));
     }
 
-    /// <summary>A checkpoint tells of it; the log behind it may tell of it again.</summary>
+    /// <summary>The configuration from the checkpoint. The replay may yield the same entry again.</summary>
     public ConfigurationEntry? Restored { get; set; }
 
-    /// <summary>What the log told at the start, behind what the checkpoint told: ascending.</summary>
+    /// <summary>At startup: returns the replayed configurations after <see cref="Restored"/>, in index order.</summary>
     public IReadOnlyList<ConfigurationEntry> TakeAll()
     {
         LogIndex known = Restored?.Index ?? LogIndex.Zero;
@@ -35,7 +35,7 @@ internal sealed class GroupConfigurations
         return all;
     }
 
-    /// <summary>What was just received.</summary>
+    /// <summary>Passes the configurations that were just received to the core.</summary>
     public void Tell(RaftCore core)
     {
         foreach (ConfigurationEntry entry in _unsaid)

@@ -5,8 +5,9 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// Owns some of a broker's groups: their mailboxes are one, and whoever runs a round owns them all. A round takes
-/// everything that has come in, steps the groups that it concerns, and sends what they say to each peer in one frame.
+/// The single-threaded owner of some of a broker's groups, which share its mailbox. A round takes all queued events,
+/// steps the affected groups, and sends their messages in one frame per peer. Members of any type that are marked OWNER
+/// run only within a round; those marked TICKER run on the host's timer.
 /// </summary>
 internal sealed class OwnerLoop : IDisposable
 {
@@ -41,13 +42,13 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>OWNER.</summary>
     public ElectionHistory Elections { get; }
 
-    /// <summary>How many ticks in a row it has not come to. TICKER.</summary>
+    /// <summary>The number of consecutive ticks that the loop has not processed. TICKER.</summary>
     public int MissedTicks { get; private set; }
 
-    /// <summary>OWNER: for the cores of its groups.</summary>
+    /// <summary>OWNER. Shared by the cores of its groups.</summary>
     public Random Random { get; }
 
-    /// <summary>OWNER: for one read at a time, of whatever group.</summary>
+    /// <summary>OWNER. A scratch buffer that its groups share, for one read at a time.</summary>
     public LogSlices Slices { get; } = new();
 
     /// <summary>Any thread.</summary>
@@ -58,7 +59,7 @@ internal sealed class OwnerLoop : IDisposable
         _loop.Signal();
     }
 
-    /// <summary>Adds without waking the loop; for several in a row, followed by <see cref="Wake"/>.</summary>
+    /// <summary>Queues an event without waking the loop. Call <see cref="Wake"/> after the last one.</summary>
     public void PostQuietly(in ReplicaEvent item)
     {
         lock (_gate)
@@ -70,7 +71,7 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>TICKER.</summary>
     public void Tick()
     {
-        // A loop that could not keep up gets one tick, not all that it missed: time that it slept is not silence.
+        // Missed ticks collapse into one, so that a stall of this loop does not count as silence of its peers.
         bool missed = Interlocked.Exchange(ref _ticks, 1) != 0;
         MissedTicks = missed ? MissedTicks + 1 : 0;
         _loop.Signal();
@@ -106,7 +107,7 @@ internal sealed class OwnerLoop : IDisposable
         }
         catch (Exception failure)
         {
-            // A broken invariant: going on could only make it worse.
+            // An invariant is broken, so continuing is unsafe.
             _failed = true;
             _fatal(failure);
         }

@@ -1,5 +1,5 @@
 namespace Broker.Replication;
 
-/// <summary>What belongs to one owner loop alone.</summary>
+/// <summary>The components that each owner loop has for itself.</summary>
 internal sealed record OwnerLoopParts(
     PeerOutbox Outbox, PeerBeats Beats, ElectionHistory Elections, Random Random);

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>
-/// Signs of life of other brokers, which stand for the heartbeats of all groups that sleep. Silence is counted in the
-/// ticks of the owner loop, like that of a leader: time that the loop itself slept is not silence. OWNER only.
+/// Tracks other brokers' heartbeats, which replace the Raft heartbeats of hibernating groups. Silence is counted in the
+/// owner loop's ticks, as it is for a leader, so a stall of the loop itself does not count. OWNER only.
 /// </summary>
 internal sealed class PeerBeats(int electionTicks, Func<BrokerId, int>? graceTicks = null)
 {
@@ -19,7 +19,9 @@ internal sealed class PeerBeats(int electionTicks, Func<BrokerId, int>? graceTic
         (peer.Silence, peer.IsLost, peer.HasTimedOut, peer.HeardAt) = (0, false, false, _now);
     }
 
-    /// <summary>Until it is heard again, over another session, nobody falls asleep on its account.</summary>
+    /// <summary>
+    /// Marks the broker as offline until a heartbeat arrives on a new session, so no group hibernates relying on it.
+    /// </summary>
     public void Lost(BrokerId broker)
     {
         if (Find(broker) is { } peer)
@@ -35,7 +37,7 @@ internal sealed class PeerBeats(int electionTicks, Func<BrokerId, int>? graceTic
     /// <summary>Ticks since the broker's last heartbeat, or since this loop started, without a limit.</summary>
     public long AbsenceOf(BrokerId broker) => _now - (Find(broker)?.HeardAt ?? 0);
 
-    /// <summary>Who has been silent for an election timeout, as of this tick.</summary>
+    /// <summary>Returns the brokers whose silence reached the election timeout in this tick.</summary>
     public IReadOnlyList<BrokerId> Tick()
     {
         _now++;

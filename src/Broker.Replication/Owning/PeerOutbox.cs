@@ -4,7 +4,7 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// What the groups of one owner loop have to say in a round, one frame per peer: heartbeats, votes and answers of
+/// Batches the messages of one owner loop's round into one frame per peer, so the heartbeats, votes and responses of
 /// thousands of groups cost few frames. Entries go in frames of their own. OWNER only.
 /// </summary>
 internal sealed class PeerOutbox(PeerMesh mesh)
@@ -27,7 +27,9 @@ internal sealed class PeerOutbox(PeerMesh mesh)
             SendTo(message.To, frame);
     }
 
-    /// <summary>Hands the round's frames to the connections; what finds no session is gone, as on a network.</summary>
+    /// <summary>
+    /// Sends the round's frames. A frame for a peer without a session is dropped, as the network might do.
+    /// </summary>
     public void Send()
     {
         foreach ((BrokerId peer, PeerFrame frame) in _frames)
@@ -55,7 +57,7 @@ internal sealed class PeerOutbox(PeerMesh mesh)
         Send(peer, frame);
     }
 
-    // Who sleeps relies on what is said to it: it arrives, or the session ends.
+    // A hibernating replica relies on wake messages, so either the message is sent or the session ends.
     private void Send(BrokerId peer, PeerFrame frame)
     {
         if (!mesh.Send(peer, frame.Seal(), PeerLane.Main) && _waking.Contains(peer))

@@ -4,10 +4,9 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// A wish that the log begin at an offset, on its way through the group. What it may ask for, and what the entry says,
-/// is decided in the step that appends (<see cref="LogStarts"/>).
+/// A proposal to advance the log start. <see cref="LogStarts"/> validates it and computes the entry at append time.
 /// </summary>
-/// <param name="before">The first record that stays; null for the high watermark of the moment.</param>
+/// <param name="before">The first offset to keep; null for the high watermark at append time.</param>
 internal sealed class DeletionProposal(LogStarts starts, Offset? before) : Proposal
 {
     private readonly TaskCompletionSource<DeletionAnswer> _answer =
@@ -21,7 +20,7 @@ internal sealed class DeletionProposal(LogStarts starts, Offset? before) : Propo
 
     public override int Bytes => EntryFrame.HeaderSize + LogStartPayload.Size;
 
-    /// <summary>It is what gives room: the reserve is kept for it.</summary>
+    /// <summary>A deletion frees disk space, so it may use the reserve.</summary>
     public override bool TakesRoomOfRecords => false;
 
     protected internal override ProposalStep Prepare(in AppendPoint point)

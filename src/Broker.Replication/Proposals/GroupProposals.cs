@@ -4,8 +4,7 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// From mailbox to log: prepares and appends what was proposed, all that has come in as one step of the core. OWNER
-/// only.
+/// Prepares and appends a group's queued proposals, and reports each batch of them to the core in one step. OWNER only.
 /// </summary>
 internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota quota, ReplicationMetrics metrics)
 {
@@ -21,7 +20,8 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
     public void Add(Proposal proposal) => _waiting.Enqueue(proposal);
 
     /// <summary>
-    /// Appends what waits, if this replica leads. While it hands over, or has yet to begin its term, they wait.
+    /// Appends the queued proposals if this replica leads. They wait during a leadership transfer, and until the leader
+    /// has appended the first entry of its term.
     /// </summary>
     public void Append(DiskRoom room, int inSync)
     {

@@ -4,8 +4,8 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// Proposals whose entry is in the log and whose outcome is open. They outlive a lost leadership: what a new leader
-/// commits was right after all, what it truncates is certain not to have happened. OWNER only.
+/// Appended proposals whose outcome is still open. They outlive a loss of leadership: they succeed if the new leader
+/// commits their entries, and definitely fail if it truncates them. OWNER only.
 /// </summary>
 internal sealed class PendingProposals(ProposalQuota quota)
 {
@@ -24,7 +24,7 @@ internal sealed class PendingProposals(ProposalQuota quota)
     public void AddDuplicate(LogIndex index, Proposal proposal) =>
         _duplicates.Add(new Waiting(index, proposal));
 
-    /// <summary>Answers what can be answered now.</summary>
+    /// <summary>Completes or fails the proposals whose outcome is known now.</summary>
     public void Advance(RaftCore core, int inSync)
     {
         while (_leaderOnly.TryPeek(out Waiting first) && first.Index <= core.PersistedIndex)
@@ -40,7 +40,7 @@ internal sealed class PendingProposals(ProposalQuota quota)
         }
     }
 
-    /// <summary>Entries from an index on are gone from the log.</summary>
+    /// <summary>Fails the proposals whose entries were truncated.</summary>
     public void Truncated(LogIndex from) =>
         FailWhere(ProposalFailure.Truncated, waiting => waiting.Index >= from);
 

@@ -3,19 +3,18 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>
-/// Something that wants to be appended to a group's log. Its methods are called by the group's owner and must not
-/// block; after <see cref="ProposalStep.Done"/>, <see cref="Completed"/> or <see cref="Failed"/> it is its maker's
-/// again.
+/// A request to append to a group's log. The group's owner calls its methods, which must not block. Ownership returns
+/// to the creator after <see cref="ProposalStep.Done"/>, <see cref="Completed"/> or <see cref="Failed"/>.
 /// </summary>
 public abstract class Proposal
 {
-    /// <summary>On how many replicas it has to be flushed (min.insync.replicas); a quorum in any case.</summary>
+    /// <summary>How many replicas must flush the entry (min.insync.replicas). A quorum is always required.</summary>
     public abstract int RequiredReplicas { get; }
 
-    /// <summary>The leader's own flush is enough (acks=1); may be lost with the leader.</summary>
+    /// <summary>The leader's own flush is enough (acks=1), so the entry may be lost with the leader.</summary>
     public virtual bool LeaderOnly => false;
 
-    /// <summary>False: it is appended even where the disk has no room for records.</summary>
+    /// <summary>If false, the proposal is appended even while the disk is too full for records.</summary>
     public virtual bool TakesRoomOfRecords => true;
 
     /// <summary>
@@ -24,17 +23,15 @@ public abstract class Proposal
     /// </summary>
     public virtual bool IsProgress => false;
 
-    /// <summary>What it occupies in memory; counts against the group's bound until it is answered.</summary>
+    /// <summary>Its size in memory, which counts against the group's limit until it has an outcome.</summary>
     public abstract int Bytes { get; }
 
-    /// <summary>
-    /// The one step that appends: everything that depends on the log's end is checked and stamped here.
-    /// </summary>
+    /// <summary>Called at append time, to check and stamp everything that depends on the log end.</summary>
     protected internal abstract ProposalStep Prepare(in AppendPoint point);
 
     /// <summary>
-    /// The entry at <paramref name="index"/> is committed and flushed as often as asked for; with
-    /// <see cref="LeaderOnly"/>, flushed here.
+    /// The entry at <paramref name="index"/> is committed and flushed on the required replicas or, with
+    /// <see cref="LeaderOnly"/>, flushed locally.
     /// </summary>
     protected internal abstract void Completed(LogIndex index);
 

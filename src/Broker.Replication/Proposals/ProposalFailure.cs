@@ -9,15 +9,15 @@ public enum ProposalFailure : byte
     /// <summary>Nothing was appended: the disk refuses appends.</summary>
     StorageFull,
 
-    /// <summary>Nothing was appended: the replica or its broker stops.</summary>
+    /// <summary>Nothing was appended: the replica or its broker is stopping.</summary>
     Stopping,
 
-    /// <summary>It was appended, and has been removed again by another leader: it will never be committed.</summary>
+    /// <summary>The entry was appended, but another leader truncated it: it will never be committed.</summary>
     Truncated,
 
-    /// <summary>It is committed, but too few replicas are in sync to store it as often as was asked for.</summary>
+    /// <summary>The entry is committed, but the ISR is smaller than the required number of replicas.</summary>
     NotEnoughReplicas,
 
-    /// <summary>It was appended; whether it is or will be committed is not known.</summary>
+    /// <summary>The entry was appended, but it is unknown whether it commits.</summary>
     Unknown,
 }

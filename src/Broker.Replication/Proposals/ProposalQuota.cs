@@ -1,6 +1,6 @@
 namespace Broker.Replication;
 
-/// <summary>Bounds what a group has taken on and not answered yet, in number and in bytes. Any thread.</summary>
+/// <summary>Limits the number and bytes of a group's in-flight proposals. Any thread.</summary>
 internal sealed class ProposalQuota(int mostProposals, long mostBytes)
 {
     private int _count;

@@ -3,7 +3,7 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>What a proposal wants done, decided in the step that appends.</summary>
+/// <summary>The action that a proposal chooses at append time.</summary>
 public readonly struct ProposalStep
 {
     private ProposalStep(ProposalStepKind kind, in LogEntry entry, LogIndex index)
@@ -13,7 +13,7 @@ public readonly struct ProposalStep
         Index = index;
     }
 
-    /// <summary>It has been answered; nothing is appended and there will be no call-back.</summary>
+    /// <summary>The proposal has completed itself: nothing is appended, and no callback follows.</summary>
     public static ProposalStep Done => default;
 
     public ProposalStepKind Kind { get; }
@@ -22,9 +22,9 @@ public readonly struct ProposalStep
 
     internal LogIndex Index { get; }
 
-    /// <summary>Append this entry; the log retains its buffer, the maker keeps its own hold.</summary>
+    /// <summary>Appends the entry. The log retains its buffer, and the proposal keeps its own reference.</summary>
     public static ProposalStep Append(in LogEntry entry) => new(ProposalStepKind.Append, entry, entry.Index);
 
-    /// <summary>It repeats an entry that is in the log: to be answered when that one is.</summary>
+    /// <summary>The proposal duplicates an entry in the log, and completes when that entry does.</summary>
     public static ProposalStep WaitFor(LogIndex index) => new(ProposalStepKind.WaitFor, default, index);
 }

@@ -5,18 +5,18 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// A replica's way from "the leader no longer has what I lack" to a base that lies beside its log; and from a lost
-/// checkpoint to that of a leader, with the log as it is. Legal transitions: idle → asking → idle when nothing came or
-/// it is not needed any more; asking → fetching, where compacted segments go before the base → giving up the log, or
-/// replacing the checkpoint → done, when the replica has to be stopped and started. Until it gives up its log, the
-/// replica is what it was. OWNER only.
+/// Installs the leader's snapshot when the leader no longer has the entries that this replica lacks. If only the
+/// checkpoint was lost, it replaces the checkpoint and keeps the log. OWNER only.
+/// States: idle → requesting → fetching, if the snapshot has compacted segments → storing the snapshot or checkpoint →
+/// done, when the replica must be reopened. A failed or unneeded request returns to idle. The replica is unaffected
+/// until the snapshot is stored.
 /// </summary>
 internal sealed class BeginningAnew(GroupOwner owner, RaftCore core, GroupContext context)
 {
     private bool _isUnderWay;
 
     /// <summary>
-    /// Stopped and started, the log begins behind the base; or is what it was, if the disk refused the base.
+    /// The replica must be reopened. Its log then starts after the snapshot, or is unchanged if the write failed.
     /// </summary>
     public bool IsDone { get; private set; }
 
@@ -49,8 +49,8 @@ internal sealed class BeginningAnew(GroupOwner owner, RaftCore core, GroupContex
             return;
         }
 
-        // From here on nothing that the log takes is counted: it is given up with the log. All that it was counted
-        // for before is committed, or was refused by the leader of now, and so lies before the base.
+        // Stop acknowledging, because entries appended from now on are discarded with the log. Every entry that was
+        // acknowledged earlier is either committed, and so covered by the snapshot, or rejected by the current leader.
         core.Quarantine();
         _ = WriteAsync(log => log.BeginAnewFrom(begin));
     }
@@ -71,7 +71,7 @@ internal sealed class BeginningAnew(GroupOwner owner, RaftCore core, GroupContex
     private bool IsNeeded(LogBase begin) => core.IsContradicted
         || (begin.Index > core.CommitIndex && owner.Log.Log.TermOf(begin.Index) != begin.Term);
 
-    // While what is not committed here differs from what the leader committed, it comes too early.
+    // The checkpoint cannot be used yet while this log's uncommitted entries conflict with it.
     private bool IsMissing(LogCheckpoint checkpoint) =>
         owner.LostState.IsLost && owner.Log.Log.Fits(checkpoint) && checkpoint.Index >= owner.Log.Log.SendableIndex - 1;
 
@@ -90,7 +90,7 @@ internal sealed class BeginningAnew(GroupOwner owner, RaftCore core, GroupContex
             context.Log.BaseRefused(owner.Id, failure.Message);
         }
 
-        // Not after a failed flush: the broker ends, and opens nothing again.
+        // Not reached after a failed flush: the broker stops, and reopens nothing.
         owner.Replica.Tell(told =>
         {
             IsDone = true;

@@ -4,7 +4,7 @@ using MessagePack;
 
 namespace Broker.Replication;
 
-/// <summary>Which partition a call to a peer is about.</summary>
+/// <summary>Encodes the partition id in a peer call.</summary>
 internal static class PartitionMessage
 {
     public static byte[] Write(PartitionId id)

@@ -5,7 +5,7 @@ using MessagePack;
 
 namespace Broker.Replication;
 
-/// <summary>Asks for some of a compacted segment, from a position on.</summary>
+/// <summary>A request for a chunk of a compacted segment, starting at a byte position.</summary>
 internal readonly record struct PieceRequest(PartitionId Id, BaseSegment Segment, long Position)
 {
     public byte[] ToBytes()

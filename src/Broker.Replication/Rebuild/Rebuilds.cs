@@ -4,21 +4,22 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Replication;
 
-// A replica is built anew where its leader's log no longer has what it lacks: it is new, was wiped or damaged, or was
-// away for longer than records are kept.
-//   the leader tells it so, again and again                     Ready.BeginAnew
-//   it asks for a base: where the leader's log begins, and what was applied since   here, a few groups at a time
-//   where that log was compacted, it fetches what was, whole segments, piece by piece     here; CatchUpLane reads them
-//   nothing that it takes from now on counts, and the base is put beside its log    GroupOwner.BeginAnew, BaseFile
-//   it is stopped and started: its log begins behind the base   the broker, as after damage
-//   what follows it is sent like any follower that is behind    CatchUpLane: from disk, bulk connection, bounded pace
+// A replica installs a snapshot (LogBase) when the leader no longer has the entries that it lacks: the replica is new,
+// was wiped or corrupt, or was offline for longer than the retention.
+// 1. The leader repeatedly notifies the replica that it needs a snapshot (Ready.BeginAnew).
+// 2. The replica requests the leader's log start and applied state. A few groups do this at a time.
+// 3. If the log is compacted, it fetches the compacted segments in chunks, which the leader's CatchUpLane reads.
+// 4. It stops acknowledging entries, and stores the snapshot beside its log (BeginningAnew, BaseFile).
+// 5. The broker reopens it, as after corruption, and its log starts after the snapshot.
+// 6. It catches up like any lagging follower: from disk, throttled, on the bulk lane (CatchUpLane).
 //
-// The segments are those of one moment, and what is under their names never changes. So a replica has what the leader
-// had then: for every deleted key either its records are gone or the mark is there. It may be interrupted anywhere.
-// While it is heard of, no new pass of compaction begins (LogStarts.CleanPoint), and what it is fetching stays there;
-// one that was under way takes some of it away, and then it asks for another base, and keeps what that names too.
+// The segments are those of one point in time, and the content under a segment's name never changes. So the replica
+// gets what the leader had then: for every deleted key, either the records are gone or the tombstone is present. The
+// process may be interrupted at any step. While the leader hears from the replica, no new compaction pass starts
+// (LogStarts.CleanPoint), so the segments stay available. A pass that was already running may replace some of them; the
+// replica then requests another snapshot, and reuses the fetched segments that it also lists.
 
-/// <summary>Fetches bases for this broker's replicas, and gives them out where it leads. Any thread.</summary>
+/// <summary>Fetches snapshots for this broker's replicas, and serves them for its leaders. Any thread.</summary>
 internal sealed class Rebuilds
 {
     private const int AtOnce = 4;
@@ -43,7 +44,7 @@ internal sealed class Rebuilds
         mesh.Handle(GivePiece, (_, body, token) => GiveAsync(find, PieceRequest.Read(body), token));
     }
 
-    /// <summary>The owner hears of it by a command, once.</summary>
+    /// <summary>Requests the leader's snapshot, and posts the result to the owner exactly once.</summary>
     public async Task AskAsync(GroupOwner owner, BrokerId leader)
     {
         LogBase? found = null;
@@ -64,14 +65,14 @@ internal sealed class Rebuilds
         }
         catch (OperationCanceledException)
         {
-            // The broker ends.
+            // The broker is stopping.
         }
 
         var received = new ReceivedBase(found, leader, IsWhole: found?.Segments.IsEmpty ?? true);
         owner.Replica.Tell(told => told.BaseCame(received));
     }
 
-    /// <summary>Fetches the segments that go before a base. The owner hears of it by a command, once.</summary>
+    /// <summary>Fetches a snapshot's compacted segments, and posts the result to the owner exactly once.</summary>
     public async Task FetchAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {
         bool isWhole = false;
@@ -89,14 +90,14 @@ internal sealed class Rebuilds
         }
         catch (OperationCanceledException)
         {
-            // The broker ends.
+            // The broker is stopping.
         }
         catch (StorageException failure) when (failure is not FlushFailedException)
         {
             _log.BaseRefused(owner.Id, failure.Message);
         }
 
-        // What has come stays, and is not fetched again: the leader says soon that the replica has to begin anew.
+        // After a failure, the fetched chunks are kept for the retry that the leader soon triggers.
         var received = new ReceivedBase(isWhole ? begin : null, from, isWhole);
         owner.Replica.Tell(told => told.BaseCame(received));
     }
@@ -143,7 +144,7 @@ internal sealed class Rebuilds
         return false;
     }
 
-    // Whoever was asked once goes on answering, be it that another one leads by now: it is all committed.
+    // A replica keeps serving chunks after it loses leadership, because all of their data is committed.
     private async ValueTask<ReadOnlyMemory<byte>> GiveAsync(
         Func<PartitionId, Replica?> find, PieceRequest request, CancellationToken token)
     {

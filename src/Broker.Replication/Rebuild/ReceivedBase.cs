@@ -3,7 +3,7 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>What came of asking for a base.</summary>
-/// <param name="Base">Null: nothing.</param>
-/// <param name="IsWhole">The segments that go before it have come too, if there are any.</param>
+/// <summary>The result of a snapshot request.</summary>
+/// <param name="Base">The snapshot, or null if the request failed.</param>
+/// <param name="IsWhole">Whether all of its compacted segments, if any, have been fetched too.</param>
 internal readonly record struct ReceivedBase(LogBase? Base, BrokerId From, bool IsWhole);

@@ -5,8 +5,8 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// The last elections of all groups of an owner loop, in memory alone. One ring for all, so that a group that holds no
-/// elections costs nothing; the oldest go first. OWNER only.
+/// The recent elections of an owner loop's groups, in memory only. The groups share one ring, so a group without
+/// elections costs nothing. The oldest record is overwritten first. OWNER only.
 /// </summary>
 internal sealed class ElectionHistory(TimeProvider time)
 {
@@ -30,7 +30,7 @@ internal sealed class ElectionHistory(TimeProvider time)
         _oldest = (_oldest + 1) % Capacity;
     }
 
-    /// <summary>Of one partition, the latest first.</summary>
+    /// <summary>The elections of one partition, newest first.</summary>
     public ImmutableArray<ElectionRecord> Of(PartitionId partition, int atMost)
     {
         ImmutableArray<ElectionRecord>.Builder found = ImmutableArray.CreateBuilder<ElectionRecord>();

@@ -3,8 +3,8 @@ using Broker.Raft;
 
 namespace Broker.Replication;
 
-/// <summary>A leader that a replica of this broker has had.</summary>
-/// <param name="At">When that was known here: of the own replica, when it won; of another, when it was heard.</param>
-/// <param name="Reason">Why it campaigned, which only itself knows: none for leaders elsewhere.</param>
+/// <summary>An election that a replica on this broker has observed.</summary>
+/// <param name="At">When this replica won the election, or first learned of the winner.</param>
+/// <param name="Reason">Why the leader campaigned. Only the leader knows that, so it is none for other leaders.</param>
 public readonly record struct ElectionRecord(
     PartitionId Partition, Term Term, BrokerId Leader, DateTimeOffset At, CampaignReason Reason);

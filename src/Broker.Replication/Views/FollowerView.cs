@@ -4,9 +4,9 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>One follower or learner, as its leader sees it.</summary>
-/// <param name="Progress">How far it is; its ticks are the core's and mean nothing to others.</param>
-/// <param name="End">The offset behind what it has flushed; null where the leader would have to read its disk.</param>
-/// <param name="Heard">How long ago something was heard of it; null: not in this term.</param>
-/// <param name="CaughtUp">How long ago it held all that the leader held then; null: not in this term.</param>
+/// <param name="Progress">Its replication progress. The ticks are meaningful only to the core.</param>
+/// <param name="End">Its flushed log end offset; null if the leader would have to read that from disk.</param>
+/// <param name="Heard">The time since its last message; null if there was none in this term.</param>
+/// <param name="CaughtUp">The time since it last reached the leader's log end; null if it has not in this term.</param>
 public sealed record FollowerView(
     ReplicaProgress Progress, Offset? End, TimeSpan? Heard, TimeSpan? CaughtUp, bool IsInSync, bool IsFull);

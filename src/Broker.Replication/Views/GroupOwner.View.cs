@@ -5,7 +5,7 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-// What people are shown of a group. Looking wakes nobody.
+// The diagnostic view of a group. Taking it does not wake the group.
 internal sealed partial class GroupOwner
 {
     private const int ElectionsShown = 20;
@@ -14,7 +14,7 @@ internal sealed partial class GroupOwner
 
     public CatchUpProgress? CatchUp => _stopped ? null : _core.CatchUp;
 
-    /// <summary>Null once the group has ended here.</summary>
+    /// <summary>Returns null once the replica has stopped.</summary>
     public GroupView? View() => _stopped
         ? null
         : new GroupView
@@ -34,7 +34,7 @@ internal sealed partial class GroupOwner
             Elections = Loop.Elections.Of(Id, ElectionsShown),
         };
 
-    /// <summary>A leader is known: once for each term.</summary>
+    /// <summary>Records the leader in the election history, once per term.</summary>
     private void NoteElection()
     {
         if (_core.Leader == BrokerId.None || _core.CurrentTerm == _electionNoted)
@@ -59,8 +59,8 @@ internal sealed partial class GroupOwner
 
     private FollowerView Follower(in ReplicaProgress progress)
     {
-        // A sleeper's own time stands still; then it is the sign of life of the follower's broker that counts, and
-        // the follower had all there is, unless it is offline.
+        // The core's clock stops during hibernation, so use the last heartbeat of the follower's broker instead. The
+        // follower is caught up then, unless it is offline.
         TimeSpan? beat =
             IsAsleep && !IsOffline(progress) ? Loop.Beats.SilenceOf(progress.Peer) * _context.Options.Tick : null;
         return new FollowerView(

@@ -3,7 +3,7 @@ using Broker.Model;
 
 namespace Broker.Replication;
 
-/// <summary>A group as one of its replicas sees it at one moment: for people who look, never for decisions.</summary>
+/// <summary>One replica's view of its group at one moment. For diagnostics only, never for decisions.</summary>
 public sealed record GroupView
 {
     public required DateTimeOffset At { get; init; }
@@ -26,12 +26,12 @@ public sealed record GroupView
 
     public required bool IsAsleep { get; init; }
 
-    /// <summary>The replica that keeps retention from deleting; none if nothing is held back.</summary>
+    /// <summary>The lagging replica that blocks retention; none if retention is not blocked.</summary>
     public required BrokerId LogStartHolder { get; init; }
 
-    /// <summary>Leader: all other members, by id. Elsewhere empty.</summary>
+    /// <summary>On the leader, all other members by id. Otherwise empty.</summary>
     public required ImmutableArray<FollowerView> Followers { get; init; }
 
-    /// <summary>The latest first; as far as this process remembers.</summary>
+    /// <summary>The elections that this process remembers, newest first.</summary>
     public required ImmutableArray<ElectionRecord> Elections { get; init; }
 }

@@ -4,9 +4,7 @@ using Broker.Raft;
 
 namespace Broker.Replication;
 
-/// <summary>
-/// What a replica knows of its group and of itself: an unchanging snapshot, replaced when something changes.
-/// </summary>
+/// <summary>An immutable snapshot of a replica's state and its view of the group. Every change replaces it.</summary>
 public sealed record ReplicaStatus
 {
     public required RaftRole Role { get; init; }
@@ -16,35 +14,34 @@ public sealed record ReplicaStatus
     /// <summary>The leader of the term; none while it is not known.</summary>
     public required BrokerId Leader { get; init; }
 
-    /// <summary>Leads, and has an entry of its own term committed.</summary>
+    /// <summary>The replica is the leader, and has committed an entry of its term.</summary>
     public bool IsLeaderReady { get; init; }
 
-    /// <summary>
-    /// Leader: who has reached its end within the allowed lag, itself included, ascending. Elsewhere empty.
-    /// </summary>
+    /// <summary>On the leader, the ISR in ascending order, including the leader. Otherwise empty.</summary>
     public ImmutableArray<BrokerId> InSync { get; init; } = [];
 
-    /// <summary>May have lost what it promised: takes entries, but neither votes nor leads nor counts.</summary>
+    /// <summary>
+    /// The replica may have lost votes or acknowledged entries. It accepts entries, but does not vote, lead or count
+    /// towards a quorum.
+    /// </summary>
     public bool Abstains { get; init; }
 
     /// <summary>
-    /// Abstains because the power failed: the end of its log may be gone. Where others don't suffice, it takes all
-    /// voters of the group to elect a leader.
+    /// The replica abstains only because it may have lost the tail of its log, as after a power loss. If the other
+    /// voters are not a majority, electing a leader takes all voters.
     /// </summary>
     public bool LacksTail { get; init; }
 
     /// <summary>
-    /// What it had flushed was found lost while it ran: it abstains until it is stopped and started, which cuts the
-    /// log off before the damage, and a leader has filled it again.
+    /// Flushed data was found corrupt or missing at run time. The replica abstains until it is reopened, which
+    /// truncates the log before the corruption, and has been re-replicated from a leader.
     /// </summary>
     public bool IsDamaged { get; init; }
 
-    /// <summary>
-    /// The leader no longer has what is missing here: stopped and started, the log begins where the leader's does.
-    /// </summary>
+    /// <summary>The replica is installing a snapshot or checkpoint, which takes effect when it is reopened.</summary>
     public bool BeginsAnew { get; init; }
 
-    /// <summary>Whoever runs the replica stops and starts it.</summary>
+    /// <summary>The caller that started the replica must stop and restart it.</summary>
     public bool MustReopen => IsDamaged || BeginsAnew;
 
     /// <summary>The checkpoint was lost: the replica votes, but cannot lead until it has its state again.</summary>
@@ -53,10 +50,10 @@ public sealed record ReplicaStatus
     /// <summary>The disk refuses appends.</summary>
     public bool IsStorageFull { get; init; }
 
-    /// <summary>Who votes and who learns: in force here, committed or not. Null before the group has begun.</summary>
+    /// <summary>The effective voters and learners, committed or not. Null before the replica has started.</summary>
     public Configuration? Configuration { get; init; }
 
-    /// <summary>The entry that says so is committed, as far as this replica knows.</summary>
+    /// <summary>Whether this replica knows that configuration to be committed.</summary>
     public bool IsConfigurationCommitted { get; init; }
 
     public bool IsLeader => Role == RaftRole.Leader;
