@@ -5,8 +5,7 @@ using Broker.Server.Configuration;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>Judges a producer's batch by all that does not depend on the log's end. Runs on the caller's
-/// thread.</summary>
+/// <summary>The checks of a produced batch that do not depend on the log end. Runs on the caller's thread.</summary>
 internal static class BatchCheck
 {
     public static BatchRules RulesOf(TopicSettings settings, ResourceLimits limits, long now, bool isRecoded)

@@ -6,10 +6,10 @@ using Broker.Storage;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>A batch under the codec that its topic stores. Runs on the caller's thread.</summary>
+/// <summary>Recompresses a batch with its topic's codec. Runs on the caller's thread.</summary>
 internal static class BatchRecoding
 {
-    /// <summary>The codec of a topic's batches; null where each keeps its producer's.</summary>
+    /// <summary>Parses compression.type. Returns null if batches keep the producer's codec.</summary>
     public static CompressionType? CodecOf(string compressionType) => compressionType switch
     {
         "producer" => null,
@@ -27,10 +27,10 @@ internal static class BatchRecoding
             && codec != RecordBatchHeader.Read(batch).Attributes.Compression ? codec : null;
 
     /// <summary>
-    /// Puts the batch into a buffer of its own, with room for its frame and with the caller's hold on it. What came of
-    /// it is still to be judged.
+    /// Recompresses the batch into a new buffer, with space in front for the frame header. The caller releases the
+    /// buffer, and must check the size of the result.
     /// </summary>
-    /// <exception cref="ProtocolException">Its records can't be inflated, or not within the bound.</exception>
+    /// <exception cref="ProtocolException">The records cannot be decompressed, or exceed the limit.</exception>
     public static ProduceBatch Recode(in ProduceBatch batch, CompressionType codec, int? level, in BatchRules rules)
     {
         using var bytes = new BoundedBuffer(int.MaxValue);

@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>Where a batch stands, and its largest timestamp.</summary>
+/// <summary>A batch's base offset and largest timestamp.</summary>
 internal readonly record struct BatchTime(Offset BaseOffset, long MaxTimestamp);

@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>The offset behind the last record of an epoch.</summary>
+/// <summary>The end offset of a leader epoch: the offset after its last record.</summary>
 public readonly record struct EpochEnd(Term Epoch, Offset End);

@@ -1,4 +1,4 @@
 namespace Broker.Server.Partitions;
 
-/// <summary>The answer to "where does this epoch end"; epoch and end are -1 where it is not known.</summary>
+/// <summary>The result of OffsetForLeaderEpoch. The epoch and end offset are -1 if they are unknown.</summary>
 public readonly record struct EpochEndOutcome(PartitionFault Fault, EpochEnd End);

@@ -3,14 +3,13 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>What a read found beside the batches. Offsets are -1 where the fault leaves them unknown.</summary>
-/// <param name="LastStable">Where a reader of committed transactions has to stop.</param>
-/// <param name="Diverging">The client's log left this one's here: it must go back. Null if it did not.</param>
+/// <summary>The result of a read, apart from the batches. Offsets are -1 if the fault leaves them unknown.</summary>
+/// <param name="LastStable">The last stable offset, at which a read_committed consumer stops.</param>
+/// <param name="Diverging">Where the client's log diverges from this one, so that it must truncate; or null.</param>
 public readonly record struct FetchOutcome(
     PartitionFault Fault, Offset HighWatermark, Offset LastStable, Offset LogStart, EpochEnd? Diverging)
 {
-    /// <summary>Whose records among those that were read are not to be shown, where committed ones alone were asked
-    /// for.</summary>
+    /// <summary>For read_committed: the aborted transactions whose records the consumer must skip.</summary>
     public IReadOnlyList<AbortedTransaction> Aborted { get; init; } = [];
 
     /// <summary>Whether the offset is only in remote storage.</summary>
@@ -22,7 +21,7 @@ public readonly record struct FetchOutcome(
     /// </summary>
     internal Task? Download { get; init; }
 
-    /// <summary>Names the object behind a remote fault.</summary>
+    /// <summary>Names the object that caused a remote fault.</summary>
     internal string? Message { get; init; }
 
     /// <summary>After a remote fault or a download: the first offset that it does not affect.</summary>

@@ -2,16 +2,16 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>Where a client wants to read on.</summary>
-/// <param name="CurrentEpoch">The leader epoch that the client knows; -1: not checked.</param>
-/// <param name="LastFetchedEpoch">The epoch of the last record that it has; -1: not checked.</param>
+/// <summary>A client's fetch position.</summary>
+/// <param name="CurrentEpoch">The leader epoch that the client knows; -1 skips the check.</param>
+/// <param name="LastFetchedEpoch">The epoch of the client's last record; -1 skips the check.</param>
 /// <param name="ReadCommitted">Stop at the first open transaction.</param>
 public readonly record struct FetchPosition(
     Offset Offset, Term CurrentEpoch, Term LastFetchedEpoch, bool ReadCommitted)
 {
-    /// <summary>The leader sends such readers here: a follower answers them too.</summary>
+    /// <summary>The client is in this broker's rack, so a follower may serve it (KIP-392).</summary>
     public bool IsNear { get; init; }
 
-    /// <summary>Who leads now is nothing to such readers: they may read on where they have read.</summary>
+    /// <summary>The client does not support leader hints (KIP-951), so a former leader may keep serving it.</summary>
     public bool Stays { get; init; }
 }

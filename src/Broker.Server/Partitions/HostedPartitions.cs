@@ -5,11 +5,13 @@ using Broker.Server.Partitions.Reading;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>The partitions that run on this broker. Any thread finds; the reconciler alone adds and removes.</summary>
+/// <summary>
+/// The partitions that run on this broker. Any thread may look them up; only the reconciler adds and removes them.
+/// </summary>
 internal sealed class HostedPartitions(
     PartitionResources resources, Action<PartitionId> leadershipChanged) : IPartitions
 {
-    // Never enumerated but to be sorted: its order is a hash's.
+    // Enumeration is in hash order, so sort wherever the order matters.
     private readonly ConcurrentDictionary<PartitionId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<PartitionId, long> _retentionLoweredAt = new();
 
@@ -21,7 +23,7 @@ internal sealed class HostedPartitions(
 
     public IReadOnlySet<PartitionId> Ids() => new SortedSet<PartitionId>(_partitions.Keys);
 
-    /// <summary>In the order of their ids.</summary>
+    /// <summary>Sorted by partition id.</summary>
     public IReadOnlyList<Partition> All() => [.. _partitions.Values.OrderBy(partition => partition.Id)];
 
     public Partition Make(PartitionId id, TopicSettings settings, string topic = "") =>

@@ -5,8 +5,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>What a partition needs of the replica under it: its group, and the reading side of its log. Any
-/// thread.</summary>
+/// <summary>A partition's access to its Raft group, and to the read side of its log. Any thread.</summary>
 internal interface IPartitionReplica
 {
     ReplicaStatus Status { get; }
@@ -20,31 +19,36 @@ internal interface IPartitionReplica
     /// <summary>Compaction has removed the records of aborted transactions below this offset.</summary>
     Offset CompactedBelow => Offset.Zero;
 
-    /// <summary>The end of the log, what is not committed included.</summary>
+    /// <summary>The log end offset, including uncommitted records.</summary>
     Offset NextOffset { get; }
 
-    /// <summary>The log's files.</summary>
+    /// <summary>The size of the log's files.</summary>
     long SizeInBytes { get; }
 
     /// <summary>An estimate of the bytes from an offset on, in files and in remote storage.</summary>
     long BytesFrom(Offset offset) => SizeInBytes;
 
-    /// <summary>Quick. False: the group has too much in hand, and the proposal hears nothing; else the owner calls it
-    /// back.</summary>
+    /// <summary>
+    /// Never blocks. Returns false, with no callback, if the group has too many proposals in flight. Otherwise the
+    /// owner calls the proposal back.
+    /// </summary>
     bool TryPropose(Proposal proposal);
 
-    /// <summary>Lets the records below an offset, or all that are committed, be gone; see
-    /// <see cref="Replica.DeleteRecordsAsync"/>.</summary>
+    /// <summary>
+    /// Deletes the records below an offset, or all committed ones if null. See
+    /// <see cref="Replica.DeleteRecordsAsync"/>.
+    /// </summary>
     Task<DeletionAnswer> DeleteRecordsAsync(Offset? before);
 
-    /// <summary>How the log is kept from here on.</summary>
+    /// <summary>Applies the topic's segment and flush settings to the log.</summary>
     void Configure(TopicSettings settings);
 
-    /// <summary>Completes when what was committed before the call is applied here; false if this replica does not
-    /// lead.</summary>
+    /// <summary>
+    /// Completes when all entries committed before the call are applied locally; false if this replica does not lead.
+    /// </summary>
     Task<bool> ReadBarrierAsync(CancellationToken cancellation);
 
-    /// <summary>Null once it has ended here.</summary>
+    /// <summary>Returns null once the replica has stopped.</summary>
     Task<GroupView?> ViewAsync(CancellationToken cancellation);
 
     /// <summary>The offset of an entry; null if it is gone. May block.</summary>
@@ -55,8 +59,8 @@ internal interface IPartitionReplica
         Offset from, Offset limit, int maxBytes, bool atLeastOne, bool memoryOnly, LogSlices into);
 
     /// <summary>
-    /// The first batch that ends behind <paramref name="from"/>, and below the limit, and holds a record at or after
-    /// the time. May block.
+    /// The first batch that ends after <paramref name="from"/>, is below the limit, and has a record at or after the
+    /// timestamp. May block.
     /// </summary>
     BatchTime? FindByTimestamp(long timestamp, Offset from, Offset limit);
 

@@ -5,9 +5,9 @@ namespace Broker.Server.Partitions;
 /// <summary>The partitions of which this broker has a replica. Any thread.</summary>
 public interface IPartitions
 {
-    /// <summary>Null if this broker has no replica of it, or not yet.</summary>
+    /// <summary>Returns null if no replica of the partition is running on this broker.</summary>
     IPartition? Find(in PartitionId id);
 
-    /// <summary>In the order of their ids.</summary>
+    /// <summary>Sorted by partition id.</summary>
     IReadOnlyList<IPartition> All();
 }

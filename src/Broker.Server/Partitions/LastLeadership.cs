@@ -1,17 +1,17 @@
 namespace Broker.Server.Partitions;
 
-/// <summary>When a replica led its partition for the last time. Any thread.</summary>
+/// <summary>Tracks when a replica last lost leadership. Any thread.</summary>
 internal sealed class LastLeadership(TimeProvider time)
 {
-    /// <summary>Clients ask who leads every five minutes, unless they are set to something else.</summary>
+    /// <summary>Twice the clients' default metadata refresh interval.</summary>
     private static readonly TimeSpan Lately = TimeSpan.FromMinutes(10);
 
-    /// <summary>So long the next leader may take to be heard of.</summary>
+    /// <summary>How long it may take to learn of the next leader.</summary>
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(1);
 
     private long _endedAt;
 
-    /// <summary>There are clients who still take it for the leader, as they were told.</summary>
+    /// <summary>Clients with stale metadata may still treat the replica as the leader.</summary>
     public bool WasLately => Since < Lately;
 
     public bool WasJustNow => Since < Moment;

@@ -2,6 +2,6 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>Who leads a partition, and in which term (which clients call leader epoch).</summary>
-/// <param name="Leader"><see cref="BrokerId.None"/> where nobody is known to lead, or the leader is known dead.</param>
+/// <summary>A partition's leader and its Raft term, which clients call the leader epoch.</summary>
+/// <param name="Leader"><see cref="BrokerId.None"/> if the leader is unknown, or known to be dead.</param>
 public readonly record struct LeaderView(BrokerId Leader, Term Epoch);

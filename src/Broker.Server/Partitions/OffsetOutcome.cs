@@ -2,11 +2,11 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>The answer to a look-up by time.</summary>
-/// <param name="Timestamp">Of the record found, or -1.</param>
+/// <summary>The result of a ListOffsets lookup.</summary>
+/// <param name="Timestamp">The timestamp of the record that was found, or -1.</param>
 /// <param name="Offset">-1 if there is none.</param>
 public readonly record struct OffsetOutcome(PartitionFault Fault, long Timestamp, Offset Offset, Term Epoch)
 {
-    /// <summary>Names the object behind a remote fault.</summary>
+    /// <summary>Names the object that caused a remote fault.</summary>
     internal string? Message { get; init; }
 }

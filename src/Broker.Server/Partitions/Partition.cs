@@ -13,10 +13,9 @@ using Broker.Storage;
 namespace Broker.Server.Partitions;
 
 /// <summary>
-/// One partition's replica on this broker: what its log means to Kafka clients. The group's owner feeds it every entry
-/// and every
-/// commit; clients' calls come from any thread and meet the owner only in what is published (high watermark,
-/// leadership) and in proposals.
+/// One partition's replica on this broker: the Kafka semantics on top of its Raft log. The group's owner passes it
+/// every entry and commit. Client calls come from any thread, and interact with the owner only through proposals and
+/// published state, such as the high watermark and leadership.
 /// </summary>
 internal sealed class Partition : IReplicaStateMachine, IPartition
 {
@@ -35,7 +34,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     private long _backlogStart;
     private int _ledTerm = -1;
 
-    /// <param name="leadershipChanged">Told when leader, term or replicas in sync are new; called by the owner.</param>
+    /// <param name="leadershipChanged">Called by the owner when the leader, term or ISR changes.</param>
     public Partition(
         PartitionId id, TopicSettings settings, PartitionResources resources, Action<PartitionId> leadershipChanged)
     {
@@ -54,7 +53,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public string Topic { get; init; } = "";
 
-    /// <summary>The topic's; replaced when they change.</summary>
+    /// <summary>The topic's settings, replaced as a whole when they change.</summary>
     public TopicSettings Settings => _settings;
 
     public long SizeInBytes => _replica?.SizeInBytes ?? 0;
@@ -75,7 +74,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public Offset HighWatermark => new(Volatile.Read(ref _highWatermark));
 
-    /// <summary>Before the first open transaction; never above the high watermark that is read after it.</summary>
+    /// <summary>The last stable offset. Never above a high watermark that is read after it.</summary>
     internal Offset LastStable => new(Volatile.Read(ref _lastStable));
 
     /// <summary>The committed start offset of the share group that has the topic's name.</summary>
@@ -106,21 +105,21 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     internal bool IsAttached => _replica is not null;
 
-    /// <summary>Only once it was attached.</summary>
+    /// <summary>Available only after <see cref="Attach"/>.</summary>
     internal IPartitionReplica Replica => _replica ?? throw new InvalidOperationException($"{Id} has no replica yet.");
 
     internal ReplicaStatus? Status => _status;
 
     /// <summary>
-    /// The last term in which this replica, in this life, led and could answer; -1 for none. Only then does it know
-    /// a high watermark that no earlier answer has passed.
+    /// The last term in which this replica was a ready leader since it was opened; -1 if none. Only such a replica
+    /// knows a high watermark that is at least as high as any that clients have seen.
     /// </summary>
     internal Term LedTerm => new(Volatile.Read(ref _ledTerm));
 
     /// <summary>
-    /// Whether readers are answered although nobody leads: by the last leader, to which they were sent; by another
-    /// replica only while there can be no leader. One that has just started knows less than it has told in its life
-    /// before, and as long as there can be a leader, that one knows more.
+    /// Whether fetches are served while no leader is known. The last leader serves them, because clients were sent to
+    /// it. Other replicas do so only while no leader can be elected: a restarted one may know less than it reported
+    /// before, and any leader would know more.
     /// </summary>
     internal bool ServesWithoutLeader => _status is { IsLeader: false, Abstains: false } status
         && status.Leader == BrokerId.None
@@ -134,18 +133,18 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         && (status.Leader != BrokerId.None || _lastLed.WasJustNow) && !_resources.MayLag(Id, Leader);
 
     /// <summary>
-    /// Whether consumers of this rack are served: the replica keeps up with a leader, and so learns what is committed.
-    /// What lies below its high watermark is in the log of every later leader.
+    /// Whether this follower serves consumers in its rack. It must keep up with a leader, to learn the commit index.
+    /// The records below its high watermark are in the log of every later leader.
     /// </summary>
     internal bool ServesNearReaders => _status is { IsLeader: false, Abstains: false, MustReopen: false } status
         && status.Leader != BrokerId.None && !_resources.MayLag(Id, Leader);
 
-    /// <summary>The owner's.</summary>
+    /// <summary>Only the group's owner may use it.</summary>
     internal ProducerTable Producers { get; } = new();
 
     private long Now => _resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>The replica under this partition has started: clients may come.</summary>
+    /// <summary>Attaches the started replica, after which clients can be served.</summary>
     public void Attach(IPartitionReplica replica)
     {
         _replica = replica;
@@ -153,7 +152,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _waiters.WakeAll();
     }
 
-    /// <summary>New settings of the topic: in force for whatever comes from here on.</summary>
+    /// <summary>Applies new topic settings to all later operations.</summary>
     public void Configure(TopicSettings settings)
     {
         if (settings == _settings)
@@ -162,7 +161,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _replica?.Configure(settings);
     }
 
-    /// <summary>On the group's loop. Forgets producers idle since then, and returns whether there were any.</summary>
+    /// <summary>
+    /// On the group's loop. Expires producers last active before the time, and returns whether there were any.
+    /// </summary>
     public bool ExpireProducers(long before)
     {
         if (Producers.Expire(before) == 0)
@@ -191,12 +192,12 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public void CountClientBytes(long bytes) => Interlocked.Add(ref _clientBytes, bytes);
 
-    /// <summary>A batch that was judged, and let in if it is of a transaction.</summary>
+    /// <summary>Proposes a validated batch. A transactional one must have passed the gate.</summary>
     internal ValueTask<ProduceOutcome> Begin(
         in ProduceBatch batch, in RecordBatchHeader header, in ProduceTerms terms) =>
         _resources.Proposals.Rent().Begin(this, batch, header, terms);
 
-    /// <summary>Leave to append in a transaction, for a coordinator's own records.</summary>
+    /// <summary>Obtains a token for appending a coordinator's own records within a transaction.</summary>
     internal Task<(PartitionFault Fault, TransactionToken Token)> EnterAsync(in TransactionClaim claim)
     {
         var answer = new TaskCompletionSource<(PartitionFault, TransactionToken)>(
@@ -213,7 +214,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         return answer.Task;
     }
 
-    /// <summary>OWNER. Whether such records may be appended now.</summary>
+    /// <summary>OWNER. Checks whether a coordinator's transactional records may be appended now.</summary>
     internal PartitionFault CheckOpen(ProducerId producer, short epoch, in TransactionToken token, Term term)
     {
         var records = new ProducerBatch(producer, epoch, -1, 1, Offset.Zero, 0) { IsTransactional = true };
@@ -224,7 +225,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         return Gate.Check(producer, epoch, token, term, Producers);
     }
 
-    /// <summary>Writes a transaction's marker, if it is still to be written and this replica may.</summary>
+    /// <summary>Appends a transaction's marker, if this replica leads and the marker is still needed.</summary>
     internal Task<EndOutcome> EndTransactionAsync(in TransactionEnd end) =>
         _replica is { } replica && _status is { IsLeader: true }
             ? new MarkerProposal(this, end, Now).Begin(replica)
@@ -318,7 +319,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         if (!ProducerCheckpoint.TryDecode(
             checkpoint, out var state, out ProducerId forgotten, out List<AbortedTransaction> aborted))
         {
-            // Begun without it, the partition would show its readers what was aborted.
+            // Starting without this state would expose aborted records to consumers.
             throw new StorageException(
                 $"The checkpoint of {Id} has an unsupported format: upgrade this broker, or delete the checkpoint file "
                 + "to rebuild its state from the log or the partition leader.");
@@ -371,7 +372,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         Budget.Recount();
         if (highWatermark.Value <= _highWatermark)
             return;
-        // In this order: whoever reads the other way round never sees more stable than committed.
+        // Readers load these in the opposite order, so they never see a last stable offset above the high watermark.
         Offset stable = Offset.Min(Transactions.FirstOpen ?? highWatermark, highWatermark);
         Volatile.Write(ref _highWatermark, highWatermark.Value);
         Volatile.Write(ref _lastStable, stable.Value);

@@ -64,7 +64,7 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
         if (!batch.IsTransactional)
             return producers.Contains(batch.Producer) ? null : AdmitProducer(client);
 
-        // An abort cannot be refused. So while the index must be complete, the transaction that it would end is.
+        // An abort cannot be refused, so while the index must be complete, new transactions are refused instead.
         return Transactions.AbortedCount < GuaranteedAborted || producers.IsInTransaction(batch.Producer)
             || resources.MayOmitAborts()
             ? null

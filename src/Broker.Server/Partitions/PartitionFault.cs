@@ -1,11 +1,11 @@
 namespace Broker.Server.Partitions;
 
-/// <summary>Why a partition did not do what it was asked. Only handlers turn a fault into an error code.</summary>
+/// <summary>Why a partition operation failed. Only handlers turn a fault into an error code.</summary>
 public enum PartitionFault : byte
 {
     None,
 
-    /// <summary>Another replica leads, or none; nothing was written, or what was is certain to be truncated.</summary>
+    /// <summary>This replica is not the leader. Nothing was written, or the entry is certain to be truncated.</summary>
     NotLeader,
 
     /// <summary>No entry of the leader's own term is committed yet.</summary>
@@ -19,7 +19,7 @@ public enum PartitionFault : byte
 
     OffsetOutOfRange,
 
-    /// <summary>This follower does not know yet that so much is committed.</summary>
+    /// <summary>The offset is above the high watermark that this follower knows so far.</summary>
     OffsetNotAvailable,
 
     /// <summary>The outcome is not known: it may still be committed.</summary>
@@ -28,14 +28,13 @@ public enum PartitionFault : byte
     /// <summary>Too few replicas in sync; nothing was written.</summary>
     NotEnoughReplicas,
 
-    /// <summary>Written, but too few replicas in sync to say so in time.</summary>
+    /// <summary>The batch was written, but too few replicas are in sync to acknowledge it.</summary>
     NotEnoughReplicasAfterAppend,
 
     /// <summary>The disk is full or failed; nothing was written.</summary>
     Storage,
 
-    /// <summary>More is waiting at this partition than may; nothing was written, and the client should try again
-    /// later.</summary>
+    /// <summary>Too many requests are in flight; nothing was written, and the client should retry.</summary>
     Busy,
 
     CorruptBatch,
@@ -52,22 +51,22 @@ public enum PartitionFault : byte
 
     UnknownProducer,
 
-    /// <summary>The batch is not of the transaction that it would have to be of; nothing was written.</summary>
+    /// <summary>The batch does not belong to the producer's open transaction; nothing was written.</summary>
     NotOfTransaction,
 
-    /// <summary>The transactional id is not given, or belongs to another producer id.</summary>
+    /// <summary>The transactional id is missing, or belongs to another producer id.</summary>
     UnknownTransaction,
 
-    /// <summary>A format, a codec or a feature that is not served.</summary>
+    /// <summary>The format, codec or feature is not supported.</summary>
     Unsupported,
 
-    /// <summary>The replica is damaged and waits to be filled by a leader.</summary>
+    /// <summary>The replica is corrupt, and waits to be re-replicated from a leader.</summary>
     Quarantined,
 
     /// <summary>The broker or the replica is stopping; nothing was written.</summary>
     Stopping,
 
-    /// <summary>The topic's cleanup.policy keeps records that a client wants deleted.</summary>
+    /// <summary>The topic's cleanup.policy does not allow deleting records.</summary>
     Policy,
 
     /// <summary>The partition has reached broker.backlog.max.bytes; nothing was written.</summary>

@@ -6,7 +6,7 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>What all partitions of a broker share.</summary>
+/// <summary>The dependencies that all partitions of a broker share.</summary>
 internal sealed record PartitionResources
 {
     public required ProduceProposalPool Proposals { get; init; }
@@ -16,13 +16,13 @@ internal sealed record PartitionResources
     /// <summary>Null without remote storage. Set before the first replica opens.</summary>
     public IRemoteReads? RemoteReads { get; set; }
 
-    /// <summary>Whether so few of a partition's replicas can be reached that it can't have a leader.</summary>
+    /// <summary>Whether too few of a partition's replicas are reachable to elect a leader.</summary>
     public required Func<PartitionId, bool> HasLostMajority { get; init; }
 
     /// <summary>Whether this broker's replica, which follows that leader, may have stopped getting records.</summary>
     public Func<PartitionId, LeaderView, bool> MayLag { get; init; } = (_, _) => false;
 
-    /// <summary>Null: no transactions are served.</summary>
+    /// <summary>If null, transactions are not supported.</summary>
     public ITransactionVerifier? Verifier { get; init; }
 
     /// <summary>Completes when the broker serves clients: with null if it was composed without the registry.</summary>

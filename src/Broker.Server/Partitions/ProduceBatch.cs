@@ -3,7 +3,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>One record batch as it lies in its request.</summary>
+/// <summary>One record batch within its request's buffer.</summary>
 /// <param name="Buffer">Held by the caller until the produce call completes; the partition retains it if it needs it
 /// longer.</param>
 /// <param name="Exclusive">
@@ -13,7 +13,7 @@ namespace Broker.Server.Partitions;
 /// </param>
 public readonly record struct ProduceBatch(SharedBuffer Buffer, int Start, int Length, bool Exclusive)
 {
-    /// <summary>Of the request; a transactional batch needs one.</summary>
+    /// <summary>The request's transactional id, which a transactional batch requires.</summary>
     public string? TransactionalId { get; init; }
 
     /// <summary>A transactional batch adds its partition to the transaction (KIP-890, part 2).</summary>

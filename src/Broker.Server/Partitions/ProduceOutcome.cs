@@ -3,24 +3,24 @@ using Broker.Protocol.Records;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>What became of a batch.</summary>
+/// <summary>The result of producing a batch.</summary>
 public readonly record struct ProduceOutcome(PartitionFault Fault)
 {
     /// <summary>The offset of its first record; of the original if the batch is a duplicate. -1 with a fault.</summary>
     public Offset BaseOffset { get; init; } = new(-1);
 
-    /// <summary>Unix milliseconds where the topic's records carry the broker's time, else -1.</summary>
+    /// <summary>Unix milliseconds if the topic uses LogAppendTime; otherwise -1.</summary>
     public long LogAppendTime { get; init; } = -1;
 
     public Offset LogStart { get; init; } = new(-1);
 
-    /// <summary>For the client, where there is more to say than the fault does.</summary>
+    /// <summary>An optional error message for the client.</summary>
     public string? Message { get; init; }
 
     /// <summary>The sequence is out of order only because the partition has no state for the producer.</summary>
     public bool IsProducerUnknown { get; init; }
 
-    /// <summary>The record that is to blame, counted within the batch; -1 if it is the batch.</summary>
+    /// <summary>The index of the invalid record within the batch; -1 if the fault concerns the whole batch.</summary>
     public int BadRecord { get; init; } = -1;
 
     /// <summary>All rejected records, starting with <see cref="BadRecord"/>. Null if there is no such list.</summary>

@@ -10,14 +10,12 @@ using Broker.Storage;
 
 namespace Broker.Server.Partitions;
 
-// Who holds a proposal: its caller until it has read the answer, the group until it has called back, the deadline
-// until it is
-// taken back or has expired. The last of them returns it to the pool, so that none can meet it in its next life.
+// A proposal has three holders: the caller until it has read the result, the group until it has called back, and the
+// deadline until it is removed or expires. The last one returns it to the pool, so none can see it after its reuse.
 
 /// <summary>
-/// One batch on its way into the log. Outside the owner it is judged and laid into a frame; in <see cref="Prepare"/>,
-/// the one
-/// step that appends, what depends on the log's end is checked and stamped.
+/// The proposal of one produced batch. The batch is validated and framed outside the owner. At append time,
+/// <see cref="Prepare"/> checks and stamps everything that depends on the log end.
 /// </summary>
 internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcome>
 {
@@ -53,8 +51,9 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
 
     private Partition Target => _partition!;
 
-    /// <summary>Takes a judged batch over and frames it: in place where the request holds nothing else, else in a
-    /// copy.</summary>
+    /// <summary>
+    /// Frames and proposes a validated batch: in place if it is alone in its request, and otherwise in a copy.
+    /// </summary>
     public ValueTask<ProduceOutcome> Begin(
         Partition partition, in ProduceBatch batch, in RecordBatchHeader header, in ProduceTerms terms)
     {
@@ -96,7 +95,9 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         return answer;
     }
 
-    /// <summary>Makes an entry out of a batch that stands behind the room for its frame's header.</summary>
+    /// <summary>
+    /// Turns a batch into a log entry. The buffer must have space for the frame header before the batch.
+    /// </summary>
     internal static LogEntry Seal(
         SharedBuffer buffer, int frameStart, int length, in RecordBatchHeader batch, in AppendPoint point)
     {
@@ -113,7 +114,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             Mark = point.Mark,
         };
 
-        // The batch's own checksum, which was verified, covers all but the bytes just stamped: nothing is read twice.
+        // The frame's CRC is derived from the batch's verified one, so the records are not read a second time.
         return EntryFrame.Seal(
             buffer, frameStart, length, header, batch.Crc, length - RecordBatchLayout.Attributes);
     }
@@ -198,7 +199,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
 
     private LogEntry Seal(in AppendPoint point) => Seal(_buffer!, _frameStart, _length, _header, point);
 
-    // A duplicate is answered when its original is committed, not before: until then it may still be lost.
+    // A duplicate is acknowledged only once the original is committed, because the original may still be lost.
     private ProposalStep Repeat(in StoredBatch original)
     {
         _success = SuccessAt(original.BaseOffset, original.Timestamp);
@@ -228,7 +229,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         LogStart = Target.Replica.LogStart,
     };
 
-    // The group's last word.
+    // Sets the outcome, and releases the group's reference.
     private void End(in ProduceOutcome outcome)
     {
         TryAnswer(outcome);
@@ -239,7 +240,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
 
     private void Expire()
     {
-        // Appended or not is the owner's knowledge; "not known" is true of both.
+        // Only the owner knows whether the batch was appended, so report an outcome that is true either way.
         bool isShort = !_leaderOnly && Target.Replica.Status.InSync.Length < _requiredReplicas;
         TryAnswer(new ProduceOutcome(
             isShort ? PartitionFault.NotEnoughReplicasAfterAppend : PartitionFault.TimedOut));

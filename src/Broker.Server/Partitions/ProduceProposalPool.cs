@@ -3,7 +3,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>Proposals of all partitions of a broker, used again and again.</summary>
+/// <summary>A pool of proposals that all partitions of a broker share.</summary>
 internal sealed class ProduceProposalPool(Deadlines deadlines, long maxBytes = long.MaxValue)
 {
     private const int MostKept = 4096;

@@ -1,6 +1,6 @@
 namespace Broker.Server.Partitions;
 
-/// <summary>Who waits for a partition to change. Costs nothing while nobody does.</summary>
+/// <summary>The waiters for a change of a partition. Waking takes no lock while there are none.</summary>
 internal sealed class WaiterList
 {
     private readonly Lock _gate = new();
@@ -21,7 +21,7 @@ internal sealed class WaiterList
     {
         lock (_gate)
         {
-            // The newest is at the end, and a wait that ends is more often new than old.
+            // Search from the end, because recently added waiters are removed most often.
             int at = _waiters.LastIndexOf(waiter);
             if (at < 0)
                 return;
@@ -30,10 +30,10 @@ internal sealed class WaiterList
         }
     }
 
-    /// <summary>Wakes and forgets all. Any thread.</summary>
+    /// <summary>Wakes and removes all waiters. Any thread.</summary>
     public void WakeAll()
     {
-        // Whoever adds itself after this look reads the state after the change that is being told.
+        // A waiter that registers after this check is certain to see the change when it reads the state.
         Interlocked.MemoryBarrier();
         if (!_any)
             return;

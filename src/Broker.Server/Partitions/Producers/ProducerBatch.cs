@@ -3,13 +3,13 @@ using Broker.Protocol.Records;
 
 namespace Broker.Server.Partitions.Producers;
 
-/// <summary>What a batch of a producer with an id says about itself, read from its header.</summary>
+/// <summary>The producer fields from the header of an idempotent or transactional batch.</summary>
 public readonly record struct ProducerBatch(
     ProducerId Producer, short Epoch, int FirstSequence, int Count, Offset BaseOffset, long Timestamp)
 {
     public bool IsTransactional { get; init; }
 
-    /// <summary>False for offsets of a group, which a coordinator writes in a producer's name.</summary>
+    /// <summary>False for a group's offsets, which its coordinator writes on behalf of a producer.</summary>
     public bool HasSequence => FirstSequence >= 0;
 
     public int LastSequence => ProducerSequence.Add(FirstSequence, Count - 1);

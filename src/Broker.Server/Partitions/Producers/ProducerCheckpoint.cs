@@ -6,13 +6,15 @@ using Broker.Server.Partitions.Transactions;
 namespace Broker.Server.Partitions.Producers;
 
 /// <summary>
-/// The bytes of a partition's checkpoint, big-endian: u8 version | i64 highest forgotten id | i32 producers | for each:
-/// i64 id, i16 epoch, i64 touched, u8 batches, and for each batch: i32 first and last sequence, i64 base offset, i64
-/// timestamp. Version 3, written only where there was a transaction, goes on: for each producer i64 beginning of its
-/// open transaction, i32 coordinator epoch | i32 aborted transactions | for each: i64 producer, i64 first, i64 last,
-/// i64 last stable offset. Version 4, written only after a numbered marker, adds the i64 number of the last ended
-/// transaction after each coordinator epoch. Version 5, written only if it omits old aborts, is u8 version | i64
-/// offset below which it does | a checkpoint of an earlier version. The file around it has the checksum.
+/// The format of a partition's checkpoint, big-endian. The enclosing file has the checksum.
+/// Version 2: u8 version | i64 highest expired producer id | i32 producers | for each: i64 id, i16 epoch, i64 time of
+/// the last write, u8 batches, and for each batch: i32 first and last sequence, i64 base offset, i64 timestamp.
+/// Version 3, written only after a transaction, appends for each producer: i64 first offset of its open transaction,
+/// i32 coordinator epoch | i32 aborted transactions | for each: i64 producer, i64 first, last and last stable offset.
+/// Version 4, written only after a numbered marker, adds the i64 number of the last ended transaction after each
+/// coordinator epoch.
+/// Version 5, written only if old aborts are omitted: u8 version | i64 offset below which they are omitted | a
+/// checkpoint of an earlier version.
 /// </summary>
 public static class ProducerCheckpoint
 {
@@ -46,7 +48,7 @@ public static class ProducerCheckpoint
         return bytes.WrittenSpan.ToArray();
     }
 
-    /// <summary>False if the bytes are of another version or don't add up.</summary>
+    /// <summary>Returns false if the version is unknown or the bytes are malformed.</summary>
     public static bool TryDecode(
         ReadOnlySpan<byte> bytes,
         out List<KeyValuePair<ProducerId, ProducerWindow>> state,

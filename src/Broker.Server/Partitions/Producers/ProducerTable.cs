@@ -4,9 +4,9 @@ using Broker.Model;
 namespace Broker.Server.Partitions.Producers;
 
 /// <summary>
-/// The producers with an id of one partition, as its whole log says: every replica feeds it each entry that enters its
-/// log, so a new leader needs no replay. For every batch that is not committed the state before it is kept; a
-/// truncation puts these back, newest first, and a commit forgets them. Owned by the group's owner; no locks.
+/// The producer state of one partition, including uncommitted entries. Every replica updates it on each append, so a
+/// new leader needs no replay. Each uncommitted batch has an undo record, which a truncation applies, newest first, and
+/// a commit discards. Only the group's owner uses it; no locks.
 /// </summary>
 public sealed class ProducerTable
 {
@@ -18,12 +18,12 @@ public sealed class ProducerTable
     public int Count => _producers.Count;
 
     /// <summary>
-    /// Ids above this one were never forgotten here. Of them nothing but sequence 0 begins: batches that follow one
-    /// which this broker refused a moment ago, when it did not lead yet, must not overtake it.
+    /// The highest expired producer id. An unknown producer above it must start at sequence 0, so that its later
+    /// batches cannot overtake one that this broker rejected just before it became the leader.
     /// </summary>
     public ProducerId Forgotten { get; private set; } = ProducerId.None;
 
-    /// <summary>Idempotent batches in the log that are not committed.</summary>
+    /// <summary>The number of uncommitted idempotent batches in the log.</summary>
     public int Uncommitted => _undo.Count;
 
     public bool Contains(ProducerId producer) => _producers.ContainsKey(producer);
@@ -58,7 +58,7 @@ public sealed class ProducerTable
             : SequenceVerdict.OutOfOrder;
     }
 
-    /// <summary>Judges the end of a transaction. One that repeats another is accepted: it ends nothing.</summary>
+    /// <summary>Checks a marker's epochs. A repeated marker is accepted, and ends nothing.</summary>
     public SequenceVerdict CheckEnd(ProducerId producer, short epoch, int coordinatorEpoch)
     {
         if (!_producers.TryGetValue(producer, out Producer? known))
@@ -71,12 +71,14 @@ public sealed class ProducerTable
     /// <summary>The producer's newest epoch in the log; null for an unknown producer.</summary>
     public short? EpochOf(ProducerId producer) => _producers.GetValueOrDefault(producer)?.Window.Epoch;
 
-    /// <summary>Of the newest coordinator that has ended a transaction of this producer here; -1: none has.</summary>
+    /// <summary>The coordinator epoch of the producer's last marker; -1 if it has none.</summary>
     public int CoordinatorEpochOf(ProducerId producer) =>
         _producers.TryGetValue(producer, out Producer? known) ? known.Window.CoordinatorEpoch : -1;
 
-    /// <summary>A batch with a producer's id entered the log at <paramref name="index"/>. The leader has checked it;
-    /// nobody checks again.</summary>
+    /// <summary>
+    /// An idempotent batch was appended at <paramref name="index"/>. The leader has checked it, so it is not checked
+    /// again.
+    /// </summary>
     public void Appended(in ProducerBatch batch, LogIndex index, long now)
     {
         ref ProducerWindow window = ref Change(batch.Producer, batch.Epoch, index, now);
@@ -90,11 +92,11 @@ public sealed class ProducerTable
         }
     }
 
-    /// <summary>A marker entered the log.</summary>
+    /// <summary>A transaction marker was appended.</summary>
     public void Ended(ProducerId producer, short epoch, int coordinatorEpoch, LogIndex index, long now) =>
         Ended(producer, epoch, coordinatorEpoch, null, index, now);
 
-    /// <param name="number">The transaction's, if the marker has it.</param>
+    /// <param name="number">The transaction number, if the marker has one.</param>
     internal void Ended(ProducerId producer, short epoch, int coordinatorEpoch, long? number, LogIndex index, long now)
     {
         ref ProducerWindow window = ref Change(producer, epoch, index, now);
@@ -115,7 +117,7 @@ public sealed class ProducerTable
         }
     }
 
-    /// <summary>Entries from <paramref name="from"/> on left the log: what they changed is put back.</summary>
+    /// <summary>Undoes the changes of the entries from <paramref name="from"/> on.</summary>
     public void Truncated(LogIndex from)
     {
         var removed = new Stack<Undo>();
@@ -132,8 +134,10 @@ public sealed class ProducerTable
             PutBack(undo);
     }
 
-    /// <summary>Forgets producers that have written nothing since <paramref name="before"/>, wait for no commit and
-    /// have no open transaction.</summary>
+    /// <summary>
+    /// Removes the producers that have written nothing since <paramref name="before"/>, and have neither an uncommitted
+    /// batch nor an open transaction.
+    /// </summary>
     public int Expire(long before)
     {
         List<ProducerId>? idle = null;
@@ -156,7 +160,7 @@ public sealed class ProducerTable
         return idle.Count;
     }
 
-    /// <summary>The state that the committed part of the log gives, in the order of producer ids.</summary>
+    /// <summary>The state as of the commit index, sorted by producer id.</summary>
     public SortedDictionary<ProducerId, ProducerWindow> CommittedState()
     {
         var state = new SortedDictionary<ProducerId, ProducerWindow>();
@@ -175,7 +179,7 @@ public sealed class ProducerTable
         return state;
     }
 
-    /// <summary>Begins with a checkpoint's state instead of nothing.</summary>
+    /// <summary>Replaces the state with a checkpoint's.</summary>
     public void Restore(IEnumerable<KeyValuePair<ProducerId, ProducerWindow>> state, ProducerId forgotten)
     {
         Forgotten = forgotten;

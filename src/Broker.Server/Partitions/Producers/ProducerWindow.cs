@@ -4,8 +4,8 @@ using Broker.Model;
 namespace Broker.Server.Partitions.Producers;
 
 /// <summary>
-/// One producer's state: its epoch and its last five batches, oldest first. A value, so that the state before an
-/// uncommitted batch can be kept beside it and put back.
+/// One producer's state: its epoch and its last five batches, oldest first. It is a value type, so that an undo record
+/// can hold a copy.
 /// </summary>
 public struct ProducerWindow
 {
@@ -29,14 +29,13 @@ public struct ProducerWindow
 
     public int Count { get; private set; }
 
-    /// <summary>When the producer last wrote, by this broker's clock in Unix milliseconds: what expiry goes
-    /// by.</summary>
+    /// <summary>When the producer last wrote, in Unix milliseconds by this broker's clock. Expiry uses it.</summary>
     public long TouchedAt { get; private set; }
 
-    /// <summary>Where the producer's open transaction begins; -1 if none is open.</summary>
+    /// <summary>The first offset of the producer's open transaction; -1 if none is open.</summary>
     public Offset OpenSince { get; private set; }
 
-    /// <summary>Of the newest coordinator that has ended a transaction of the producer; -1: none has.</summary>
+    /// <summary>The coordinator epoch of the producer's last marker; -1 if it has none.</summary>
     public int CoordinatorEpoch { get; private set; }
 
     /// <summary>The greatest transaction number in the producer's markers; -1 if none has one.</summary>
@@ -61,8 +60,7 @@ public struct ProducerWindow
         TouchedAt = now;
     }
 
-    /// <summary>What is left when the producer goes on in another epoch: a transaction stays open until it is
-    /// ended.</summary>
+    /// <summary>The state after an epoch change: the batches are dropped, but an open transaction stays open.</summary>
     public readonly ProducerWindow In(short epoch, long now) => new(epoch, now)
     {
         OpenSince = OpenSince,
@@ -70,13 +68,13 @@ public struct ProducerWindow
         EndedNumber = EndedNumber,
     };
 
-    /// <summary>A transactional batch stands at an offset; nothing new where one is open.</summary>
+    /// <summary>Opens a transaction at the offset, unless one is already open.</summary>
     public void Open(Offset at, long now) => (OpenSince, TouchedAt) = (IsOpen ? OpenSince : at, now);
 
     public void End(int coordinatorEpoch, long now) =>
         (OpenSince, CoordinatorEpoch, TouchedAt) = (NotOpen, coordinatorEpoch, now);
 
-    /// <summary>As a checkpoint has it.</summary>
+    /// <summary>Restores the transaction fields from a checkpoint.</summary>
     public void Restore(Offset openSince, int coordinatorEpoch) =>
         (OpenSince, CoordinatorEpoch) = (openSince, coordinatorEpoch);
 

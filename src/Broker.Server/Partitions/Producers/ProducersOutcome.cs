@@ -2,6 +2,6 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions.Producers;
 
-/// <summary>Who has written to a partition, or why that is not told.</summary>
+/// <summary>A partition's producers, or the fault that prevented listing them.</summary>
 public readonly record struct ProducersOutcome(
     PartitionFault Fault, IReadOnlyCollection<KeyValuePair<ProducerId, ProducerWindow>> Producers);

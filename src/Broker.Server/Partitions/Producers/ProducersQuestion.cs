@@ -3,8 +3,9 @@ using Broker.Replication;
 
 namespace Broker.Server.Partitions.Producers;
 
-/// <summary>The table of producers is its owner's: who wants to look takes a turn among those who append, and appends
-/// nothing.</summary>
+/// <summary>
+/// Reads the producer table, which only the group's owner may access, as a proposal that appends nothing.
+/// </summary>
 internal sealed class ProducersQuestion(ProducerTable table) : Proposal
 {
     private readonly TaskCompletionSource<ProducersOutcome> _answer =
@@ -32,7 +33,7 @@ internal sealed class ProducersQuestion(ProducerTable table) : Proposal
     protected override void Completed(LogIndex index) =>
         throw new InvalidOperationException("Nothing was appended that could be committed.");
 
-    // A follower's owner rejects every proposal, which is as good a turn to read the table as Prepare.
+    // A follower rejects every proposal. That callback also runs on the owner, so it may read the table too.
     protected override void Failed(ProposalFailure failure) => _answer.SetResult(failure == ProposalFailure.NotLeader
         ? new ProducersOutcome(PartitionFault.None, table.CommittedState())
         : new ProducersOutcome(PartitionFault.NotLeader, []));

@@ -1,25 +1,27 @@
 namespace Broker.Server.Partitions.Producers;
 
-/// <summary>What the producer table says of a batch or a marker that wants to be appended.</summary>
+/// <summary>The result of checking a batch or marker against the producer table.</summary>
 public enum SequenceVerdict
 {
     /// <summary>
-    /// Next in line, or the first of all. Of a producer that was known here and is forgotten, any (KIP-360).
+    /// The next expected sequence, or 0 for a new producer or epoch. An expired producer may use any (KIP-360).
     /// </summary>
     Accept,
 
-    /// <summary>One of the last five: answered with its original offset, once that is committed.</summary>
+    /// <summary>
+    /// A retry of one of the last five batches. It gets the original's offset, once that is committed.
+    /// </summary>
     Duplicate,
 
-    /// <summary>Something is missing before it, or it is older than the window.</summary>
+    /// <summary>There is a gap before the batch, or it is older than the last five.</summary>
     OutOfOrder,
 
     /// <summary>A newer epoch of this producer has written.</summary>
     StaleEpoch,
 
-    /// <summary>It is not transactional, and a transaction of its producer is open.</summary>
+    /// <summary>The batch is not transactional, but its producer has an open transaction.</summary>
     NotOfTransaction,
 
-    /// <summary>A marker of a newer coordinator stands in the log.</summary>
+    /// <summary>The log has a marker from a newer coordinator epoch.</summary>
     StaleCoordinator,
 }

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Server.Partitions.Producers;
 
 /// <summary>
-/// A batch that a producer's window remembers. Duplicates are answered from the offset, which outlives segments and
-/// restarts; the index serves only to wait for a batch that is not committed yet, and is zero after a restart.
+/// A batch in a producer's window. A duplicate gets its offset, which survives segment deletion and restarts. The index
+/// serves only to wait for an uncommitted batch, and is zero after a restore from a checkpoint.
 /// </summary>
 public readonly record struct StoredBatch(
     int FirstSequence, int LastSequence, Offset BaseOffset, long Timestamp, LogIndex Index)

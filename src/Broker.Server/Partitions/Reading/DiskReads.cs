@@ -4,11 +4,8 @@ using Broker.Replication;
 namespace Broker.Server.Partitions.Reading;
 
 /// <summary>
-/// Reads that the tail cache can't answer go to a few loops of their own. A read from a cold disk takes milliseconds,
-/// and
-/// the thread pool has as many threads as cores: two slow readers would stop every other request. What is in memory
-/// never
-/// comes here.
+/// Dedicated loops for reads that miss the tail cache. A cold read takes milliseconds, and the thread pool has only one
+/// thread per core, so a few slow readers could stall every other request. Reads from memory bypass these loops.
 /// </summary>
 internal sealed class DiskReads : IDisposable
 {
@@ -27,8 +24,10 @@ internal sealed class DiskReads : IDisposable
             _loops[i] = scheduler.CreateLoop(name + "-" + i, LoopKind.Disk, () => ReadAll(i));
     }
 
-    /// <summary>Runs <paramref name="read"/> on one of the loops; it may block. Its bound is the requests in
-    /// flight.</summary>
+    /// <summary>
+    /// Runs <paramref name="read"/>, which may block, on one of the loops. The limit on requests in flight bounds the
+    /// queue.
+    /// </summary>
     public Task<T> RunAsync<T>(Func<T> read) => Enqueue(new Read<T>(read, null));
 
     /// <summary>Runs work after all earlier work with the same key, which always uses the same loop.</summary>

@@ -55,7 +55,7 @@ internal readonly record struct ReadRange(Offset From, Offset Limit, int MaxByte
     /// <summary>Whether the reader is likely to continue, which is worth a read-ahead.</summary>
     public bool IsSequential { get; init; }
 
-    /// <summary>The read finds no aborted records below this offset, because they were compacted before it.</summary>
+    /// <summary>Compaction removed the aborted records below this offset before the read began.</summary>
     public Offset CompactedBelow { get; init; }
 }
 

@@ -6,19 +6,19 @@ using Broker.Storage;
 
 namespace Broker.Server.Partitions.Reading;
 
-// Who answers what:
-//   a leader with an entry of its own term committed: everything (a younger one knows no high watermark that holds)
-//   a replica that knows of no leader, if it was that itself or if there can be none (decision 0004), its own term
-//     being the client's: what is committed and so the same everywhere, for ever: records below the high watermark that
-//     it knows, the log start, and a look-up by time that finds one of those records. Not where the log ends: others
-//     may have committed more
-//   a follower, to a reader of its rack whom the leader has sent (KIP-392, decision 0021): records below the high
-//     watermark that it knows. Beyond it the reader waits, and is told that it is too early, never that it is wrong
-//   a replica that led lately, to a reader that would not understand who does now: as a follower to a reader of its
-//   rack, whatever epoch the reader knows (decision 0025)
-//   any other replica: NotLeader
+// Which replica serves which reads:
+// - A leader that has committed an entry of its term serves everything. Before that, its high watermark may be stale.
+// - A replica that knows of no leader serves only facts that are committed and so final: records below its high
+//   watermark, the log start, and a timestamp lookup that finds such a record. It never reports the log end, because
+//   other replicas may have committed more. This applies only if it was the last leader or none can be elected
+//   (decision 0004), and if its term matches the client's epoch.
+// - A follower serves consumers in its rack (KIP-392, decision 0021) the records below its high watermark. Beyond that,
+//   the consumer waits or gets OffsetNotAvailable, never OffsetOutOfRange.
+// - A recent leader serves consumers without leader hints (KIP-951) as such a follower would, whatever epoch they know
+//   (decision 0025).
+// - Any other replica returns NotLeader.
 
-/// <summary>The reading side of a partition: fencing by epoch, and the answers. Any thread.</summary>
+/// <summary>The read side of a partition: epoch fencing, fetches and offset lookups. Any thread.</summary>
 internal sealed class PartitionReads(Partition partition, PartitionResources resources) : IRemoteLog
 {
     public static readonly EpochEnd NoEpochEnd = new(new Term(-1), new Offset(-1));
@@ -59,7 +59,7 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         if (fault != PartitionFault.None)
             return ValueTask.FromResult(Refuse(fault));
 
-        // In this order: both only go up, so the start is never shown above the high watermark.
+        // Read in this order: the offsets only increase, so the log start is never reported above the high watermark.
         Offset logStart = replica.LogStart;
         Offset lastStable = Offset.Max(partition.LastStable, logStart);
         Offset highWatermark = Offset.Max(partition.HighWatermark, logStart);
@@ -72,9 +72,8 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
                 : found with { Fault = late });
         }
 
-        // A replica that is not the leader may only be late: its high watermark is no end, and no reader is to see one
-        // that has gone back.
-        // A beginning is committed, and so everybody's.
+        // A non-leader may just be lagging. Its high watermark is not the log end, and a consumer must not see that
+        // move backwards. The log start is committed, so it holds on every replica.
         Offset end = Leads ? replica.NextOffset : highWatermark;
         if (position.Offset < logStart || position.Offset > end)
         {
@@ -109,9 +108,8 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         if (!Leads)
             return UnlessHungAsync(LookUpWithoutLeaderAsync(replica, timestamp, readCommitted));
 
-        // A client that names the epoch is answered by its leader as that knows it; one that doesn't must not be
-        // answered by a
-        // leader that is none any more.
+        // A request with a leader epoch was fenced above, and is served from local state. One without needs a read
+        // barrier, so that a deposed leader cannot serve it.
         return expectedEpoch.Value >= 0 && timestamp is Latest or Earliest or EarliestLocal
             ? ValueTask.FromResult(AnswerPlace(replica, timestamp, readCommitted))
             : UnlessHungAsync(
@@ -230,11 +228,12 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             ReadOutcome.BelowStart => found with { Fault = PartitionFault.OffsetOutOfRange },
             ReadOutcome.Damaged => found with { Fault = PartitionFault.Quarantined },
 
-            // What is committed is never truncated; a read that met a truncation above it is asked again by the client.
+            // Committed entries are never truncated. If the read raced with a truncation of later ones, the client
+            // retries.
             _ => found,
         };
 
-    // Records that were deleted while they were read can't be told from aborted ones any more.
+    // If the records were deleted during the read, the index no longer knows which of them were aborted.
     private FetchOutcome WithAborted(in FetchOutcome found, Offset from, Offset below) =>
         partition.Transactions.Aborted(from, below) is { } aborted
             ? found with { Aborted = aborted }

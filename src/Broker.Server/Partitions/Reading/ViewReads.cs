@@ -4,8 +4,8 @@ using Broker.Replication;
 namespace Broker.Server.Partitions.Reading;
 
 /// <summary>
-/// A group's owner touches no file. Where a follower is so far behind that only the disk knows the offset of what it
-/// has, that is read here.
+/// Completes a group view with the end offsets of lagging followers that must be read from disk, which the group's
+/// owner never does.
 /// </summary>
 internal static class ViewReads
 {

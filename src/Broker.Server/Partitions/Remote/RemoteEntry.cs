@@ -31,7 +31,7 @@ internal sealed record RemoteEntry
     /// <summary>0 for an object; a page is one level above its entries.</summary>
     public byte Level { get; init; }
 
-    /// <summary>Of the manifest for which it was uploaded. Part of its key.</summary>
+    /// <summary>The lineage or version of the manifest for which the object was uploaded. Part of its key.</summary>
     public ulong Lineage { get; init; }
 
     /// <inheritdoc cref="Lineage"/>

@@ -2,9 +2,11 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions.Transactions;
 
-/// <summary>A transaction whose records no reader of committed transactions may see.</summary>
-/// <param name="First">Where its first record in this partition stands.</param>
-/// <param name="Last">Where its marker stands.</param>
-/// <param name="LastStable">Where the partition's first open transaction began once this one had ended; the next offset
-/// if none was open. Whatever is aborted later begins there or behind.</param>
+/// <summary>An aborted transaction, whose records read_committed consumers must not see.</summary>
+/// <param name="First">The offset of its first record in this partition.</param>
+/// <param name="Last">The offset of its marker.</param>
+/// <param name="LastStable">
+/// The last stable offset after this marker: the start of the first open transaction, or the next offset if none was
+/// open. Every transaction that is aborted later starts at or after it.
+/// </param>
 public readonly record struct AbortedTransaction(ProducerId Producer, Offset First, Offset Last, Offset LastStable);

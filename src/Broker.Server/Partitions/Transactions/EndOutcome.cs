@@ -1,17 +1,19 @@
 namespace Broker.Server.Partitions.Transactions;
 
-/// <summary>What became of a marker.</summary>
+/// <summary>The result of writing a transaction marker.</summary>
 internal enum EndOutcome : byte
 {
-    /// <summary>It is committed, or the transaction has ended long ago.</summary>
+    /// <summary>The marker is committed, or the transaction had already ended.</summary>
     Ended,
 
-    /// <summary>Nothing was written: another replica leads, or the term is another one.</summary>
+    /// <summary>Nothing was written: this replica is not the leader in the expected term.</summary>
     NotLeader,
 
-    /// <summary>It may be written, or may not: it has to be sent again.</summary>
+    /// <summary>The marker may or may not be written, so it must be sent again.</summary>
     Unknown,
 
-    /// <summary>The producer or the coordinator is fenced: whoever fenced it ends the transaction, or has.</summary>
+    /// <summary>
+    /// The producer or coordinator epoch is fenced. Its successor ends the transaction, or already has.
+    /// </summary>
     Fenced,
 }

@@ -2,9 +2,9 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions.Transactions;
 
-/// <summary>Asks the coordinator of a transactional id, wherever it is. Any thread.</summary>
+/// <summary>Verifies a transaction with its coordinator, on whichever broker that runs. Any thread.</summary>
 internal interface ITransactionVerifier
 {
-    /// <summary>Completes within some seconds; Busy if the coordinator could not be asked.</summary>
+    /// <summary>Completes within a few seconds, with Busy if the coordinator was unavailable.</summary>
     Task<Verification> VerifyAsync(TransactionClaim claim, PartitionId partition);
 }

@@ -7,8 +7,8 @@ using Broker.Storage;
 namespace Broker.Server.Partitions.Transactions;
 
 /// <summary>
-/// A transaction's marker on its way into the log. Whether it is too late, or fenced, is judged in the step that
-/// appends; one that repeats another ends nothing, and is appended again only if the first had no number.
+/// The proposal of a transaction marker. Whether it is stale or fenced is checked at append time. A repeated marker
+/// ends nothing, and is appended again only if the first one had no transaction number.
 /// </summary>
 internal sealed class MarkerProposal : Proposal
 {
@@ -33,7 +33,7 @@ internal sealed class MarkerProposal : Proposal
         batch.CopyTo(_buffer.Span[EntryFrame.HeaderSize..]);
     }
 
-    /// <summary>A quorum: what it ends must not wait for more replicas than the decision needed.</summary>
+    /// <summary>A quorum suffices: ending a transaction must not need more replicas than deciding it did.</summary>
     public override int RequiredReplicas => 1;
 
     public override bool IsProgress => true;

@@ -2,9 +2,9 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions.Transactions;
 
-/// <summary>In whose transaction something is to be written.</summary>
+/// <summary>The transaction in which a producer claims to write.</summary>
 /// <param name="Joins">
-/// Writing to a partition adds it to the transaction, and begins that if need be (KIP-890, part 2); else the producer
-/// has had it added before.
+/// The write adds the partition to the transaction, and starts that if needed (KIP-890, part 2). Otherwise the producer
+/// must have added the partition already.
 /// </param>
 internal readonly record struct TransactionClaim(string Id, ProducerId Producer, short Epoch, bool Joins);

@@ -115,7 +115,7 @@ internal sealed class TransactionEnds(Partition partition)
     /// <summary>The producer has no marker from <paramref name="From"/> to below <paramref name="Reached"/>.</summary>
     private readonly record struct Search(ProducerId Producer, Offset From, Offset Reached)
     {
-        /// <summary>Of the marker at <see cref="Reached"/>; null until one is found.</summary>
+        /// <summary>The type of the marker at <see cref="Reached"/>; null until one is found.</summary>
         public bool? IsAbort { get; init; }
 
         public bool IsPaused { get; init; }

@@ -3,22 +3,22 @@ using Broker.Server.Partitions.Producers;
 
 namespace Broker.Server.Partitions.Transactions;
 
-// A batch may be appended in a transaction only while that is open, which the coordinator alone knows (KIP-890). It is
-// asked once for each transaction, not for each batch:
-//   a client's thread   enters: with the token at hand, or when the coordinator has answered, in the order of arrival
-//   the group's owner   looks at the token in the step that appends, and ends it in the step that appends a marker
-// Between the coordinator's answer and the append anything may have happened: a token is of one term, and the number of
-// its transaction has to be greater than that of all that were ended in that term. What was ended in terms before was
-// ended by a coordinator that is older, or not: that the log itself says.
+// A transactional batch may be appended only while its transaction is open, which only the coordinator knows (KIP-890).
+// The leader verifies that once per transaction, not per batch:
+// - The client's thread enters with the cached token, or in arrival order once the coordinator has responded.
+// - The group's owner checks the token when it appends the batch, and revokes it when it appends the marker.
+// The transaction may end between the coordinator's response and the append. So a token is valid for one term, and its
+// transaction number must exceed all that were ended in that term. Markers of earlier terms are checked against the
+// log, by their coordinator epoch and number.
 
-/// <summary>Which transactions may be written to one partition, as its leader was told in this term.</summary>
+/// <summary>The transactions that a partition's leader has verified in its term, and that may write to it.</summary>
 /// <param name="proposeMarker">Queues a marker ahead of the batches that are admitted next. Must not block.</param>
 internal sealed class TransactionGate(PartitionId partition, Action<TransactionEnd> proposeMarker)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<ProducerId, Producer> _producers = [];
 
-    /// <summary>With the token that is at hand; else ask with <see cref="Enter"/>.</summary>
+    /// <summary>Returns the cached token. If there is none, call <see cref="Enter"/>.</summary>
     public bool TryEnter(ProducerId producer, short epoch, Term term, out TransactionToken token)
     {
         lock (_gate)
@@ -30,7 +30,9 @@ internal sealed class TransactionGate(PartitionId partition, Action<TransactionE
         }
     }
 
-    /// <summary>Has the coordinator asked, unless it is being asked just now or has answered meanwhile.</summary>
+    /// <summary>
+    /// Verifies the claim with the coordinator, unless it is already verified or the same verification is in flight.
+    /// </summary>
     /// <param name="entered">
     /// Called once, under the gate's lock and in the order of these calls: with no fault and a token, or with a fault.
     /// </param>
@@ -65,7 +67,7 @@ internal sealed class TransactionGate(PartitionId partition, Action<TransactionE
     }
 
     /// <summary>
-    /// OWNER. None if a batch may be appended now; NotLeader or Busy if the coordinator has to be asked again.
+    /// OWNER. Returns None if the batch may be appended now; NotLeader or Busy if it must be verified again.
     /// </summary>
     public PartitionFault Check(
         ProducerId producer, short epoch, in TransactionToken token, Term term, ProducerTable log)
@@ -101,7 +103,7 @@ internal sealed class TransactionGate(PartitionId partition, Action<TransactionE
         }
     }
 
-    /// <summary>OWNER. Its marker is being appended: nothing of it may be appended any more.</summary>
+    /// <summary>OWNER. Closes the transaction to further batches, because its marker is being appended.</summary>
     public void End(ProducerId producer, long number, Term term)
     {
         lock (_gate)
@@ -113,7 +115,7 @@ internal sealed class TransactionGate(PartitionId partition, Action<TransactionE
         }
     }
 
-    /// <summary>Forgets producers that the log has forgotten.</summary>
+    /// <summary>Removes the producers that have expired from the producer table.</summary>
     public void Forget(Predicate<ProducerId> isForgotten)
     {
         lock (_gate)
@@ -161,7 +163,7 @@ internal sealed class TransactionGate(PartitionId partition, Action<TransactionE
         }
     }
 
-    // What was known in another term is worth nothing; questions of that term are answered to those who asked them.
+    // State from another term is void. Verifications that are in flight for that term still complete their waiters.
     private Producer Find(ProducerId producer, Term term)
     {
         if (_producers.TryGetValue(producer, out Producer? known) && known.Term == term)
@@ -182,10 +184,10 @@ internal sealed class TransactionGate(PartitionId partition, Action<TransactionE
 
         public short Epoch { get; set; } = -1;
 
-        /// <summary>Of the transaction that is open.</summary>
+        /// <summary>The token of the open transaction.</summary>
         public TransactionToken Token { get; set; }
 
-        /// <summary>The greatest number that a marker was appended for, in this term.</summary>
+        /// <summary>The highest transaction number for which a marker was appended in this term.</summary>
         public long Ended { get; set; } = -1;
 
         public Question? Asking { get; set; }

@@ -2,12 +2,11 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions.Transactions;
 
-// The group's owner tells what is appended, truncated and committed; readers come from any thread. What is not
-// committed waits in a queue that is the owner's alone, so that nothing which may be truncated is ever told.
+// The group's owner reports appends, truncations and commits; readers run on any thread. Uncommitted events wait in a
+// queue that only the owner uses, so readers never see state that may be truncated.
 
 /// <summary>
-/// The transactions of one partition, from committed entries alone: which are open, since where, and which of its
-/// records belong to aborted ones.
+/// A partition's open and aborted transactions with their offsets, built from committed entries only.
 /// </summary>
 public sealed class TransactionIndex
 {
@@ -24,14 +23,14 @@ public sealed class TransactionIndex
     /// <summary>In the order of their markers.</summary>
     private readonly List<AbortedTransaction> _aborted = [];
 
-    /// <summary>What was aborted before it is forgotten.</summary>
+    /// <summary>Transactions that were aborted before this offset have been removed.</summary>
     private Offset _begin = Offset.Zero;
 
     private Offset _omittedBelow = Offset.Zero;
 
     private readonly record struct Event(LogIndex Index, ProducerId Producer, Offset At, bool IsEnd, bool IsAbort);
 
-    /// <summary>Where the first open transaction begins; null if none is open.</summary>
+    /// <summary>The first offset of the oldest open transaction; null if none is open.</summary>
     public Offset? FirstOpen
     {
         get
@@ -57,11 +56,11 @@ public sealed class TransactionIndex
         }
     }
 
-    /// <summary>A transactional batch entered the log: a transaction's first, or one more.</summary>
+    /// <summary>A transactional batch was appended. It opens a transaction unless one is open.</summary>
     public void Written(LogIndex index, ProducerId producer, Offset at) =>
         _uncommitted.Enqueue(new Event(index, producer, at, IsEnd: false, IsAbort: false));
 
-    /// <summary>A marker entered the log.</summary>
+    /// <summary>A transaction marker was appended.</summary>
     public void Ended(LogIndex index, ProducerId producer, Offset at, bool isAbort) =>
         _uncommitted.Enqueue(new Event(index, producer, at, IsEnd: true, isAbort));
 
@@ -87,7 +86,9 @@ public sealed class TransactionIndex
         }
     }
 
-    /// <summary>The log begins at an offset: of what was ended before, nobody reads anything any more.</summary>
+    /// <summary>
+    /// Removes the aborted transactions that end before the new log start, which no consumer can read.
+    /// </summary>
     public void Forget(Offset logStart)
     {
         lock (_gate)
@@ -116,8 +117,8 @@ public sealed class TransactionIndex
     }
 
     /// <summary>
-    /// All aborted transactions with records from an offset on and below another; null if the log begins behind the
-    /// first of them by now, so that this is not known any more.
+    /// The aborted transactions that overlap a range of offsets. Null if the log start has moved past
+    /// <paramref name="from"/>, so that the list could be incomplete.
     /// </summary>
     public IReadOnlyList<AbortedTransaction>? Aborted(Offset from, Offset below)
     {
@@ -138,14 +139,14 @@ public sealed class TransactionIndex
         return found;
     }
 
-    /// <summary>For a checkpoint, which has the open ones with their producers.</summary>
+    /// <summary>For a checkpoint, which stores the open transactions with their producers.</summary>
     public IReadOnlyList<AbortedTransaction> AllAborted()
     {
         lock (_gate)
             return [.. _aborted];
     }
 
-    /// <summary>Begins with a checkpoint's state instead of nothing.</summary>
+    /// <summary>Replaces the state with a checkpoint's.</summary>
     public void Restore(
         IEnumerable<KeyValuePair<ProducerId, Offset>> open, IEnumerable<AbortedTransaction> aborted) =>
         Restore(open, aborted, Offset.Zero);
@@ -176,7 +177,7 @@ public sealed class TransactionIndex
             return;
         }
 
-        // A marker that is repeated, or meets a partition to which nothing was written, ends nothing.
+        // A marker ends nothing if it is a repeat, or if its transaction wrote nothing to this partition.
         if (!_open.Remove(entry.Producer, out Offset first))
             return;
 

@@ -2,7 +2,7 @@ using Broker.Protocol.Records;
 
 namespace Broker.Server.Partitions.Transactions;
 
-/// <summary>A transactional batch that waits at the gate.</summary>
+/// <summary>A transactional batch that waits for the verification of its transaction.</summary>
 internal sealed class TransactionalProduce
 {
     private readonly Partition _partition;
@@ -21,7 +21,7 @@ internal sealed class TransactionalProduce
 
     public Task<ProduceOutcome> Answer => _answer.Task;
 
-    /// <summary>The gate has opened, or has not. Called once.</summary>
+    /// <summary>Called once, with the result of the verification.</summary>
     public void Entered(PartitionFault fault, TransactionToken token)
     {
         if (fault == PartitionFault.None)

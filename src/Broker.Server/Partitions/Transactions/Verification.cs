@@ -1,8 +1,8 @@
 namespace Broker.Server.Partitions.Transactions;
 
-/// <summary>What a coordinator says of a producer that wants to write to a partition.</summary>
-/// <param name="Fault">None: its transaction is open and holds the partition.</param>
-/// <param name="Number">Of that transaction: it goes up with every one of a producer.</param>
+/// <summary>The coordinator's response on whether a producer may write to a partition.</summary>
+/// <param name="Fault">None if the producer's transaction is open and includes the partition.</param>
+/// <param name="Number">The transaction number, which increases with each transaction of a producer.</param>
 internal readonly record struct Verification(PartitionFault Fault, long Number, int CoordinatorEpoch)
 {
     public PriorTransaction? Prior { get; init; }
