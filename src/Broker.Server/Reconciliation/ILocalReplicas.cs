@@ -3,28 +3,27 @@ using Broker.Server.Partitions;
 
 namespace Broker.Server.Reconciliation;
 
-/// <summary>The groups that run on this broker, and what lies on its disk of them.</summary>
+/// <summary>This broker's running replicas and their data directories.</summary>
 internal interface ILocalReplicas
 {
     /// <summary>The partitions that have a directory here, running or not, in order.</summary>
     IReadOnlyList<PartitionId> OnDisk();
 
-    /// <summary>Opens the log, recovers it and joins the group; completes when the replica takes part.</summary>
+    /// <summary>Opens and recovers the log. Completes when the replica has joined its group.</summary>
     Task<IPartitionReplica> StartAsync(
         ReplicaAssignment assignment, Partition partition, CancellationToken cancellation);
 
     Task StopAsync(PartitionId id);
 
-    /// <summary>Deletes the data of a partition that does not run. Only for topics whose deletion is
-    /// committed.</summary>
+    /// <summary>Deletes a stopped replica's data. Allowed only after the deletion of its topic is committed.</summary>
     Task DeleteAsync(PartitionId id);
 
     /// <summary>
-    /// Deletes the data of a partition whose replica was moved away from here. Only once that is committed. Its votes
-    /// are kept: given a replica again, this broker is the same member, one that has lost what it had.
+    /// Deletes a replica's data after its reassignment to other brokers is committed. The votes are kept: if the
+    /// partition returns, this broker is the same Raft member, with a lost log.
     /// </summary>
     Task RemoveAsync(PartitionId id);
 
-    /// <summary>Moves the data of a partition that does not run out of the way and keeps it; says where to.</summary>
+    /// <summary>Moves a stopped replica's data aside without deleting it, and returns the new path.</summary>
     Task<string> SetAsideAsync(PartitionId id);
 }

@@ -4,10 +4,10 @@ using Broker.Server.Partitions;
 
 namespace Broker.Server.Reconciliation;
 
-/// <summary>What a replica's entries mean beyond what they mean to the clients of any partition.</summary>
+/// <summary>Supplies the state machines of replicas whose entries mean more than those of a plain partition.</summary>
 internal interface IReplicaMachines
 {
-    /// <summary>The partition itself, where its entries mean no more than that; called before it is opened.</summary>
+    /// <summary>Called before the replica opens. Returns the partition itself if it needs no further state.</summary>
     IReplicaStateMachine MachineOf(ReplicaAssignment assignment, Partition partition);
 
     /// <summary>The replica has been stopped.</summary>

@@ -6,7 +6,7 @@ using Members = Broker.Raft.Configuration;
 
 namespace Broker.Server.Reconciliation;
 
-/// <summary>What a leader's followers mean for its reassignment. Pure.</summary>
+/// <summary>Assesses a reassignment from the leader's view of its followers. Pure.</summary>
 /// <param name="now">The group's configuration.</param>
 /// <param name="followers">All members except the leader.</param>
 /// <param name="electionTimeout">A voter that is silent for longer may be dead.</param>

@@ -7,12 +7,12 @@ using Members = Broker.Raft.Configuration;
 
 namespace Broker.Server.Reconciliation;
 
-// The way of a group to its target, whoever leads it on the way and wherever it is when somebody looks:
-//   1. who is to vote and does not yet learns
-//   2. those who learned and are caught up vote, and the others do so no more (joint, then left by itself)
-//   3. the configuration is the target's, and committed: that is written down
+// The steps of a reassignment, which any leader can resume from the current configuration:
+// 1. The target replicas that are not voters yet are added as learners.
+// 2. Once they have caught up, a joint change promotes them and removes the old voters. The core completes it itself.
+// 3. Once the target configuration is committed, the result is recorded in the metadata.
 
-/// <summary>What a group is to be asked for next; a pure look at where it is.</summary>
+/// <summary>Computes the next configuration of a reassignment. Pure.</summary>
 internal static class MoveStep
 {
     public static Members TargetOf(PartitionImage partition) =>
@@ -21,7 +21,7 @@ internal static class MoveStep
     public static bool IsReached(ReplicaStatus status, PartitionImage partition) =>
         status.IsConfigurationCommitted && TargetOf(partition).Equals(status.Configuration);
 
-    /// <summary>Learners alone while one is missing, or else the target as a whole.</summary>
+    /// <summary>Adds the learners while any is missing, and otherwise returns the target configuration.</summary>
     public static Members Next(Members now, PartitionImage partition)
     {
         ImmutableArray<BrokerId> newcomers = [.. partition.Target.Where(replica => !now.IsVoter(replica))];
@@ -31,7 +31,7 @@ internal static class MoveStep
     }
 
     /// <summary>
-    /// Somebody is being filled. Who is gone is not, and holds up nobody else.
+    /// Whether a live learner is copying data. A dead one does not count, so it blocks no other reassignment.
     /// </summary>
     public static bool IsFilling(Members now, ClusterImage image) =>
         now.Learners.Any(learner => now.IsLearner(learner) && image.IsAlive(learner));

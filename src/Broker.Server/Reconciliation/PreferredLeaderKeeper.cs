@@ -8,11 +8,11 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Reconciliation;
 
 /// <summary>
-/// Gives leaderships back to preferred replicas, one after another, at a bounded rate. Whoever leads decides, so nobody
-/// has to be asked: what another broker thinks meanwhile costs a refusal by the group and no more.
-/// In maintenance mode it gives away every leadership instead.
+/// Transfers leaderships back to the preferred replicas, one at a time and at a limited rate. Each leader decides by
+/// itself: a conflicting decision elsewhere costs only a rejected transfer. In maintenance mode it transfers every
+/// leadership away instead.
 /// </summary>
-/// <param name="reportOf">What there is to report of a partition; null if this broker does not lead it.</param>
+/// <param name="reportOf">Returns a partition's leadership report; null if this broker does not lead it.</param>
 internal sealed class PreferredLeaderKeeper(
     BrokerId self,
     ReplicaHost host,
@@ -73,8 +73,8 @@ internal sealed class PreferredLeaderKeeper(
         }
     }
 
-    // Everything that is decided follows from the image and time: while neither has news, thousands of replicas are
-    // not looked through.
+    // Decisions depend only on the image and the time. Skip the scan of thousands of replicas while the image is
+    // unchanged and no transfer is pending.
     private IReadOnlyList<Handover> Due()
     {
         ClusterImage image = watch.Image;

@@ -12,10 +12,10 @@ using Members = Broker.Raft.Configuration;
 namespace Broker.Server.Reconciliation;
 
 /// <summary>
-/// Leads the groups that this broker leads to where the image wants them, step by step, and says when one is there.
-/// No step depends on an earlier look: what the group's own log and the image say is enough, so that any
-/// leader can go on after any other. Each look begins with a barrier, and what was a leader before it and in the same
-/// term after it acts on a target that nobody has finished or replaced behind its back.
+/// Drives the groups that this broker leads to their reassignment targets, and reports each completion. Every step
+/// depends only on the group's log and the image, so any leader can continue after any other. Each round starts with a
+/// metadata barrier: a replica that leads in the same term before and after it acts on a target that no other broker
+/// has completed or replaced.
 /// </summary>
 internal sealed class ReassignmentKeeper(
     BrokerId self,
@@ -46,7 +46,7 @@ internal sealed class ReassignmentKeeper(
         }
     }
 
-    /// <summary>False: no replica that moves has anything to do with this broker.</summary>
+    /// <summary>Runs one round. Returns false if no reassignment involves this broker.</summary>
     private async Task<bool> LookAsync(CancellationToken cancellation)
     {
         PartitionId[] moving = [.. Moving(watch.Image)];
@@ -143,7 +143,9 @@ internal sealed class ReassignmentKeeper(
         return followers;
     }
 
-    /// <summary>How much of the room it took: 1 where replicas begin to be filled.</summary>
+    /// <summary>
+    /// Returns the number of copy slots that the step took: 1 if learners start copying, otherwise 0.
+    /// </summary>
     private async Task<int> StepAsync(
         Led group, PartitionImage partition, ClusterImage image, MoveFollowers? followers, int room,
         CancellationToken cancellation)
@@ -165,8 +167,8 @@ internal sealed class ReassignmentKeeper(
         return begins ? 1 : 0;
     }
 
-    // A leader of yesterday has a committed configuration too. One that still leads, now that it has seen the target,
-    // has the latest: what others may have done to the group was before that target.
+    // A deposed leader has a committed configuration too. One that still leads after it has seen the target has the
+    // latest: any change by another leader came before that target.
     private static async Task<bool> IsStillLedAsync(Led group, CancellationToken cancellation) =>
         await group.Replica.ReadIndexAsync(cancellation) && group.Replica.Status.Term == group.Term;
 

@@ -4,16 +4,15 @@ using Broker.Model;
 
 namespace Broker.Server.Reconciliation;
 
-/// <summary>A replica that this broker is to have.</summary>
+/// <summary>A replica that the metadata assigns to this broker.</summary>
 /// <param name="Voters">
-/// Who decides in the group until its log says otherwise: without those who are being added, so that none of them asks
-/// for votes.
+/// The voters until the log contains a configuration. Replicas that are being added are left out, so that none of them
+/// campaigns.
 /// </param>
-/// <param name="IsPreferred">It is to lead first.</param>
+/// <param name="IsPreferred">This replica is the preferred leader.</param>
 /// <param name="LostItsPast">
-/// It was placed on this broker before this life of its data directory: its votes are gone, so it takes no part in
-/// votes and
-/// counts for nothing until the group has taken it in again.
+/// The replica was assigned to an earlier incarnation of this broker's data directory. Its votes are lost, so it
+/// abstains until the group readmits it.
 /// </param>
 internal sealed record ReplicaAssignment(
     PartitionId Id,

@@ -4,12 +4,12 @@ using Broker.Server.Configuration;
 
 namespace Broker.Server.Reconciliation;
 
-/// <summary>What has to happen so that this broker runs what the image assigns to it; a pure comparison.</summary>
+/// <summary>The difference between the local replicas and those that the image assigns to this broker. Pure.</summary>
 /// <param name="Start">Assigned and not running, in order.</param>
-/// <param name="Keep">Assigned and running: settings may be new.</param>
-/// <param name="Delete">Here, and deleted by a committed record.</param>
-/// <param name="Remove">Here, and moved away: a committed record says that its group does without it.</param>
-/// <param name="SetAside">Here, and in no image: never deleted, since the image may be the one that is wrong.</param>
+/// <param name="Keep">Assigned and running; the settings may have changed.</param>
+/// <param name="Delete">Local, and the deletion of the topic is committed.</param>
+/// <param name="Remove">Local, and the reassignment away from this broker is committed.</param>
+/// <param name="SetAside">Local, but not listed in the image. Never deleted, because the image may be wrong.</param>
 internal sealed record ReplicaPlan(
     IReadOnlyList<ReplicaAssignment> Start,
     IReadOnlyList<ReplicaAssignment> Keep,

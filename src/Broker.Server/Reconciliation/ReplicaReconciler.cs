@@ -9,9 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Reconciliation;
 
 /// <summary>
-/// Makes this broker run the replicas that the image assigns to it, whenever topics or partitions come or go. One pass
-/// at a
-/// time; what fails is tried again.
+/// Starts and stops local replicas to match the image, whenever topics or partitions change. Runs one pass at a time,
+/// and retries failures.
 /// </summary>
 internal sealed class ReplicaReconciler(
     BrokerId self,
@@ -34,7 +33,7 @@ internal sealed class ReplicaReconciler(
     private readonly SortedSet<PartitionId> _damaged = [];
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when all that the image assigned at the start is running.</summary>
+    /// <summary>Completes after the first pass in which all assigned replicas have started.</summary>
     public Task Settled => _settled.Task;
 
     private bool HasDamaged
@@ -47,8 +46,8 @@ internal sealed class ReplicaReconciler(
     }
 
     /// <summary>
-    /// Any thread; quick. A replica met damage: it is stopped and started, which cuts its log off before the damage,
-    /// so that a leader can fill it.
+    /// Any thread; never blocks. Restarts a replica, which truncates a corrupt log so that it can be re-replicated, or
+    /// activates a stored snapshot.
     /// </summary>
     public void Reopen(PartitionId id)
     {
@@ -88,7 +87,7 @@ internal sealed class ReplicaReconciler(
         return await StartAsync(plan.Start, cancellation) && done;
     }
 
-    // What is closed is assigned and does not run, and so is started again.
+    // A closed replica is assigned but not running, so the same pass starts it again.
     private async Task<bool> CloseDamagedAsync()
     {
         PartitionId[] damaged;

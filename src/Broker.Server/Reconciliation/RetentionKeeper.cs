@@ -11,10 +11,10 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Reconciliation;
 
 /// <summary>
-/// Retention: the leader of a partition looks from time to time which of its oldest segments have outlived the topic's
-/// limits, and asks for a log start behind them. What really goes, and when, the group decides by an entry in its log.
-/// Between two checks it visits the partitions that cannot wait: those with a full disk, a lowered limit or an
-/// unfinished deletion. It also drives the <see cref="StateExpiry"/>.
+/// Periodically checks the partitions that this broker leads for segments beyond the topic's retention, and proposes a
+/// log start after them. The deletion takes effect when that entry commits. Between two checks it visits the partitions
+/// that cannot wait: those with a full disk, a lowered limit or an unfinished deletion. It also drives the
+/// <see cref="StateExpiry"/>.
 /// </summary>
 internal sealed class RetentionKeeper(
     ReplicaHost host,
@@ -104,7 +104,7 @@ internal sealed class RetentionKeeper(
     private Offset? KeepLocalFrom(PartitionId id) =>
         partitions.Find(id) is { HasEvicted: false } ? KeepFrom(id) : Offset.Zero;
 
-    // Once for each holder, not once for each look.
+    // Warns once per blocking replica, not once per check.
     private void Warn(Replica replica)
     {
         BrokerId holder = replica.LogStartHolder;

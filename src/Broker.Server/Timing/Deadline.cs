@@ -1,7 +1,7 @@
 namespace Broker.Server.Timing;
 
 /// <summary>
-/// Something that ends at a time if nothing else ends it first. It waits in at most one <see cref="Deadlines"/>.
+/// A timeout that fires unless it is removed first. It is scheduled in at most one <see cref="Deadlines"/>.
 /// </summary>
 public abstract class Deadline
 {
@@ -10,10 +10,12 @@ public abstract class Deadline
     /// <summary>When it expires, as a timestamp of the broker's TimeProvider.</summary>
     internal long Due { get; set; }
 
-    /// <summary>Its place in the heap; negative where it is in none. Guarded by the heap's lock.</summary>
+    /// <summary>Its index in the heap; negative if it is not scheduled. Guarded by the heap's lock.</summary>
     internal int Place { get; set; } = -1;
 
-    /// <summary>A number that never changes once it is drawn, so that one lock always guards this deadline.</summary>
+    /// <summary>
+    /// Assigns a permanent number that selects the queue, so that the same lock always guards this deadline.
+    /// </summary>
     internal int NumberFrom(ref int counter)
     {
         if (Volatile.Read(ref _number) < 0)
@@ -22,7 +24,7 @@ public abstract class Deadline
     }
 
     /// <summary>
-    /// Called once, on the timer's thread, after the deadline has left the heap: cheap, and never blocking.
+    /// Called once, on the timer's thread, after the deadline has left the heap. Must be cheap and not block.
     /// </summary>
     protected internal abstract void Expired();
 }

@@ -1,11 +1,11 @@
 namespace Broker.Server.Timing;
 
-/// <summary>A binary heap of deadlines, each of which knows its place. Guarded by its owner's lock.</summary>
+/// <summary>A binary heap of deadlines, each of which stores its own index. Guarded by its owner's lock.</summary>
 internal sealed class DeadlineHeap
 {
     private readonly List<Deadline> _heap = [];
 
-    /// <summary>The one that is due first; null if none waits.</summary>
+    /// <summary>The earliest deadline; null if the heap is empty.</summary>
     public Deadline? First => _heap.Count > 0 ? _heap[0] : null;
 
     public void Add(Deadline deadline, long due)

@@ -3,7 +3,9 @@ namespace Broker.Server.Timing;
 /// <summary>A heap of deadlines by due time, and a timer that is armed only for the first. Thread-safe.</summary>
 internal sealed class DeadlineQueue : IDisposable
 {
-    /// <summary>What is due so soon after the timer fired expires with it: many waits cost one wake-up.</summary>
+    /// <summary>
+    /// Deadlines that are due this soon after the timer fires expire with it, so they share one wake-up.
+    /// </summary>
     private static readonly TimeSpan Grain = TimeSpan.FromMilliseconds(2);
 
     private readonly Lock _gate = new();
@@ -51,8 +53,8 @@ internal sealed class DeadlineQueue : IDisposable
             }
         }
 
-        // Outside the lock, because what expires may add or remove. Until it is done the timer stays unarmed, so that
-        // no second firing meets this list in use.
+        // Outside the lock, because a callback may add or remove deadlines. The timer stays unarmed meanwhile, so a
+        // second firing cannot use this list concurrently.
         foreach (Deadline deadline in _expired)
             deadline.Expired();
 

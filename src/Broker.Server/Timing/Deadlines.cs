@@ -27,7 +27,7 @@ public sealed class Deadlines : IDisposable
 
     public TimeSpan Since(long timestamp) => _time.GetElapsedTime(timestamp);
 
-    /// <summary>The timestamp that lies so far ahead; one that cannot be told is never.</summary>
+    /// <summary>The timestamp after the given time span, saturating at long.MaxValue, which means never.</summary>
     public long After(TimeSpan span)
     {
         double ticks = span.TotalSeconds * _time.TimestampFrequency;
@@ -35,18 +35,18 @@ public sealed class Deadlines : IDisposable
         return ticks >= long.MaxValue - now ? long.MaxValue : now + (long)ticks;
     }
 
-    /// <summary>How long until then; not negative.</summary>
+    /// <summary>The time until the timestamp; never negative.</summary>
     public TimeSpan Until(long timestamp)
     {
         long now = _time.GetTimestamp();
         return timestamp <= now ? TimeSpan.Zero : _time.GetElapsedTime(now, timestamp);
     }
 
-    /// <summary>Adds a deadline that waits nowhere yet.</summary>
+    /// <summary>Schedules a deadline, which must not be scheduled already.</summary>
     public void Add(Deadline deadline, long due) => QueueOf(deadline).Add(deadline, due);
 
     /// <summary>
-    /// Takes the deadline back. False if it was not waiting: it has expired, or is about to be told so.
+    /// Cancels the deadline. Returns false if it was not scheduled: it has expired, or its callback is about to run.
     /// </summary>
     public bool Remove(Deadline deadline) => QueueOf(deadline).Remove(deadline);
 

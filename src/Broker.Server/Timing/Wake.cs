@@ -3,9 +3,8 @@ using System.Threading.Tasks.Sources;
 namespace Broker.Server.Timing;
 
 /// <summary>
-/// Wakes one waiter, without allocating: a call of <see cref="Set"/> ends the present wait or, if there is none, the
-/// next.
-/// Sets add up to one. Any thread may set; one at a time may wait.
+/// An allocation-free auto-reset event: <see cref="Set"/> ends the current wait or, if there is none, the next.
+/// Repeated sets coalesce. Any thread may set it; one waiter at a time.
 /// </summary>
 internal sealed class Wake : IValueTaskSource
 {
