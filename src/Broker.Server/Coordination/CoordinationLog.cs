@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Coordination;
 
-/// <summary>What is logged about the records of coordinators.</summary>
+/// <summary>Log messages of the group and transaction coordinators.</summary>
 internal static partial class CoordinationLog
 {
     [LoggerMessage(LogLevel.Error, "{Partition}: skipped an unreadable record: {Why}")]

@@ -4,20 +4,20 @@ using Broker.Protocol.Records;
 
 namespace Broker.Server.Coordination;
 
-/// <summary>Records of a coordinator as one batch, and back.</summary>
+/// <summary>Encodes a coordinator's records as one record batch, and decodes them.</summary>
 internal static class CoordinatorBatch
 {
     public delegate TRecord? Decoder<TRecord>(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value)
         where TRecord : class;
 
-    /// <param name="now">Unix milliseconds: when the records were made.</param>
+    /// <param name="now">The records' timestamp, in Unix milliseconds.</param>
     public static byte[] Of(IEnumerable<(byte[] Key, byte[]? Value)> records, long now)
     {
         using RecordBatchBuilder batch = With(records, now);
         return batch.Build().ToArray();
     }
 
-    /// <summary>The same, in a producer's transaction: they mean nothing until that is committed.</summary>
+    /// <summary>Builds a transactional batch, whose records take effect only when the transaction commits.</summary>
     public static byte[] Of(
         IEnumerable<(byte[] Key, byte[]? Value)> records, long now, ProducerId producer, short epoch)
     {
@@ -25,8 +25,8 @@ internal static class CoordinatorBatch
         return batch.Build(producer, epoch, isTransactional: true).ToArray();
     }
 
-    /// <summary>What of a batch is understood here; nothing of one with a marker.</summary>
-    /// <param name="unreadable">Told of every record that is not.</param>
+    /// <summary>Decodes the records of known types. A control batch yields none.</summary>
+    /// <param name="unreadable">Called with the reason for each malformed record or batch.</param>
     public static IReadOnlyList<TRecord> Read<TRecord>(
         ReadOnlyMemory<byte> batch, Decoder<TRecord> decode, Action<string> unreadable)
         where TRecord : class

@@ -5,16 +5,15 @@ using Broker.Storage;
 namespace Broker.Server.Coordination;
 
 /// <summary>
-/// The bytes of a checkpoint of a coordinator's replica, big-endian: u8 version | i32 length | what the partition
-/// itself has to remember | i32 records | for each: i32 length, key, i32 length, value, as they stand in the log. The
-/// file around it has the checksum.
+/// The checkpoint format of a coordinator's replica, big-endian: u8 version | i32 length | the partition's own state |
+/// i32 record count | for each record: i32 length, key, i32 length, value, encoded as in the log. The enclosing file
+/// has the checksum.
 /// </summary>
 internal static class CoordinatorCheckpoint
 {
     public delegate void Taker(byte[] key, byte[] value);
 
-    /// <param name="version">Of this kind of coordinator, and not one that the checkpoint of a plain partition
-    /// has.</param>
+    /// <param name="version">Identifies the coordinator type. Must differ from a plain partition's versions.</param>
     public static void Write(
         IBufferWriter<byte> into,
         byte version,
@@ -40,9 +39,9 @@ internal static class CoordinatorCheckpoint
         }
     }
 
-    /// <summary>Hands out the records; returns what the partition itself remembers.</summary>
-    /// <param name="bytes">Behind the version; on return, behind the records.</param>
-    /// <exception cref="StorageException">They end too soon.</exception>
+    /// <summary>Passes each record to <paramref name="take"/>, and returns the partition's own state.</summary>
+    /// <param name="bytes">Starts after the version. On return, starts after the records.</param>
+    /// <exception cref="StorageException">The checkpoint is truncated.</exception>
     public static ReadOnlySpan<byte> Read(scoped ref ReadOnlySpan<byte> bytes, Taker take)
     {
         ReadOnlySpan<byte> partition = TakePiece(ref bytes);
@@ -67,7 +66,7 @@ internal static class CoordinatorCheckpoint
         into.Write(piece);
     }
 
-    /// <exception cref="StorageException">The bytes end too soon.</exception>
+    /// <exception cref="StorageException">The checkpoint is truncated.</exception>
     public static int TakeNumber(scoped ref ReadOnlySpan<byte> bytes)
     {
         if (!BinaryPrimitives.TryReadInt32BigEndian(bytes, out int number) || number < 0)
@@ -76,7 +75,7 @@ internal static class CoordinatorCheckpoint
         return number;
     }
 
-    /// <exception cref="StorageException">The bytes end too soon.</exception>
+    /// <exception cref="StorageException">The checkpoint is truncated.</exception>
     public static ReadOnlySpan<byte> TakePiece(scoped ref ReadOnlySpan<byte> bytes)
     {
         int length = TakeNumber(ref bytes);

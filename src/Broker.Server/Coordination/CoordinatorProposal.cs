@@ -9,8 +9,8 @@ using Broker.Storage;
 namespace Broker.Server.Coordination;
 
 /// <summary>
-/// One batch of a coordinator's records on its way into the log, all or nothing. It is appended in the term in which
-/// its coordinator decided on it, or not at all.
+/// Proposes one batch of a coordinator's records atomically. The batch is appended in the term in which the coordinator
+/// produced it, or not at all.
 /// </summary>
 internal sealed class CoordinatorProposal : Proposal
 {
@@ -25,8 +25,9 @@ internal sealed class CoordinatorProposal : Proposal
     private int _answered;
 
     /// <param name="done">
-    /// Called once, by the owner or by a timer: None when the records are committed and applied, NOT_COORDINATOR when
-    /// they are certain not to be, COORDINATOR_NOT_AVAILABLE when that is not known or there are too few replicas.
+    /// Called once, by the Raft group's owner or by a timer. None: the records are committed and applied.
+    /// NOT_COORDINATOR: they will never commit. COORDINATOR_NOT_AVAILABLE: the outcome is unknown, or there are too few
+    /// in-sync replicas.
     /// </param>
     public CoordinatorProposal(
         ReadOnlySpan<byte> batch, Term term, int requiredReplicas, Deadlines deadlines, Action<ErrorCode> done)
@@ -40,11 +41,12 @@ internal sealed class CoordinatorProposal : Proposal
     }
 
     /// <summary>
-    /// Called after the outcome, by the owner alone: nothing happens to the records any more that has not happened.
+    /// Called when the Raft group has finished with the proposal, which after a timeout is later than the reported
+    /// outcome. Never called by the timer.
     /// </summary>
     public Action? Settled { get; init; }
 
-    /// <summary>Looked at in the step that appends: None, or why they are not to be.</summary>
+    /// <summary>Checked in the same step as the append. Any error but None rejects the proposal.</summary>
     public Func<Term, ErrorCode>? Condition { get; init; }
 
     public override int RequiredReplicas => _requiredReplicas;
@@ -53,7 +55,7 @@ internal sealed class CoordinatorProposal : Proposal
 
     public override int Bytes => EntryFrame.HeaderSize + _length;
 
-    /// <param name="deadline">Then the outcome is told as not known.</param>
+    /// <param name="deadline">When the proposal times out, and its outcome is reported as unknown.</param>
     public void Begin(IPartitionReplica replica, long deadline)
     {
         _deadlines.Add(_expiry, deadline);
@@ -87,7 +89,7 @@ internal sealed class CoordinatorProposal : Proposal
         return ProposalStep.Done;
     }
 
-    // The group's last word.
+    // The Raft group has finished with the proposal.
     private void End(ErrorCode error)
     {
         _deadlines.Remove(_expiry);

@@ -8,8 +8,8 @@ using Broker.Storage;
 namespace Broker.Server.Coordination;
 
 /// <summary>
-/// A replica of a coordinators' topic: to clients that read it a partition like any other; besides, what its entries
-/// say is kept on every replica, from those that are committed alone, so that a new leader needs no replay.
+/// The state machine of a replica of a coordinator topic. Clients can read it like any other partition. In addition,
+/// every replica applies the committed entries to its coordinator, so that a new leader needs no replay.
 /// </summary>
 internal sealed class CoordinatorReplica<TRecord>(Partition partition, ICoordinator<TRecord> coordinator)
     : IReplicaStateMachine

@@ -4,37 +4,40 @@ using Broker.Model;
 namespace Broker.Server.Coordination;
 
 /// <summary>
-/// What the entries of one partition of a coordinators' topic mean. Every replica has one and keeps it up to date; the
-/// leader's answers requests. Called by the group's owner, as <see cref="Replication.IReplicaStateMachine"/> says.
+/// The state that one partition of a coordinator topic stores. Every replica keeps its own up to date, and the leader's
+/// serves requests. Called by the Raft group's owner, under the rules of
+/// <see cref="Replication.IReplicaStateMachine"/>.
 /// </summary>
-/// <typeparam name="TRecord">A record, understood.</typeparam>
+/// <typeparam name="TRecord">A decoded record.</typeparam>
 internal interface ICoordinator<TRecord>
 {
     PartitionId Id { get; }
 
-    /// <summary>In which this replica coordinates; -1 while it does not.</summary>
+    /// <summary>The term in which this replica is the active coordinator, or -1.</summary>
     Term Term { get; }
 
     /// <summary>The estimated memory of the committed state.</summary>
     long Bytes { get; }
 
-    /// <summary>Before anything else: what a checkpoint says; returns what the partition itself remembers.</summary>
+    /// <summary>Loads a checkpoint, before any other call. Returns the partition's own state.</summary>
     ReadOnlySpan<byte> Restore(ReadOnlySpan<byte> checkpoint);
 
     void WriteCheckpoint(IBufferWriter<byte> into, ReadOnlySpan<byte> partition);
 
-    /// <summary>What an entry says, once it is committed. The bytes are only good during the call.</summary>
+    /// <summary>Decodes a committed batch. The bytes are valid only during the call.</summary>
     IReadOnlyList<TRecord> Read(ReadOnlyMemory<byte> batch);
 
-    /// <summary>The offsets of the entry that is applied next.</summary>
+    /// <summary>Reports the offset range of the batch that is applied next.</summary>
     void Advance(Offset first, Offset next)
     {
     }
 
-    /// <summary>Records of an entry that is committed.</summary>
+    /// <summary>Applies the records of a committed batch.</summary>
     void Apply(IReadOnlyList<TRecord> records);
 
-    /// <summary>An entry of the term in which this replica leads is committed, and all before it is applied.</summary>
+    /// <summary>
+    /// Activates the coordinator: an entry of this leader's term is committed, and all earlier ones are applied.
+    /// </summary>
     void Lead(Term term);
 
     void Depose();

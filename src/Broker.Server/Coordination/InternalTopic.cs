@@ -5,11 +5,11 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Coordination;
 
 /// <summary>
-/// Has a coordinators' topic created when it is first needed, with the number of replicas that is configured or not at
-/// all. Who asks meanwhile waits for the same answer.
+/// Creates a coordinator topic on first use, with the configured replication factor or not at all. Concurrent callers
+/// share one attempt.
 /// </summary>
-/// <param name="wish">The topic, with an id that was drawn for it.</param>
-/// <param name="replicasSetting">The setting that says how many replicas it has.</param>
+/// <param name="wish">Returns the topic's spec, with a newly generated id.</param>
+/// <param name="replicasSetting">The name of the replication factor setting, for the error message.</param>
 internal sealed class InternalTopic(
     IClusterView cluster,
     IController controller,
@@ -24,7 +24,7 @@ internal sealed class InternalTopic(
     private Task<string?>? _creation;
     private string? _logged;
 
-    /// <summary>The topic, or why there is none.</summary>
+    /// <summary>Returns the topic, or the reason why it could not be created.</summary>
     public async ValueTask<(TopicImage? Topic, string? Reason)> EnsureAsync()
     {
         if (cluster.Image.FindTopic(name) is { } known)
@@ -40,7 +40,7 @@ internal sealed class InternalTopic(
         return (topic, topic is null ? reason : null);
     }
 
-    // Whoever asks first must not take the answer from the others by going away.
+    // Not cancellable: the first caller must not cancel an attempt that other callers wait for.
     private async Task<string?> CreateAsync()
     {
         await Task.Yield();

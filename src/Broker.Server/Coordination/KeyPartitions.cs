@@ -1,11 +1,9 @@
 namespace Broker.Server.Coordination;
 
-/// <summary>Which partition of a coordinators' topic a group or a transactional id belongs to.</summary>
+/// <summary>Maps a group id or transactional id to its partition of the coordinator topic.</summary>
 internal static class KeyPartitions
 {
-    /// <summary>
-    /// By the hash that Java gives a string, as Kafka does: 31 times what came before, per UTF-16 unit.
-    /// </summary>
+    /// <summary>Uses Java's <c>String.hashCode</c> over the UTF-16 code units, as Kafka does.</summary>
     public static int Of(string key, int partitions)
     {
         int hash = 0;

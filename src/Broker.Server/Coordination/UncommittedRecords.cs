@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Server.Coordination;
 
 /// <summary>
-/// Records that stand in the log and are not committed yet, oldest first. Owned by the group's owner; no locks.
+/// Appended records that are not committed yet, oldest first. Only the Raft group's owner uses it, so it has no locks.
 /// </summary>
 internal sealed class UncommittedRecords<TRecord>
 {
@@ -27,7 +27,7 @@ internal sealed class UncommittedRecords<TRecord>
         }
     }
 
-    /// <summary>Of the oldest entry, if it is committed now.</summary>
+    /// <summary>Removes the oldest entry and returns its records, if that entry is committed.</summary>
     public bool TryTake(LogIndex commit, out IReadOnlyList<TRecord> records)
     {
         if (_entries.TryPeek(out (LogIndex Index, IReadOnlyList<TRecord> Records) oldest) && oldest.Index <= commit)

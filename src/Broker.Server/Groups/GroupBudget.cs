@@ -125,7 +125,7 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
             + group.Assignments.Values.Sum(each => (long)each.Partitions.Count * GroupSizes.AssignedPartition);
     }
 
-    // The group that has filled the budget must not also take the reserve from the others.
+    // A group that has filled the budget must not also use up the reserve that other groups need.
     private string? Admit(string group, long stored, long members, bool isKnownMember, long unstored = 0)
     {
         (string owner, bool exists) = (FairShare.OwnerOf(group), table.Contains(group));

@@ -4,7 +4,7 @@ using Broker.Server.Groups.Consumer;
 
 namespace Broker.Server.Groups;
 
-/// <summary>What members of the classic protocol ask, also where their group speaks the newer one by now.</summary>
+/// <summary>The requests of the classic protocol, including those for groups that were upgraded.</summary>
 internal sealed partial class GroupCoordinator
 {
     private readonly LiveGroups _groups;
@@ -65,7 +65,7 @@ internal sealed partial class GroupCoordinator
         }
     }
 
-    /// <summary>Either an error of the whole, or one outcome for each.</summary>
+    /// <summary>Returns either a top-level error, or one result per member.</summary>
     public async Task<(ErrorCode Error, IReadOnlyList<ErrorCode> Outcomes)> LeaveAsync(
         string group, IReadOnlyList<LeavingMember> leaving)
     {

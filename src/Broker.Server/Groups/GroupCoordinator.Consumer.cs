@@ -8,13 +8,13 @@ using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Groups;
 
-/// <summary>What members of the newer protocol (KIP-848) ask.</summary>
+/// <summary>The requests of the consumer protocol (KIP-848).</summary>
 internal sealed partial class GroupCoordinator
 {
     private readonly ConsumerGroups _consumers;
     private readonly TopicWatch _topics;
 
-    /// <summary>Answered when all that the answer says is durable.</summary>
+    /// <summary>Completes when the state in the response is durable.</summary>
     public Task<HeartbeatAnswer> HeartbeatAsync(string group, HeartbeatAsk ask)
     {
         lock (_gate)
@@ -44,7 +44,7 @@ internal sealed partial class GroupCoordinator
         }
     }
 
-    /// <summary>What a classic group is in the newer protocol, if it may go there; null: it has no members.</summary>
+    /// <summary>Converts a classic group to the consumer protocol, if allowed. An idle group yields null.</summary>
     private (ErrorCode Error, string? Why, ConsumerGroup? Moved) Move(LiveGroup live, HeartbeatAsk ask)
     {
         ClassicGroup group = live.Group;
@@ -56,7 +56,7 @@ internal sealed partial class GroupCoordinator
                 + "group.consumer.migration.policy forbids an online upgrade. Stop them, or change the policy.", null);
         }
 
-        // The log does not say yet what it is; that is soon over.
+        // The stored state is not current while a write or rebalance is in progress. The client retries.
         if (live.Writes > 0 || !(group.IsIdle || group.State == GroupState.Stable))
             return (ErrorCode.CoordinatorNotAvailable, null, null);
         if (group.IsIdle)

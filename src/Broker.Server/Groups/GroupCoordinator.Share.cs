@@ -47,7 +47,7 @@ internal sealed partial class GroupCoordinator
             return CheckShare(group) ?? (_table.ShareOf(group) is { } share ? new(share) : ShareResult.NotFound(group));
     }
 
-    /// <summary>Changes the delivery state of an empty share group, which nobody can join meanwhile.</summary>
+    /// <summary>Changes the delivery state of an empty share group, and blocks joins meanwhile.</summary>
     /// <param name="prepare">Its result is committed before <paramref name="work"/> starts.</param>
     /// <param name="work">Calls the partition leaders, and returns the group to commit afterwards.</param>
     public async Task<ShareResult> WhileEmptyAsync(

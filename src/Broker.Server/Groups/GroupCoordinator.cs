@@ -13,14 +13,14 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Groups;
 
-// Who may do what, all under one lock for each partition of __consumer_offsets:
-//   the group's owner       applies committed records, begins and ends a term of coordination
-//   requests and timers     decide, and hand records to the group in the order of their decisions
-// A coordinator answers from its term's first committed entry until its replica leads no more. A decision of one term
-// is written in that term or never.
+// Threading: each partition of __consumer_offsets has one lock, which these callers take:
+//   the Raft group's owner   applies committed records, and activates and deactivates the coordinator
+//   requests and timers      make decisions, and propose their records in the same order
+// A coordinator serves requests from its term's first committed entry until its replica loses the leadership. A
+// decision is written in the term in which it was made, or never.
 
 /// <summary>
-/// The groups of one partition of __consumer_offsets: their state on any replica, coordinated by the leader.
+/// The groups of one __consumer_offsets partition. Every replica has their state, and the leader coordinates them.
 /// </summary>
 internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
 {
@@ -47,7 +47,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
 
     public PartitionId Id => _partition.Id;
 
-    /// <summary>In which this replica coordinates; -1 while it does not.</summary>
+    /// <summary>The term in which this replica is the active coordinator, or -1.</summary>
     public Term Term
     {
         get
@@ -61,8 +61,10 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
 
     private long Now => _resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Appends offsets, all or none; answers when they are committed and applied here, or why not.</summary>
-    /// <param name="offsets">None: only whether they could be committed.</param>
+    /// <summary>
+    /// Appends offsets atomically. Completes when they are committed and applied here, or on an error.
+    /// </summary>
+    /// <param name="offsets">If empty, the call only validates the member.</param>
     public Task<ErrorCode> CommitAsync(string group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets)
     {
         byte[] batch = offsets.Count > 0 ? GroupBatch.Of(offsets, Now) : [];
@@ -80,9 +82,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         }
     }
 
-    /// <summary>
-    /// The same for offsets that are committed with a producer's transaction: pending until its marker is written.
-    /// </summary>
+    /// <summary>Appends offsets in a producer's transaction. They stay pending until its marker is written.</summary>
     public async Task<ErrorCode> CommitAsync(
         string group, MemberClaim claim, TransactionClaim transaction, IReadOnlyList<OffsetRecord> offsets)
     {
@@ -114,10 +114,10 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     }
 
     /// <summary>
-    /// Linearizable: all that was committed before the call is seen. Null with NOT_COORDINATOR or
-    /// COORDINATOR_LOAD_IN_PROGRESS, and where a claim is made that does not hold.
+    /// Linearizable: sees every offset that was committed before the call. Returns no offsets with NOT_COORDINATOR or
+    /// COORDINATOR_LOAD_IN_PROGRESS, or if the member id or epoch is invalid.
     /// </summary>
-    /// <param name="claim">Null: whoever asks does not say that it is a member.</param>
+    /// <param name="claim">Null if the request does not identify a member.</param>
     public async Task<(ErrorCode Error, IReadOnlyList<FetchedOffset> Offsets)> FetchAsync(
         string group, IReadOnlyList<TopicPartition>? wanted, MemberClaim? claim = null)
     {
@@ -137,7 +137,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         }
     }
 
-    /// <summary>Deletes a group without members, and its offsets; answers when that is committed.</summary>
+    /// <summary>Deletes an empty group and its offsets. Completes when the deletion is committed.</summary>
     public Task<ErrorCode> DeleteAsync(string group)
     {
         lock (_gate)
@@ -162,7 +162,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         }
     }
 
-    /// <summary>Deletes offsets of topics that no member is subscribed to; one outcome for each.</summary>
+    /// <summary>Deletes offsets of topics that no member subscribes to. Returns one result per partition.</summary>
     public async Task<(ErrorCode Error, IReadOnlyList<ErrorCode> Outcomes)> DeleteOffsetsAsync(
         string group, IReadOnlyList<TopicPartition> partitions)
     {
@@ -192,8 +192,12 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         return (await append, outcomes);
     }
 
-    /// <summary>Lets offsets go that nobody needs any more; nothing where this replica does not coordinate.</summary>
-    /// <param name="choose">Of the table; told of each group whether it has members, or may soon have some.</param>
+    /// <summary>
+    /// Appends the tombstones of obsolete offsets and groups. Does nothing on an inactive coordinator.
+    /// </summary>
+    /// <param name="choose">
+    /// Selects the records, given the table and a test for groups with current or pending members.
+    /// </param>
     public void Forget(Func<GroupTable, Func<string, bool>, IReadOnlyList<GroupRecord>> choose)
     {
         lock (_gate)
@@ -201,12 +205,12 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             if (Check() != ErrorCode.None)
                 return;
 
-            // Those that are not written are found again the next time.
+            // If a write fails, the next expiry check finds the records again.
             _ = RemoveAsync(choose(_table, IsLive));
         }
     }
 
-    /// <summary>What an operator is told: <paramref name="look"/> is called under the lock.</summary>
+    /// <summary>Reads the groups for an admin request. <paramref name="look"/> is called under the lock.</summary>
     public (ErrorCode Error, T? Found) Look<T>(Func<GroupViews, T> look)
     {
         lock (_gate)
@@ -217,7 +221,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         }
     }
 
-    /// <summary>Before anything else: what a checkpoint says; returns what the partition itself remembers.</summary>
+    /// <summary>Loads a checkpoint, before any other call. Returns the partition's own state.</summary>
     public ReadOnlySpan<byte> Restore(ReadOnlySpan<byte> checkpoint)
     {
         lock (_gate)
@@ -230,7 +234,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             GroupCheckpoint.Write(into, partition, _table);
     }
 
-    /// <summary>A record that can't be read stays what it is in the log, and means nothing.</summary>
+    /// <summary>An unreadable record stays in the log, and is logged and skipped.</summary>
     public IReadOnlyList<GroupRecord> Read(ReadOnlyMemory<byte> batch) =>
         GroupBatch.Read(batch, why => CoordinationLog.Unreadable(_resources.Logger, Id, why));
 
@@ -243,7 +247,9 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         }
     }
 
-    /// <summary>An entry of the term in which this replica leads is committed, and all before it is applied.</summary>
+    /// <summary>
+    /// Activates the coordinator: an entry of this leader's term is committed, and all earlier ones are applied.
+    /// </summary>
     public void Lead(Term term)
     {
         lock (_gate)
@@ -269,7 +275,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         }
     }
 
-    /// <summary>The replica has stopped.</summary>
+    /// <summary>Called when the replica has stopped.</summary>
     public void Close()
     {
         Depose();
@@ -289,7 +295,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         return _partition.Status is { IsLeader: true } ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.NotCoordinator;
     }
 
-    // Who is no member needs no group, and a group that has no generation has no members.
+    // A non-member can commit without an existing group, and a group without a generation has no members.
     private ErrorCode CheckCommit(
         string group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets, bool isTransactional)
     {
@@ -303,7 +309,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             if (OwnsSinceClaimedEpoch(consumer, claim, offsets))
                 return ErrorCode.None;
 
-            // A producer's transaction knows of no epochs.
+            // TxnOffsetCommit knows generations, not member epochs.
             ErrorCode claimed = Check(consumer, claim);
             return isTransactional && claimed == ErrorCode.StaleMemberEpoch ? ErrorCode.IllegalGeneration : claimed;
         }
@@ -313,7 +319,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             if (claim.Generation < 0)
                 return ErrorCode.None;
 
-            // The last of its members may have been given up before it heard of that: it joins again.
+            // The sender may be the group's last member, and not know that it was removed. This makes it rejoin.
             if (_table.ConsumerOf(group) is not null || _table.OffsetsOf(group).Count > 0)
                 return ErrorCode.UnknownMemberId;
             return isTransactional ? ErrorCode.IllegalGeneration : ErrorCode.GroupIdNotFound;
@@ -366,7 +372,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     private void Append(
         byte[] batch, Action<ErrorCode> done, Func<Term, ErrorCode>? condition = null, Action? settled = null)
     {
-        // The timer of a group that was taken over may come before the replica is in its place.
+        // After a coordinator takes over, a group's timer can fire before the replica is attached.
         bool isTooLarge = batch.Length > _partition.Settings.MaxMessageBytes;
         if (!_partition.IsAttached || isTooLarge)
         {

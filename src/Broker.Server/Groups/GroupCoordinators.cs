@@ -13,21 +13,23 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Groups;
 
-/// <summary>The group coordinators of this broker: one for each replica of __consumer_offsets. Any thread.</summary>
+/// <summary>This broker's group coordinators, one per local replica of __consumer_offsets. Thread-safe.</summary>
 internal sealed class GroupCoordinators(IClusterView cluster, GroupResources resources)
 {
     private readonly TopicWatch _topics = new(cluster);
 
-    // Never enumerated but to be sorted: its order is a hash's.
+    // Enumerate only to sort, because hash order is not deterministic.
     private readonly ConcurrentDictionary<PartitionId, GroupCoordinator> _coordinators = new();
 
     public GroupEvents Events => resources.Events;
 
-    /// <summary>In the order of their partitions.</summary>
+    /// <summary>Returns the coordinators in partition order.</summary>
     public IReadOnlyList<GroupCoordinator> All() => [.. _coordinators.Values.OrderBy(each => each.Id)];
 
-    /// <summary>The coordinator of a group, if this broker has a replica of its partition; whether it leads, it says
-    /// itself.</summary>
+    /// <summary>
+    /// Finds a group's coordinator, if this broker has a replica of its partition. The coordinator itself checks that
+    /// it is the leader.
+    /// </summary>
     public ErrorCode Find(string group, out GroupCoordinator? coordinator)
     {
         coordinator = null;
@@ -40,10 +42,10 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
         return coordinator is null ? ErrorCode.NotCoordinator : ErrorCode.None;
     }
 
-    /// <summary>For a client that leaves the choice to the broker.</summary>
+    /// <summary>Generates a member id for a client that sends none.</summary>
     public string NewMemberId() => resources.NewId().ToString();
 
-    /// <summary>Lets go what has been without a member for too long.</summary>
+    /// <summary>Deletes the offsets and groups that have had no members for the retention period.</summary>
     public void Expire(TimeSpan retention)
     {
         long now = resources.Time.ExpiryNow();
@@ -55,7 +57,7 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
         }
     }
 
-    /// <summary>A topic is gone: one that gets its name begins without its offsets.</summary>
+    /// <summary>Deletes a deleted topic's offsets, so that a new topic of that name does not inherit them.</summary>
     public void TopicGone(string topic)
     {
         foreach (GroupCoordinator coordinator in All())
@@ -73,7 +75,7 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
         return new CoordinatorReplica<GroupRecord>(partition, coordinator);
     }
 
-    // Of topics whose end no coordinator has seen.
+    // The offsets of topics whose deletion no active coordinator saw.
     private IReadOnlyList<GroupRecord> Lost(State.GroupTable table)
     {
         ClusterImage image = cluster.Image;

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Server.Groups;
 
-/// <summary>What all group coordinators of a broker share.</summary>
+/// <summary>The dependencies that all group coordinators of a broker share.</summary>
 internal sealed record GroupResources
 {
     public required OffsetOptions Offsets { get; init; }
@@ -21,7 +21,7 @@ internal sealed record GroupResources
 
     public required Deadlines Deadlines { get; init; }
 
-    /// <summary>Makes an id that was never made before, on any broker. Any thread.</summary>
+    /// <summary>Returns an id that is unique across all brokers. Thread-safe.</summary>
     public required Func<Guid> NewId { get; init; }
 
     public required ILogger Logger { get; init => (field, Events) = (value, new GroupEvents(value)); }

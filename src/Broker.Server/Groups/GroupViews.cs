@@ -6,13 +6,13 @@ using Broker.Server.Groups.State;
 
 namespace Broker.Server.Groups;
 
-/// <summary>The groups of one coordinator as an operator is told of them. Under the coordinator's lock.</summary>
+/// <summary>Read-only views of one coordinator's groups for admin requests. Use under its lock.</summary>
 internal readonly struct GroupViews(GroupTable table, LiveGroups live)
 {
     private const string Classic = "classic";
     private const string Consumer = "consumer";
 
-    /// <summary>A classic group. One of which nothing is known is dead.</summary>
+    /// <summary>Describes a classic group. An unknown group is reported as Dead.</summary>
     public (GroupState State, GroupMetadata? Metadata) Describe(string group)
     {
         if (live.Find(group) is { } found)
@@ -22,10 +22,10 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
             : (GroupState.Dead, null);
     }
 
-    /// <summary>One of the newer protocol; null if it is none.</summary>
+    /// <summary>Returns a consumer protocol group, or null if the id does not name one.</summary>
     public ConsumerGroup? DescribeConsumer(string group) => live.Find(group) is null ? table.ConsumerOf(group) : null;
 
-    /// <summary>All of them, in the order of their ids.</summary>
+    /// <summary>Lists all groups, sorted by id.</summary>
     public IReadOnlyList<ListedGroup> List() =>
         [.. table.Ids.Union(live.Ids).Order(StringComparer.Ordinal).Select(ListedOf)];
 

@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups;
 
-/// <param name="ProtocolType">Empty: it never had members.</param>
-/// <param name="State">As Kafka names it.</param>
-/// <param name="Type">Of the protocol that its members speak: <c>classic</c> or <c>consumer</c>.</param>
+/// <param name="ProtocolType">Empty if the group never had members.</param>
+/// <param name="State">Kafka's name for the state.</param>
+/// <param name="Type">The group type: <c>classic</c>, <c>consumer</c> or <c>share</c>.</param>
 internal sealed record ListedGroup(string Id, string ProtocolType, string State, string Type);

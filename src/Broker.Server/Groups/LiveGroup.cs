@@ -3,12 +3,12 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Groups;
 
-/// <summary>A group that has members, or may soon have some, and the one time when it has to be looked at.</summary>
+/// <summary>A classic group that has current or pending members, and its single timer.</summary>
 internal sealed class LiveGroup(ClassicGroup group, Action<LiveGroup> due) : Deadline
 {
     public ClassicGroup Group { get; } = group;
 
-    /// <summary>Writes whose outcome is open.</summary>
+    /// <summary>The number of writes in flight.</summary>
     public int Writes { get; set; }
 
     /// <summary>The estimated size of the members in the latest write.</summary>
@@ -17,7 +17,7 @@ internal sealed class LiveGroup(ClassicGroup group, Action<LiveGroup> due) : Dea
     /// <summary>What the members budget counts for the group beyond its stored members.</summary>
     public long UnstoredBytes { get; set; }
 
-    /// <summary>The time for which its deadline is set; null: it is not.</summary>
+    /// <summary>When the timer fires, or null if it is not set.</summary>
     public TimeSpan? ArmedFor { get; set; }
 
     protected internal override void Expired() => due(this);

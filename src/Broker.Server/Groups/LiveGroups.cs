@@ -7,11 +7,11 @@ using Broker.Server.Groups.State;
 namespace Broker.Server.Groups;
 
 /// <summary>
-/// The groups of one coordinator that are more than what stands in its table: those that have members, and those that
-/// somebody is joining. A group without members costs nothing. Under the coordinator's lock, all of it.
+/// The classic groups of one coordinator that have state beyond its table: those with current or joining members. An
+/// empty group has no entry here. Every call must hold the coordinator's lock.
 /// </summary>
-/// <param name="append">Puts records into the log; the outcome comes under the lock, later.</param>
-/// <param name="due">A group's time has come; called without the lock.</param>
+/// <param name="append">Appends records, and reports the outcome under the lock.</param>
+/// <param name="due">Called without the lock when a group's timer fires.</param>
 internal sealed class LiveGroups(
     GroupTable table,
     GroupResources resources,
@@ -24,10 +24,10 @@ internal sealed class LiveGroups(
 
     public TimeSpan Now => resources.Time.GetElapsedTime(_epoch);
 
-    /// <summary>In the order of their ids.</summary>
+    /// <summary>Sorted.</summary>
     public IReadOnlyCollection<string> Ids => _groups.Keys;
 
-    /// <summary>Whoever was a member as the last coordinator wrote it down has all of its session before it.</summary>
+    /// <summary>Starts a term, in which every stored member has a full session timeout.</summary>
     public void Begin()
     {
         foreach (string id in table.Ids)
@@ -51,7 +51,9 @@ internal sealed class LiveGroups(
 
     public LiveGroup? Find(string id) => _groups.GetValueOrDefault(id);
 
-    /// <summary>The group, made of what the table has of it if need be; to be settled afterwards.</summary>
+    /// <summary>
+    /// Returns the group, restored from the table if necessary. Call <see cref="Settle"/> afterwards.
+    /// </summary>
     public LiveGroup Get(string id)
     {
         if (_groups.TryGetValue(id, out LiveGroup? live))
@@ -73,10 +75,10 @@ internal sealed class LiveGroups(
         budget.Recount(live, isRemoved: true);
     }
 
-    /// <summary>It has come from the newer protocol, or did not get there.</summary>
+    /// <summary>Loads a group that was downgraded from the consumer protocol, or whose upgrade failed.</summary>
     public void Adopt(string id) => Settle(Get(id));
 
-    /// <summary>None: it is here no more, and its records may go.</summary>
+    /// <summary>Drops an empty group from memory. If the result is None, the caller may delete its records.</summary>
     public ErrorCode Delete(string id)
     {
         if (Find(id) is not { } live)
@@ -88,7 +90,7 @@ internal sealed class LiveGroups(
         return ErrorCode.None;
     }
 
-    /// <param name="isRead">Topics whose offsets are in use.</param>
+    /// <param name="isRead">Whether a topic's offsets are in use.</param>
     public ErrorCode CheckOffsetDelete(string id, out Func<string, bool> isRead)
     {
         isRead = _ => false;
@@ -99,13 +101,13 @@ internal sealed class LiveGroups(
         if (live.Group.ProtocolType != Subscriptions.ProtocolType)
             return ErrorCode.NonEmptyGroup;
 
-        // Between two generations nobody knows who reads what.
+        // Subscriptions are unknown during a rebalance, so every topic counts as in use.
         SortedSet<string>? topics = Subscriptions.Of(live.Group.Describe());
         isRead = topic => topics is null || live.Group.State != GroupState.Stable || topics.Contains(topic);
         return ErrorCode.None;
     }
 
-    /// <summary>After each call to a group: what it wants written is, and its next time is waited for.</summary>
+    /// <summary>Runs after each call to a group: appends its pending writes, and sets its timer.</summary>
     public void Settle(LiveGroup live)
     {
         while (live.Group.TryTakeWrite(out GroupWrite write))
@@ -130,13 +132,13 @@ internal sealed class LiveGroups(
         resources.Deadlines.Add(live, resources.Deadlines.After(at > Now ? at - Now : TimeSpan.Zero));
     }
 
-    /// <summary>Its time has come; nothing if it is another's by now.</summary>
+    /// <summary>Handles a group's timeouts. Ignores the timer of a group that was dropped.</summary>
     public void Expire(LiveGroup live)
     {
         if (Find(live.Group.GroupId) != live)
             return;
 
-        // One that was set anew meanwhile has left the heap or is taken out of it.
+        // The timer may have been set again since it fired, so it is removed from the heap.
         Disarm(live);
         live.Group.Expire(Now);
         Settle(live);
@@ -155,7 +157,7 @@ internal sealed class LiveGroups(
         long now = resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var metadata = new GroupMetadataRecord(live.Group.GroupId, new StoredGroup(write.Metadata, now));
 
-        // It was one of the newer protocol, and had no members any more.
+        // If this was an empty consumer protocol group, the same batch deletes its old records.
         append([.. table.ConsumerOf(live.Group.GroupId) is { } old ? Changes.End(old) : [], metadata], error =>
         {
             live.Writes--;
@@ -166,7 +168,7 @@ internal sealed class LiveGroups(
         });
     }
 
-    // Only where the table has it as it is: made of that again, it must not have members that are gone.
+    // Only if the table is up to date: a group that is restored from it must not get back removed members.
     private bool IsForgettable(LiveGroup live) =>
         live.Writes == 0 && live.Group.IsIdle && live.Group.NextDeadline is null
         && (table.MetadataOf(live.Group.GroupId) is { } stored

@@ -3,8 +3,7 @@ using Broker.Model;
 
 namespace Broker.Server.Groups;
 
-/// <summary>Ids that no other process makes, and this one makes once: its own identity and a count. Any
-/// thread.</summary>
+/// <summary>Generates unique ids from the process incarnation and a counter. Thread-safe.</summary>
 internal sealed class MemberIds(ProcessIncarnation process)
 {
     private long _count;

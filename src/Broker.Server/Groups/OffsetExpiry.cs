@@ -8,16 +8,16 @@ using Broker.Server.Groups.State;
 namespace Broker.Server.Groups;
 
 /// <summary>
-/// Which offsets nobody needs any more. A group without members keeps them for the retention, counted from the last of
-/// these: the commit, and the moment in which its last member left. With its last offset the group goes.
+/// Selects expired offsets. An empty group keeps an offset for the retention period, counted from the commit or from
+/// when its last member left, whichever is later. The group is deleted with its last offset.
 /// </summary>
 internal static class OffsetExpiry
 {
     /// <summary>Such a group holds a redrive's position. If it expired, the next run would repeat records.</summary>
     private const string RedriveSuffix = ".redrive";
 
-    /// <summary>Records that take them away. Not of a group that is live: it has members, or may soon have.</summary>
-    /// <param name="before">What was last needed before then goes; Unix milliseconds.</param>
+    /// <summary>Returns the tombstones. Skips live groups, which have current or pending members.</summary>
+    /// <param name="before">The retention cutoff, in Unix milliseconds.</param>
     public static IReadOnlyList<GroupRecord> Of(GroupTable table, Func<string, bool> isLive, long before, long now)
     {
         var gone = new List<GroupRecord>();
@@ -31,7 +31,7 @@ internal static class OffsetExpiry
             int left = offsets.Count;
             foreach ((TopicPartition partition, CommittedOffset offset) in offsets)
             {
-                // Its end would be the end of what is pending, too.
+                // A tombstone would also discard the pending transactional offset.
                 if (table.Pending.Has(group, partition))
                     continue;
 
@@ -68,7 +68,7 @@ internal static class OffsetExpiry
         .. tombstones,
     ];
 
-    /// <summary>The offsets of topics that are gone.</summary>
+    /// <summary>Returns tombstones for the offsets of deleted topics.</summary>
     public static IReadOnlyList<GroupRecord> Of(GroupTable table, Func<string, bool> isGone) =>
     [
         .. from @group in table.Ids

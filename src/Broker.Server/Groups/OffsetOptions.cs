@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups;
 
-/// <summary>Committed offsets: the topic that keeps them, and what may be in them.</summary>
+/// <summary>Settings for committed offsets and the __consumer_offsets topic.</summary>
 public sealed record OffsetOptions
 {
     public required int TopicPartitions { get; init; }
@@ -13,6 +13,6 @@ public sealed record OffsetOptions
     /// <summary>How long a group without members keeps its offsets.</summary>
     public required TimeSpan Retention { get; init; }
 
-    /// <summary>After so long the outcome of a commit is told as not known.</summary>
+    /// <summary>An offset commit times out after this long, with an unknown outcome.</summary>
     public required TimeSpan CommitTimeout { get; init; }
 }

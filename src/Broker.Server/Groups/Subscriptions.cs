@@ -8,13 +8,13 @@ using Broker.Server.Groups.Consumer;
 namespace Broker.Server.Groups;
 
 /// <summary>
-/// What members of a group of consumers told each other of what they read: the one place where that is looked into.
+/// Reads and writes the subscriptions and assignments of classic consumer groups. All other code treats them as opaque.
 /// </summary>
 internal static class Subscriptions
 {
     public const string ProtocolType = "consumer";
 
-    /// <summary>The topics that members read; null where one of them says it in a way that is not known.</summary>
+    /// <summary>The topics that the members subscribe to; null if any subscription cannot be parsed.</summary>
     public static SortedSet<string>? Of(GroupMetadata group)
     {
         var topics = new SortedSet<string>(StringComparer.Ordinal);
@@ -22,7 +22,7 @@ internal static class Subscriptions
         {
             foreach (MemberMetadata member in group.Members)
             {
-                // Version, number of topics, and their names; what follows is of no interest.
+                // Only the version, the topic count and the topic names are needed.
                 var reader = new ProtocolReader(member.Subscription);
                 reader.ReadInt16();
                 for (int left = reader.ReadInt32(); left > 0; left--)
@@ -37,11 +37,11 @@ internal static class Subscriptions
         return topics;
     }
 
-    /// <summary>What a member said; null where that is not known.</summary>
+    /// <summary>Parses a subscription. Returns null if it is malformed.</summary>
     public static ConsumerProtocolSubscription? Read(ReadOnlyMemory<byte> subscription) =>
         Read(subscription, ConsumerProtocolSubscription.MaxVersion, new ConsumerProtocolSubscription());
 
-    /// <summary>What a leader gave to a member, of topics that are there; null where that is not known.</summary>
+    /// <summary>Parses an assignment, omitting topics that do not exist. Returns null if it is malformed.</summary>
     public static PartitionSet? Read(ReadOnlyMemory<byte> assignment, KnownTopics topics)
     {
         if (assignment.IsEmpty)
@@ -54,7 +54,7 @@ internal static class Subscriptions
             : null;
     }
 
-    /// <summary>What a member may read, as the leader of a classic group would tell it.</summary>
+    /// <summary>Encodes an assignment as the leader of a classic group would.</summary>
     public static byte[] Write(PartitionSet assigned, ImmutableSortedDictionary<string, TopicShape> topics)
     {
         var assignment = new ConsumerProtocolAssignment();
@@ -73,7 +73,7 @@ internal static class Subscriptions
         return writer.ToArray();
     }
 
-    // What later versions add stands behind what this one knows.
+    // Later versions only append fields, so they are read as the newest known version.
     private static TMessage? Read<TMessage>(ReadOnlyMemory<byte> bytes, short newest, TMessage message)
         where TMessage : class, IMessagePart
     {

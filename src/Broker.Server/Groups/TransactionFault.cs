@@ -3,7 +3,7 @@ using Broker.Server.Partitions;
 
 namespace Broker.Server.Groups;
 
-/// <summary>What a client is told that may not commit offsets in a transaction.</summary>
+/// <summary>Maps a partition's refusal of a transactional offset commit to the client's error code.</summary>
 internal static class TransactionFault
 {
     public static ErrorCode OfOffsets(PartitionFault fault) => fault switch

@@ -3,7 +3,9 @@ using Broker.Server.Configuration;
 
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>Who may join a group, as whom, and whether that takes a rebalance.</summary>
+/// <summary>
+/// Handles JoinGroup: validates the request, assigns the member id, and decides whether to rebalance.
+/// </summary>
 internal sealed class Admission(
     GroupOptions options,
     MemberTable members,
@@ -14,8 +16,8 @@ internal sealed class Admission(
     Func<Guid> newId)
 {
     /// <summary>
-    /// So long a new member waits for its first generation at most. It has no id to send heartbeats with, and a client
-    /// that gave up and asks again would leave it behind.
+    /// The longest that a new member waits for its first generation. It may have no id to send heartbeats with, so a
+    /// client that times out and retries would otherwise leave an orphaned member.
     /// </summary>
     private static readonly TimeSpan FirstJoin = TimeSpan.FromMinutes(5);
 
@@ -49,8 +51,8 @@ internal sealed class Admission(
     }
 
     /// <summary>
-    /// While a rebalance is prepared, those count that have joined it: a group that is too large gets smaller by one.
-    /// A static member that takes its own place again needs no room.
+    /// Checks group.max.size. During PreparingRebalance only members that have rejoined count, so that a rebalance
+    /// shrinks an oversized group. A static member that replaces itself does not add to the size.
     /// </summary>
     private bool HasRoomFor(JoinAsk ask)
     {
@@ -105,7 +107,7 @@ internal sealed class Admission(
 
     private void JoinAsPromised(JoinAsk ask, Action<JoinAnswer> answer, TimeSpan now)
     {
-        // Ids are promised to dynamic members alone.
+        // Only dynamic members get pending ids.
         if (ask.InstanceId is not null)
         {
             answer(JoinAnswer.Refuse(ErrorCode.UnknownMemberId, ask.MemberId));
@@ -149,8 +151,8 @@ internal sealed class Admission(
     }
 
     /// <summary>
-    /// Its answer was lost, and all that it says is known. A leader of a stable group that joins again wants the work
-    /// to be shared out anew.
+    /// Whether the join is a retry after a lost response, with unchanged metadata. The leader of a stable group rejoins
+    /// to request a new assignment, so it always triggers a rebalance.
     /// </summary>
     private bool NeedsNoRebalance(GroupMember member, JoinAsk ask) => rebalance.State switch
     {
@@ -160,8 +162,8 @@ internal sealed class Admission(
     };
 
     /// <summary>
-    /// A static member has started again: it has the place of the one before and its assignment, under an id of its
-    /// own. No rebalance, where the assignment was shared out already and the protocol stays.
+    /// Replaces a restarted static member, which keeps its position and assignment under a new member id. No rebalance
+    /// is needed if the group is stable and the selected protocol stays the same.
     /// </summary>
     private void TakePlace(GroupMember old, string id, JoinAsk ask, Action<JoinAnswer> answer, TimeSpan now)
     {
@@ -181,7 +183,7 @@ internal sealed class Admission(
         int generation = rebalance.Generation;
         writes.Want(rebalance.Metadata(each => each.Assignment), (error, at) =>
         {
-            // Meanwhile it was replaced itself, or waits for the next generation.
+            // During the write, the member was replaced again or a rebalance began.
             if (members.Find(id) != member || rebalance.State != GroupState.Stable
                 || rebalance.Generation != generation)
             {
@@ -199,8 +201,8 @@ internal sealed class Admission(
     {
         deadlines.RestartSession(member, now);
 
-        // An older client would take itself for the leader and share out what nobody waits for: it is told the id
-        // that it had before.
+        // An older client that sees itself as the leader would compute an assignment that a stable group ignores.
+        // Returning the previous leader id prevents that.
         if (!canSkipAssignment)
             members.AnswerJoin(member, rebalance.Welcome(member) with { LeaderId = leaderBefore });
         else

@@ -5,26 +5,25 @@ using Broker.Server.Groups.State;
 
 namespace Broker.Server.Groups.Classic;
 
-//                 first join                  all joined, or time is up
+//                 first join                  all joined, or timeout
 //     Empty ------------------> Preparing -----------------------------> Completing
 //       ^                       Rebalance <----------------------------- Rebalance
 //       |                        |     ^    join, leave, session or sync   |
-//       +------------------------+     |    time ends; write fails         | the leader's assignment
-//          nobody is left              |                                   | is durable
+//       +------------------------+     |    timeout; write fails           | the leader's assignment
+//          no members left             |                                   | is durable
 //                                      +------------- Stable <-------------+
-//                                  join, leave, session or sync time ends
+//                                  join, leave, session or sync timeout
 //
-//     any --> Dead: deleted while Empty, or led by another broker now
+//     any --> Dead: deleted while Empty, or the coordinator moved to another broker
 
 /// <summary>
-/// One consumer group of the classic protocol: a function of what it is asked and when. No task, no clock, no chance:
-/// time comes with each call, counted from any beginning and never going back; ids come from a function. Called by one
-/// at a time. An answer that has to wait is a delegate, called exactly once whatever happens, from within some later
-/// call: it must not call back.
-/// What is to be durable is taken after each call (<see cref="TryTakeWrite"/>), written in that order, and its outcome
-/// told by <see cref="Persisted"/>. <see cref="Expire"/> is due at <see cref="NextDeadline"/>.
-/// Ids that are not allowed, and groups that do not exist, are the caller's business; an empty group answers as Kafka
-/// does for one that does not exist, but for a commit with a generation.
+/// One group of the classic protocol, as a deterministic state machine without tasks, clock or randomness. Each call
+/// passes the time, which is monotonic with any origin, and ids come from a function. Not thread-safe. A deferred
+/// response is a delegate that is always called exactly once, possibly from within a later call, and must not call back
+/// into the group. After each call, the caller takes the pending writes (<see cref="TryTakeWrite"/>), appends them in
+/// order, and reports each outcome to <see cref="Persisted"/>. It calls <see cref="Expire"/> at
+/// <see cref="NextDeadline"/>. The caller handles invalid ids and unknown groups. An empty group responds as Kafka does
+/// for an unknown one, except to a commit with a generation.
 /// </summary>
 public sealed class ClassicGroup
 {
@@ -37,9 +36,9 @@ public sealed class ClassicGroup
     private readonly Rebalance _rebalance;
     private readonly Admission _admission;
 
-    /// <param name="groupId">Its name.</param>
-    /// <param name="options">What members may ask for.</param>
-    /// <param name="newId">Makes an id that was never made before.</param>
+    /// <param name="groupId">The group id.</param>
+    /// <param name="options">The broker's limits and timeouts for groups.</param>
+    /// <param name="newId">Returns a unique id.</param>
     public ClassicGroup(string groupId, GroupOptions options, Func<Guid> newId)
     {
         GroupId = groupId;
@@ -54,21 +53,21 @@ public sealed class ClassicGroup
 
     public int Generation => _rebalance.Generation;
 
-    /// <summary>Null: it never had members.</summary>
+    /// <summary>Null if the group never had members.</summary>
     public string? ProtocolType => _rebalance.ProtocolType;
 
     public int MemberCount => _members.Count;
 
-    /// <summary>Has no members and expects none: it may be forgotten, if it has no offsets.</summary>
+    /// <summary>The group has no members or pending member ids, so it can be dropped if it has no offsets.</summary>
     public bool IsIdle => State is GroupState.Empty or GroupState.Dead && _promised.Count == 0;
 
-    /// <summary>Nothing is due before; null: nothing at all.</summary>
+    /// <summary>No timeout expires before this time. Null if none is pending.</summary>
     public TimeSpan? NextDeadline => _deadlines.Next == GroupDeadlines.Never ? null : _deadlines.Next;
 
     /// <summary>The estimated memory of the members, without their assignments.</summary>
     internal long Bytes => GroupSizes.Active + StateBudget.SizeOf(ProtocolType) + _members.Bytes + _promised.Bytes;
 
-    /// <summary>The group as another coordinator left it: all sessions begin anew.</summary>
+    /// <summary>Restores a group from its stored metadata. Every member starts a new session.</summary>
     public static ClassicGroup FromMetadata(
         GroupMetadata metadata, GroupOptions options, Func<Guid> newId, TimeSpan now)
     {
@@ -84,18 +83,18 @@ public sealed class ClassicGroup
         if (metadata.LeaderId is { } leader)
             group._members.Lead(leader);
 
-        // The limit was lowered meanwhile: those that join first stay. Or nobody led it, because it comes from the
-        // newer protocol: its work has to be shared out anew.
+        // Either group.max.size was lowered, and the first members to rejoin stay. Or the group has no leader because
+        // it was downgraded from the consumer protocol, and needs a new assignment.
         if (group.MemberCount > options.MaxSize || (metadata.LeaderId is null && group.MemberCount > 0))
             group._rebalance.Prepare(now, RestoredReason);
 
         return group;
     }
 
-    /// <summary>Answered at once, or when the next generation begins.</summary>
+    /// <summary>Handles JoinGroup. Responds at once, or when the next generation begins.</summary>
     public void Join(JoinAsk ask, Action<JoinAnswer> answer, TimeSpan now) => _admission.Join(ask, answer, now);
 
-    /// <summary>Answered when the assignment is durable.</summary>
+    /// <summary>Handles SyncGroup. A successful response waits until the assignment is durable.</summary>
     public void Sync(SyncAsk ask, Action<SyncAnswer> answer, TimeSpan now)
     {
         ErrorCode error = Check(ask.Claim, out GroupMember member);
@@ -134,7 +133,7 @@ public sealed class ClassicGroup
         return State == GroupState.PreparingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 
-    /// <summary>One outcome for each, in their order.</summary>
+    /// <summary>Handles LeaveGroup. Returns one result per member, in request order.</summary>
     public IReadOnlyList<ErrorCode> Leave(IReadOnlyList<LeavingMember> leaving, TimeSpan now)
     {
         var outcomes = new ErrorCode[leaving.Count];
@@ -143,16 +142,18 @@ public sealed class ClassicGroup
         return outcomes;
     }
 
-    /// <summary>Whether offsets may be committed; a sign of life, where a member commits.</summary>
-    /// <param name="claim">Who commits.</param>
-    /// <param name="isTransactional">Older producers commit for a group without being members (KIP-447).</param>
-    /// <param name="now">The time.</param>
+    /// <summary>
+    /// Checks whether offsets may be committed. A member's non-transactional commit renews its session.
+    /// </summary>
+    /// <param name="claim">The identity in the request.</param>
+    /// <param name="isTransactional">Older producers commit for a group without a member id (KIP-447).</param>
+    /// <param name="now">The current time.</param>
     public ErrorCode CheckCommit(MemberClaim claim, bool isTransactional, TimeSpan now)
     {
         if (State == GroupState.Dead)
             return _rebalance.CauseOfDeath;
 
-        // An administrator, or a consumer that uses the group for its offsets only.
+        // An admin client, or a consumer that uses the group only to store offsets.
         if (claim.Generation < 0 && State == GroupState.Empty)
             return ErrorCode.None;
 
@@ -163,7 +164,7 @@ public sealed class ClassicGroup
         if (error != ErrorCode.None || isTransactional)
             return error;
 
-        // It knows of this generation, and yet not what is its own in it.
+        // The member knows the new generation, but has not received its assignment yet.
         if (State == GroupState.CompletingRebalance)
             return ErrorCode.RebalanceInProgress;
 
@@ -173,10 +174,12 @@ public sealed class ClassicGroup
 
     public bool TryTakeWrite(out GroupWrite write) => _writes.TryTake(out write);
 
-    /// <summary>What a client is told where it failed is <paramref name="error"/>.</summary>
+    /// <summary>
+    /// Reports the outcome of a write. If it failed, waiting members receive <paramref name="error"/>.
+    /// </summary>
     public void Persisted(long ticket, ErrorCode error, TimeSpan now) => _writes.Done(ticket, error, now);
 
-    /// <summary>Whatever time has brought about.</summary>
+    /// <summary>Handles every timeout that has expired.</summary>
     public void Expire(TimeSpan now)
     {
         if (State == GroupState.Dead)
@@ -194,7 +197,7 @@ public sealed class ClassicGroup
         _deadlines.Recount(_members, _promised);
     }
 
-    /// <summary>Another broker leads the group: all that wait are told so, as is whoever asks from now on.</summary>
+    /// <summary>Ends the group because the coordinator moved. Waiting and later requests fail with the error.</summary>
     public void Resign(ErrorCode error)
     {
         foreach (GroupMember member in _members.All)
@@ -204,7 +207,7 @@ public sealed class ClassicGroup
         _rebalance.Die(error);
     }
 
-    /// <summary>Ends a group that has no members.</summary>
+    /// <summary>Deletes the group if it has no members.</summary>
     public ErrorCode Delete()
     {
         if (State == GroupState.Dead)
@@ -217,7 +220,9 @@ public sealed class ClassicGroup
         return ErrorCode.None;
     }
 
-    /// <summary>As an operator is told. Subscriptions and assignments are those of a stable group only.</summary>
+    /// <summary>
+    /// Describes the group for DescribeGroups. Only a stable group includes subscriptions and assignments.
+    /// </summary>
     public GroupMetadata Describe()
     {
         GroupMetadata all = _rebalance.Metadata(member => member.Assignment);
@@ -264,7 +269,7 @@ public sealed class ClassicGroup
             return ErrorCode.None;
         }
 
-        // Operators name static members by their instances alone.
+        // Admin clients identify static members by instance id alone.
         GroupMember? named = leaving.MemberId.Length == 0 && leaving.InstanceId is { } instance
             ? _members.FindInstance(instance)
             : null;
@@ -279,11 +284,11 @@ public sealed class ClassicGroup
 
     private void EndSession(GroupMember member, TimeSpan now)
     {
-        // The end of another one may have brought the answer that it waited for, and with it a new session.
+        // Removing another member may have completed this member's pending request, which renewed its session.
         if (member.SessionEnd > now)
             return;
 
-        // It gets one with the answer that it waits for.
+        // The response that the member is waiting for starts its next session.
         if (member.IsExcused)
         {
             member.SessionEnd = GroupDeadlines.Never;

@@ -1,8 +1,8 @@
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>
-/// When a group has to be looked at. Sessions are pushed back with every heartbeat, so what is kept is only a time
-/// before which nothing is due; it is counted anew when that time has come.
+/// A group's timeouts. Every heartbeat extends a session, so only a lower bound on the next expiry is kept, and it is
+/// recomputed when it is reached.
 /// </summary>
 internal sealed class GroupDeadlines
 {
@@ -11,17 +11,17 @@ internal sealed class GroupDeadlines
     private TimeSpan _join = Never;
     private TimeSpan _sync = Never;
 
-    /// <summary>Nothing is due before.</summary>
+    /// <summary>No timeout expires before this time.</summary>
     public TimeSpan Next { get; private set; } = Never;
 
-    /// <summary>When the others are no longer waited for.</summary>
+    /// <summary>When the rebalance stops waiting for members to join.</summary>
     public TimeSpan Join
     {
         get => _join;
         set => Note(_join = value);
     }
 
-    /// <summary>When those are removed that have joined and not asked for their assignments.</summary>
+    /// <summary>When members that have joined but not sent SyncGroup are removed.</summary>
     public TimeSpan Sync
     {
         get => _sync;
@@ -34,7 +34,7 @@ internal sealed class GroupDeadlines
             Next = deadline;
     }
 
-    /// <summary>A sign of life.</summary>
+    /// <summary>Gives the member a full session timeout from now.</summary>
     public void RestartSession(GroupMember member, TimeSpan now) => EndSession(member, now + member.SessionTimeout);
 
     public void EndSession(GroupMember member, TimeSpan end)

@@ -2,7 +2,7 @@ using Broker.Protocol;
 
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>One member of a group. Its waiting asks are answered through <see cref="MemberTable"/>.</summary>
+/// <summary>One member of a classic group. <see cref="MemberTable"/> completes its pending requests.</summary>
 internal sealed class GroupMember
 {
     public required string Id { get; init; }
@@ -19,23 +19,23 @@ internal sealed class GroupMember
 
     public required IReadOnlyList<MemberProtocol> Protocols { get; set; }
 
-    /// <summary>Of the last generation that became stable.</summary>
+    /// <summary>The assignment from the last generation that became stable.</summary>
     public ReadOnlyMemory<byte> Assignment { get; set; }
 
-    /// <summary>Was never told that it is a member: until then it cannot send heartbeats.</summary>
+    /// <summary>The member has not received its first successful JoinGroup response, so it cannot heartbeat.</summary>
     public bool IsNew { get; set; }
 
-    /// <summary>Has joined this generation and not asked for its assignment yet.</summary>
+    /// <summary>The member has joined this generation, but has not sent SyncGroup yet.</summary>
     public bool OwesSync { get; set; }
 
-    /// <summary>When it is taken for dead.</summary>
+    /// <summary>When the session times out.</summary>
     public TimeSpan SessionEnd { get; set; } = GroupDeadlines.Never;
 
     public Action<JoinAnswer>? Join { get; set; }
 
     public Action<SyncAnswer>? Sync { get; set; }
 
-    /// <summary>Who waits for an answer cannot send heartbeats meanwhile, and is not blamed for it.</summary>
+    /// <summary>A member cannot heartbeat while it waits for a response, so its session does not expire.</summary>
     public bool IsExcused => !IsNew && (Join is not null || Sync is not null);
 
     public static GroupMember From(string id, JoinAsk ask) => new()
@@ -49,7 +49,7 @@ internal sealed class GroupMember
         Protocols = ask.Protocols,
     };
 
-    /// <summary>As it was written down; of its protocols only the chosen one was.</summary>
+    /// <summary>Restores a stored member. Of its protocols, only the selected one is stored.</summary>
     public static GroupMember From(MemberMetadata metadata, string protocolName) => new()
     {
         Id = metadata.MemberId,
@@ -74,7 +74,7 @@ internal sealed class GroupMember
         Assignment = assignment,
     };
 
-    /// <summary>What it said for this protocol.</summary>
+    /// <summary>The metadata that the member sent for a protocol.</summary>
     public ReadOnlyMemory<byte> MetadataFor(string? protocolName)
     {
         foreach (MemberProtocol protocol in Protocols)
@@ -86,7 +86,9 @@ internal sealed class GroupMember
         return default;
     }
 
-    /// <summary>Whether it comes again with all that it said the last time, word for word.</summary>
+    /// <summary>
+    /// Whether the protocols and their metadata equal those of the member's last join, byte for byte.
+    /// </summary>
     public bool SaysAgain(IReadOnlyList<MemberProtocol> protocols)
     {
         if (protocols.Count != Protocols.Count)
@@ -104,14 +106,14 @@ internal sealed class GroupMember
         return true;
     }
 
-    /// <summary>A second ask in place of the first, whose sender is gone or asks twice.</summary>
+    /// <summary>Parks a SyncGroup request. An earlier one fails: its client has disconnected or retried.</summary>
     public void AwaitSync(Action<SyncAnswer> answer)
     {
         AnswerSync(SyncAnswer.Refuse(ErrorCode.RebalanceInProgress));
         Sync = answer;
     }
 
-    /// <summary>False: it did not wait for one.</summary>
+    /// <summary>Completes the pending SyncGroup request. Returns false if there is none.</summary>
     public bool AnswerSync(SyncAnswer answer)
     {
         if (Sync is not { } waiting)

@@ -1,12 +1,12 @@
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>What of a group outlives its coordinator: the last generation that was shared out.</summary>
-/// <param name="GroupId">The group.</param>
-/// <param name="Generation">Rises with every rebalance that is completed.</param>
-/// <param name="ProtocolType">Null: never had members.</param>
-/// <param name="ProtocolName">Null: has no members.</param>
-/// <param name="LeaderId">Null: has no members.</param>
-/// <param name="Members">In the order in which they came.</param>
+/// <summary>The state of a group that survives a coordinator failover: its last assigned generation.</summary>
+/// <param name="GroupId">The group id.</param>
+/// <param name="Generation">Incremented by every completed rebalance.</param>
+/// <param name="ProtocolType">Null if the group never had members.</param>
+/// <param name="ProtocolName">Null if the group has no members.</param>
+/// <param name="LeaderId">Null if the group has no members, or was just downgraded from the consumer protocol.</param>
+/// <param name="Members">In join order.</param>
 public sealed record GroupMetadata(
     string GroupId,
     int Generation,

@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>What a classic group is doing; how one leads to another stands in <see cref="ClassicGroup"/>.</summary>
+/// <summary>The state of a classic group. The source of <see cref="ClassicGroup"/> shows the transitions.</summary>
 public enum GroupState
 {
     /// <summary>No members; it may have offsets.</summary>
@@ -9,12 +9,12 @@ public enum GroupState
     /// <summary>Waits for its members to join the next generation.</summary>
     PreparingRebalance,
 
-    /// <summary>All know the generation; the leader's assignment is awaited, or not durable yet.</summary>
+    /// <summary>The generation has begun, but the leader's assignment has not arrived or is not durable yet.</summary>
     CompletingRebalance,
 
-    /// <summary>The assignment is durable and every member can have its part.</summary>
+    /// <summary>The assignment is durable, and every member can fetch its part.</summary>
     Stable,
 
-    /// <summary>Deleted, or led by another broker now. Nothing leads out of it.</summary>
+    /// <summary>Deleted, or the coordinator moved to another broker. This state is final.</summary>
     Dead,
 }

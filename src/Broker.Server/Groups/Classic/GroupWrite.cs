@@ -1,8 +1,8 @@
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>
-/// Something that a group wants to be durable. Those of one group are written in the order in which they were taken.
+/// Group metadata to persist. A group's writes must be appended in the order in which they were taken.
 /// </summary>
-/// <param name="Ticket">To come back with: <see cref="ClassicGroup.Persisted"/>.</param>
-/// <param name="Metadata">What to write.</param>
+/// <param name="Ticket">Identifies the write to <see cref="ClassicGroup.Persisted"/>.</param>
+/// <param name="Metadata">The metadata to write.</param>
 public readonly record struct GroupWrite(long Ticket, GroupMetadata Metadata);

@@ -2,15 +2,15 @@ using Broker.Protocol;
 
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>What is to be durable: not taken yet, and taken but not answered.</summary>
+/// <summary>A group's writes that are queued, or taken by the coordinator but not completed.</summary>
 internal sealed class GroupWrites
 {
     private readonly Queue<GroupWrite> _wanted = new();
     private readonly Dictionary<long, Action<ErrorCode, TimeSpan>> _continuations = [];
     private long _lastTicket;
 
-    /// <param name="metadata">What to write.</param>
-    /// <param name="then">What follows, with the outcome and the time; it has to look whether it still matters.</param>
+    /// <param name="metadata">The metadata to write.</param>
+    /// <param name="then">Called with the outcome and the time. Must check that the group has not moved on.</param>
     public void Want(GroupMetadata metadata, Action<ErrorCode, TimeSpan> then)
     {
         _wanted.Enqueue(new GroupWrite(++_lastTicket, metadata));

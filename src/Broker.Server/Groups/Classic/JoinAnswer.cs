@@ -2,12 +2,12 @@ using Broker.Protocol;
 
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>What a member hears when its generation begins, or why it has none.</summary>
+/// <summary>The result of JoinGroup: the member's new generation, or an error.</summary>
 public sealed record JoinAnswer
 {
     public required ErrorCode Error { get; init; }
 
-    /// <summary>With MEMBER_ID_REQUIRED the id to come back with.</summary>
+    /// <summary>With MEMBER_ID_REQUIRED, the id that the client must retry with.</summary>
     public required string MemberId { get; init; }
 
     /// <summary>-1 with an error.</summary>
@@ -19,10 +19,10 @@ public sealed record JoinAnswer
 
     public string LeaderId { get; init; } = "";
 
-    /// <summary>The leader shall not share anything out: what was shared out stays in force (KIP-814).</summary>
+    /// <summary>The leader must not compute an assignment, because the current one stays valid (KIP-814).</summary>
     public bool SkipAssignment { get; init; }
 
-    /// <summary>All of them for the leader, none for the others.</summary>
+    /// <summary>All members in the leader's response, and empty in the other responses.</summary>
     public IReadOnlyList<JoinedMember> Members { get; init; } = [];
 
     public static JoinAnswer Refuse(ErrorCode error, string memberId) => new() { Error = error, MemberId = memberId };

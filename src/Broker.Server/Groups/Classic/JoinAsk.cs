@@ -1,9 +1,9 @@
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>A wish to be a member of the next generation (JoinGroup).</summary>
+/// <summary>A JoinGroup request.</summary>
 public sealed record JoinAsk
 {
-    /// <summary>Empty: a new member.</summary>
+    /// <summary>Empty for a new member.</summary>
     public required string MemberId { get; init; }
 
     /// <summary>Null: not a static member.</summary>
@@ -15,22 +15,22 @@ public sealed record JoinAsk
 
     public required TimeSpan SessionTimeout { get; init; }
 
-    /// <summary>How long the others wait for this member. In JoinGroup 0 the session timeout.</summary>
+    /// <summary>How long a rebalance waits for this member. JoinGroup v0 uses the session timeout.</summary>
     public required TimeSpan RebalanceTimeout { get; init; }
 
-    /// <summary>What kind of members this group has: consumer, connect…</summary>
+    /// <summary>The kind of group, such as consumer or connect.</summary>
     public required string ProtocolType { get; init; }
 
-    /// <summary>The one that it likes best first.</summary>
+    /// <summary>In order of preference.</summary>
     public required IReadOnlyList<MemberProtocol> Protocols { get; init; }
 
     /// <summary>
-    /// From JoinGroup 4 on (KIP-394): who has no id gets one and asks again, so that a lost answer leaves no member
-    /// behind that nobody knows of.
+    /// From JoinGroup v4 (KIP-394), a client without a member id receives one and retries, so that a lost response
+    /// leaves no orphaned member.
     /// </summary>
     public bool RequiresKnownMember { get; init; }
 
-    /// <summary>From JoinGroup 9 on (KIP-814): a leader can be told that there is nothing to share out.</summary>
+    /// <summary>From JoinGroup v9 (KIP-814), the response can make the leader skip the assignment.</summary>
     public bool CanSkipAssignment { get; init; }
 
     /// <summary>The client's reason for joining (KIP-800), for the log.</summary>

@@ -1,7 +1,7 @@
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>A member as the leader is told of it.</summary>
-/// <param name="MemberId">The id that its assignment is to be given to.</param>
+/// <summary>A member as listed in the leader's JoinGroup response.</summary>
+/// <param name="MemberId">The id that the leader uses in the assignment.</param>
 /// <param name="InstanceId">Null: not a static member.</param>
-/// <param name="Metadata">What it said for the protocol that was chosen.</param>
+/// <param name="Metadata">The member's metadata for the selected protocol.</param>
 public readonly record struct JoinedMember(string MemberId, string? InstanceId, ReadOnlyMemory<byte> Metadata);

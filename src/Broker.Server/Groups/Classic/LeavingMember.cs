@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>A member that leaves, or that an operator removes (LeaveGroup).</summary>
-/// <param name="MemberId">Empty: whoever has the instance id.</param>
+/// <param name="MemberId">Empty to identify the member by instance id alone.</param>
 /// <param name="InstanceId">Null: not a static member.</param>
 public readonly record struct LeavingMember(string MemberId, string? InstanceId);

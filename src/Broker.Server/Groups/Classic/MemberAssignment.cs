@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>A member's part of the work, as the leader shared it out.</summary>
-/// <param name="MemberId">Whose part.</param>
-/// <param name="Assignment">Passed on unread. The group keeps it: never a slice of a request's frame.</param>
+/// <summary>One member's assignment, as computed by the group leader.</summary>
+/// <param name="MemberId">The member that receives it.</param>
+/// <param name="Assignment">Opaque bytes. The group retains them: never a slice of a request's frame.</param>
 public readonly record struct MemberAssignment(string MemberId, ReadOnlyMemory<byte> Assignment);

@@ -1,7 +1,7 @@
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>Who somebody says to be.</summary>
-/// <param name="MemberId">Empty where it has none yet.</param>
-/// <param name="InstanceId">Of a static member (KIP-345); null for any other.</param>
-/// <param name="Generation">Negative from a client that is no member (its offsets are committed all the same).</param>
+/// <summary>The member identity that a request presents, before validation.</summary>
+/// <param name="MemberId">Empty if the client has none yet.</param>
+/// <param name="InstanceId">Null unless the member is static (KIP-345).</param>
+/// <param name="Generation">Negative for a non-member, which may commit offsets to an empty group.</param>
 public readonly record struct MemberClaim(string MemberId, string? InstanceId, int Generation);

@@ -16,7 +16,7 @@ public sealed record MemberMetadata
 
     public required TimeSpan SessionTimeout { get; init; }
 
-    /// <summary>What it said for the protocol that was chosen.</summary>
+    /// <summary>The member's metadata for the selected protocol.</summary>
     public required ReadOnlyMemory<byte> Subscription { get; init; }
 
     public required ReadOnlyMemory<byte> Assignment { get; init; }

@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>A way to share out the work that a member can follow, and what it tells the leader for it.</summary>
-/// <param name="Name">Of an assignor: range, cooperative-sticky…</param>
-/// <param name="Metadata">Passed on unread. The group keeps it: never a slice of a request's frame.</param>
+/// <summary>An assignment protocol that a member supports, with its metadata for the group leader.</summary>
+/// <param name="Name">The assignor's name, such as range or cooperative-sticky.</param>
+/// <param name="Metadata">Opaque bytes. The group retains them: never a slice of a request's frame.</param>
 public readonly record struct MemberProtocol(string Name, ReadOnlyMemory<byte> Metadata);

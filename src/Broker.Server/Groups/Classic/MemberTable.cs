@@ -4,8 +4,8 @@ using Broker.Server.Groups.State;
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>
-/// The members of a group in the order in which they came, and which of them have joined the next generation: those
-/// whose join waits for an answer. Whoever leaves the table is answered on the way.
+/// A group's members in join order. A member has joined the next generation while its JoinGroup request is pending.
+/// Removing a member fails its pending requests.
 /// </summary>
 internal sealed class MemberTable
 {
@@ -19,7 +19,7 @@ internal sealed class MemberTable
 
     public IReadOnlyCollection<GroupMember> All => _members.Values;
 
-    /// <summary>How many have joined the next generation.</summary>
+    /// <summary>The number of members that have joined the next generation.</summary>
     public int Joined { get; private set; }
 
     /// <summary>Null: there are no members.</summary>
@@ -34,7 +34,7 @@ internal sealed class MemberTable
 
     public GroupMember? FindInstance(string instanceId) => _instances.GetValueOrDefault(instanceId);
 
-    /// <summary>Whether somebody is who he says to be.</summary>
+    /// <summary>Validates the member id and instance id of a request.</summary>
     public ErrorCode Check(string memberId, string? instanceId, out GroupMember member)
     {
         member = Find(memberId)!;
@@ -47,7 +47,7 @@ internal sealed class MemberTable
         return instance == member ? ErrorCode.None : ErrorCode.FencedInstanceId;
     }
 
-    /// <summary>Whether the group would have a protocol that all can follow.</summary>
+    /// <summary>Whether every current member supports at least one common protocol from this list.</summary>
     public bool CanFollow(IReadOnlyList<MemberProtocol> protocols)
     {
         foreach (MemberProtocol protocol in protocols)
@@ -71,10 +71,10 @@ internal sealed class MemberTable
         LeaderId ??= member.Id;
     }
 
-    /// <summary>As it was written down.</summary>
+    /// <summary>Restores the stored leader, if it is a member.</summary>
     public void Lead(string leaderId) => LeaderId = Find(leaderId)?.Id ?? LeaderId;
 
-    /// <summary>The next start of a static member: in the place of the one before, which is fenced.</summary>
+    /// <summary>Puts a restarted static member in the position of its previous incarnation, which is fenced.</summary>
     public void Replace(GroupMember old, GroupMember member)
     {
         AnswerAll(old, ErrorCode.FencedInstanceId, old.Id);
@@ -111,10 +111,10 @@ internal sealed class MemberTable
             LeaderId = Count == 0 ? null : _members.GetAt(0).Key;
     }
 
-    /// <summary>Counts as joined from here on.</summary>
+    /// <summary>Parks a JoinGroup request. From here on, the member counts as joined.</summary>
     public void AwaitJoin(GroupMember member, Action<JoinAnswer> answer)
     {
-        // Whoever asked before is gone, or asks twice.
+        // An earlier request fails: its client has disconnected or retried.
         AnswerJoin(member, JoinAnswer.Refuse(ErrorCode.RebalanceInProgress, member.Id));
         member.Join = answer;
         Joined++;
@@ -130,7 +130,9 @@ internal sealed class MemberTable
         waiting(answer);
     }
 
-    /// <summary>Where the leader has not joined, the first of those that have leads. False: none has.</summary>
+    /// <summary>
+    /// Keeps the leader if it has rejoined, and otherwise picks the first member that has. False if none has.
+    /// </summary>
     public bool ElectLeader()
     {
         if (LeaderId is { } leader && Find(leader)!.Join is not null)

@@ -3,8 +3,8 @@ using Broker.Server.Groups.State;
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>
-/// Member ids that were given out and whose owners have not come back with them yet (KIP-394). A rebalance waits for
-/// them as for members.
+/// Member ids that were returned with MEMBER_ID_REQUIRED and have not been used to join yet (KIP-394). A rebalance
+/// waits for them as it does for members.
 /// </summary>
 internal sealed class PromisedIds
 {

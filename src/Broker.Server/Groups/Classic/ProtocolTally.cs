@@ -1,7 +1,8 @@
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>
-/// How many members can follow each protocol. There is always one that all can: who would leave none is refused.
+/// Counts the members that support each protocol. At least one protocol is always common to all members, because a join
+/// that would leave none is rejected.
 /// </summary>
 internal sealed class ProtocolTally
 {
@@ -25,8 +26,8 @@ internal sealed class ProtocolTally
     public bool IsCommonTo(int members, string name) => _supporters.GetValueOrDefault(name) == members;
 
     /// <summary>
-    /// Each member votes for the first of its protocols that all can follow; most votes win, and of equals the one
-    /// that was voted for first, in the order of the members.
+    /// Each member votes for its most preferred protocol that all members support, and the most votes win. A tie goes
+    /// to the protocol that received its first vote earliest, in member order.
     /// </summary>
     public string? Elect(IReadOnlyCollection<GroupMember> members)
     {

@@ -4,8 +4,8 @@ using Broker.Protocol;
 namespace Broker.Server.Groups.Classic;
 
 /// <summary>
-/// Leads a group from one generation to the next: waits for the members to join, tells them the generation, waits for
-/// the leader's assignment to be durable, and lets everybody have it.
+/// Takes a group from one generation to the next: waits for the members to join, responds with the new generation,
+/// waits until the leader's assignment is durable, and returns it to the members.
 /// </summary>
 internal sealed class Rebalance(
     string groupId,
@@ -15,10 +15,10 @@ internal sealed class Rebalance(
     GroupDeadlines deadlines,
     GroupWrites writes)
 {
-    /// <summary>Members that have all not come back are asked after at least so much later.</summary>
+    /// <summary>The minimum extra wait when only static members are left, and none of them has rejoined.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>How much longer an empty group may wait for newcomers; null: it does not wait for them.</summary>
+    /// <summary>How much longer the initial rebalance delay may be extended. Null outside that delay.</summary>
     private TimeSpan? _forNewcomers;
 
     private bool _newcomerSeen;
@@ -28,15 +28,15 @@ internal sealed class Rebalance(
 
     public GroupState State { get; private set; } = GroupState.Empty;
 
-    /// <summary>Rises with every rebalance that all who are left have joined.</summary>
+    /// <summary>Incremented at the end of the join phase of every rebalance.</summary>
     public int Generation { get; private set; }
 
     public string? ProtocolType { get; private set; }
 
-    /// <summary>Null: no generation with members yet.</summary>
+    /// <summary>Null until a generation has members.</summary>
     public string? ProtocolName { get; private set; }
 
-    /// <summary>Why the group is dead.</summary>
+    /// <summary>The error that requests receive once the group is dead.</summary>
     public ErrorCode CauseOfDeath { get; private set; }
 
     public void Restore(GroupMetadata metadata)
@@ -47,13 +47,13 @@ internal sealed class Rebalance(
         State = metadata.Members.Count == 0 ? GroupState.Empty : GroupState.Stable;
     }
 
-    /// <summary>A member came; the first of all says what kind of group this is.</summary>
+    /// <summary>Records a new member. The first member determines the group's protocol type.</summary>
     public void MemberAdded(string protocolType)
     {
         if (members.Count == 1)
             ProtocolType = protocolType;
 
-        // Members of a group that is just being set up come one after another: wait for a few more.
+        // The members of a new group tend to start one after another, so wait for more.
         _newcomerSeen |= Generation == 0;
     }
 
@@ -65,7 +65,7 @@ internal sealed class Rebalance(
             CompleteJoinIfAllJoined(now);
     }
 
-    /// <summary>Begins a rebalance where none is under way.</summary>
+    /// <summary>Starts a rebalance, unless the group is already preparing one or is dead.</summary>
     public void Prepare(TimeSpan now, string reason)
     {
         if (State is GroupState.PreparingRebalance or GroupState.Dead)
@@ -103,7 +103,7 @@ internal sealed class Rebalance(
             CompleteJoin(now);
     }
 
-    /// <summary>Who has not joined by now is not waited for, unless newcomers make it worth while.</summary>
+    /// <summary>Ends the join phase without the missing members, unless new members extend the initial delay.</summary>
     public void JoinTimeIsUp(TimeSpan now)
     {
         if (_newcomerSeen && _forNewcomers is { } left && left > TimeSpan.Zero)
@@ -118,7 +118,7 @@ internal sealed class Rebalance(
         CompleteJoin(now);
     }
 
-    /// <summary>Members that joined and never asked for their assignment are gone.</summary>
+    /// <summary>Removes the members that joined but sent no SyncGroup request in time.</summary>
     public void SyncTimeIsUp(TimeSpan now)
     {
         deadlines.Sync = GroupDeadlines.Never;
@@ -130,10 +130,10 @@ internal sealed class Rebalance(
             Prepare(now, $"member {owing[0].Id} sent no SyncGroup request");
     }
 
-    /// <summary>The leader has shared out the work: durable first, then told.</summary>
+    /// <summary>Persists the leader's assignment. Members receive it only once it is durable.</summary>
     public void Assign(IReadOnlyList<MemberAssignment> assignments)
     {
-        // A leader that asks twice must not bring a second version of the same generation into the log.
+        // A retry by the leader must not write a second assignment for the same generation.
         if (_assignmentIsWritten)
             return;
 
@@ -148,7 +148,7 @@ internal sealed class Rebalance(
             (error, at) => AssignmentIsWritten(generation, parts, error, at));
     }
 
-    /// <param name="assignment">Which assignment of each member is meant.</param>
+    /// <param name="assignment">Selects the assignment to include for each member.</param>
     public GroupMetadata Metadata(Func<GroupMember, ReadOnlyMemory<byte>> assignment) => new(
         groupId,
         Generation,
@@ -157,7 +157,7 @@ internal sealed class Rebalance(
         members.LeaderId,
         [.. members.All.Select(member => member.ToMetadata(member.MetadataFor(ProtocolName), assignment(member)))]);
 
-    /// <summary>The generation as it is, told to one of its members.</summary>
+    /// <summary>A member's JoinGroup response for the current generation.</summary>
     public JoinAnswer Welcome(GroupMember member) => new()
     {
         Error = ErrorCode.None,
@@ -168,7 +168,7 @@ internal sealed class Rebalance(
         LeaderId = members.LeaderId ?? "",
     };
 
-    /// <summary>The same, with what a leader needs to share out the work.</summary>
+    /// <summary>The leader's JoinGroup response, with the member metadata that it needs for the assignment.</summary>
     public JoinAnswer WelcomeToLead(GroupMember leader) => Welcome(leader) with
     {
         Members =
@@ -202,7 +202,7 @@ internal sealed class Rebalance(
         _forNewcomers = null;
         foreach (GroupMember late in members.All.Where(member => member.Join is null).ToList())
         {
-            // A static member keeps its place until its session ends.
+            // A static member stays in the group until its session expires.
             if (late.InstanceId is null)
                 RemoveLate(late);
         }
@@ -247,7 +247,7 @@ internal sealed class Rebalance(
         State = GroupState.Empty;
         deadlines.Join = GroupDeadlines.Never;
 
-        // Where this is lost, the next coordinator begins with members whose sessions end.
+        // If this write is lost, the next coordinator restores the old members, and their sessions expire.
         writes.Want(Metadata(_ => default), static (_, _) => { });
     }
 

@@ -2,7 +2,7 @@ using Broker.Protocol;
 
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>A member's assignment, or why it has none.</summary>
+/// <summary>The result of SyncGroup: the member's assignment, or an error.</summary>
 public sealed record SyncAnswer
 {
     public required ErrorCode Error { get; init; }

@@ -1,16 +1,16 @@
 namespace Broker.Server.Groups.Classic;
 
-/// <summary>A wish to hear one's assignment; the leader brings everybody's along (SyncGroup).</summary>
+/// <summary>A SyncGroup request. The leader's request carries the assignments of all members.</summary>
 public sealed record SyncAsk
 {
     public required MemberClaim Claim { get; init; }
 
-    /// <summary>Null before SyncGroup 5 (KIP-559): not compared.</summary>
+    /// <summary>Null before SyncGroup v5 (KIP-559), and then not validated.</summary>
     public string? ProtocolType { get; init; }
 
-    /// <summary>Null before SyncGroup 5 (KIP-559): not compared.</summary>
+    /// <summary>Null before SyncGroup v5 (KIP-559), and then not validated.</summary>
     public string? ProtocolName { get; init; }
 
-    /// <summary>Of nobody but the leader. Who is left out has nothing to do.</summary>
+    /// <summary>Used only from the leader. A member that is not listed gets an empty assignment.</summary>
     public IReadOnlyList<MemberAssignment> Assignments { get; init; } = [];
 }

@@ -2,12 +2,12 @@ using Broker.Protocol;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>Who may say what: a heartbeat as it changes the group's members, before the work is shared out.</summary>
+/// <summary>Validates a heartbeat and applies it to the group's membership, before partitions are assigned.</summary>
 internal static class Admission
 {
     private const string Rejoin = "The member must abandon its partitions and rejoin.";
 
-    /// <summary>The group with the member as it is now, or without it; or why there is no change.</summary>
+    /// <summary>Returns the group with the member added, updated or removed; or unchanged, with an error.</summary>
     public static (ConsumerGroup Group, HeartbeatAnswer? Refusal) Admit(
         ConsumerGroup group, HeartbeatAsk ask, int maxSize)
     {
@@ -44,7 +44,7 @@ internal static class Admission
     {
         if (instance is not null && instance.Id != ask.MemberId)
         {
-            // One that speaks the classic protocol does not say farewell when it starts again.
+            // A static member of the classic protocol restarts without leaving first.
             if (instance.Holding.Epoch != Holding.Away && ask.Classic is null && instance.Subscription.Classic is null)
             {
                 return (group, Refuse(
@@ -54,7 +54,7 @@ internal static class Admission
                     + "first."));
             }
 
-            // It is back, under another id, and has the place that it left.
+            // The static member is back under a new member id, and takes over its old assignment.
             group = group.Without(instance.Id);
             member = instance with { Id = ask.MemberId, Holding = Anew(instance.Holding) };
         }
@@ -67,8 +67,8 @@ internal static class Admission
                 $"Group '{group.Id}' has reached group.consumer.max.size ({maxSize} members)."));
         }
 
-        // One that was away, did not hear that it had joined, or was fenced finds what is still kept for it.
-        // In the classic protocol everybody joins again and again, and goes on in the epoch that it has.
+        // A member that left temporarily, missed its join response or was fenced gets the partitions still kept for it.
+        // Classic members rejoin at every rebalance, so they keep their epoch.
         member ??= new ConsumerMember(ask.MemberId);
         if (ask.Classic is null)
             member = member with { Holding = Anew(member.Holding) };
@@ -99,8 +99,10 @@ internal static class Admission
             })
             : group.Without(member.Id);
 
-    /// <summary>The last one, or the one before if the answer with the last one was lost: it reads nothing else
-    /// then.</summary>
+    /// <summary>
+    /// Accepts the current epoch. Accepts the previous one, in case a response was lost, if the member owns only
+    /// partitions that are still assigned to it.
+    /// </summary>
     private static bool IsKnownEpoch(Holding holding, HeartbeatAsk ask) =>
         ask.Epoch == holding.Epoch
         || (ask.Epoch < holding.Epoch && ask.Epoch == holding.PreviousEpoch

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Broker.Server.Groups.Consumer;
 
 /// <summary>
-/// A group of the newer protocol (KIP-848) as its records have it. Immutable: what comes of it is decided by
-/// <see cref="Round"/>, and written as the difference between two of them (<see cref="Log.Changes"/>).
+/// The stored state of a consumer protocol group (KIP-848). Immutable: <see cref="Round"/> computes the next state, and
+/// <see cref="Log.Changes"/> turns the difference into records.
 /// </summary>
 internal sealed record ConsumerGroup(string Id)
 {
@@ -14,22 +14,24 @@ internal sealed record ConsumerGroup(string Id)
     private static readonly ImmutableSortedDictionary<string, ConsumerMember> NoMembers =
         ImmutableSortedDictionary.Create<string, ConsumerMember>(StringComparer.Ordinal);
 
-    /// <summary>Rises with whatever may change who is to have what; 0: there is no such group.</summary>
+    /// <summary>
+    /// The group epoch, incremented by every change that can affect the assignment. 0: no such group.
+    /// </summary>
     public int Epoch { get; init; }
 
-    /// <summary>When that epoch began, in Unix milliseconds; -1: the record does not say.</summary>
+    /// <summary>When the group epoch began, in Unix milliseconds; -1 if the record has no timestamp.</summary>
     public long Since { get; init; } = -1;
 
-    /// <summary>For which the work was shared out last.</summary>
+    /// <summary>The group epoch for which the target assignment was computed.</summary>
     public int TargetEpoch { get; init; }
 
-    /// <summary>Those that members read, by name, as they were then.</summary>
+    /// <summary>The subscribed topics by name, as they were when the target assignment was computed.</summary>
     public ImmutableSortedDictionary<string, TopicShape> Topics { get; init; } = NoTopics;
 
-    /// <summary>By id.</summary>
+    /// <summary>Keyed by member id.</summary>
     public ImmutableSortedDictionary<string, ConsumerMember> Members { get; init; } = NoMembers;
 
-    /// <summary>There is nothing that a record would have to say of it.</summary>
+    /// <summary>The group has no state to store.</summary>
     public bool IsBlank => Epoch == 0 && TargetEpoch == 0 && Topics.IsEmpty && Members.IsEmpty;
 
     public ConsumerGroupState State =>

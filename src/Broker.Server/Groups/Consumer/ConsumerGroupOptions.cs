@@ -4,21 +4,21 @@ using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>What the broker says to members of the newer group protocol (KIP-848).</summary>
+/// <summary>The broker's settings for consumer protocol groups (KIP-848).</summary>
 public sealed record ConsumerGroupOptions
 {
-    /// <summary>After so long without a heartbeat a member is taken for dead.</summary>
+    /// <summary>A member that sends no heartbeat for this long is removed.</summary>
     public required TimeSpan SessionTimeout { get; init; }
 
     public required TimeSpan HeartbeatInterval { get; init; }
 
-    /// <summary>Members of one group.</summary>
+    /// <summary>The maximum number of members in a group.</summary>
     public required int MaxSize { get; init; }
 
-    /// <summary>Ways to share out the work that members may ask for; the first is taken if none does.</summary>
+    /// <summary>The assignors that members may select. The first is the default.</summary>
     public required IReadOnlyList<string> Assignors { get; init; }
 
-    /// <summary>Of groups that have members; an empty one speaks whatever its next member speaks.</summary>
+    /// <summary>Applies to groups with members. An empty group takes the protocol of its next member.</summary>
     public required MigrationPolicy Migration { get; init; }
 
     public bool CanUpgrade => Migration is MigrationPolicy.Bidirectional or MigrationPolicy.Upgrade;

@@ -1,15 +1,15 @@
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>What a group of the newer protocol is doing, under Kafka's names.</summary>
+/// <summary>The state of a consumer protocol group, with Kafka's names.</summary>
 internal enum ConsumerGroupState
 {
     /// <summary>No members; it may have offsets.</summary>
     Empty,
 
-    /// <summary>Something changed, and the work is not shared out anew yet.</summary>
+    /// <summary>The group epoch has changed, and the new target assignment is not computed yet.</summary>
     Assigning,
 
-    /// <summary>Members are on their way to what they are to have.</summary>
+    /// <summary>Members are converging on the target assignment.</summary>
     Reconciling,
 
     Stable,

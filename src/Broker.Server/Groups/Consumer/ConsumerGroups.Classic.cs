@@ -4,7 +4,7 @@ using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>Members that speak the classic protocol, while their group is on its way to the newer one.</summary>
+/// <summary>Serves the classic members of a group that is migrating to or from the consumer protocol.</summary>
 internal sealed partial class ConsumerGroups
 {
     private readonly Func<Guid> _newId = resources.NewId;
@@ -21,7 +21,7 @@ internal sealed partial class ConsumerGroups
 
     public SyncAnswer Sync(string id, SyncAsk ask)
     {
-        // It is being written that it has moved.
+        // The group's upgrade is still being written.
         if (table.ConsumerOf(id) is not { } group)
             return SyncAnswer.Refuse(ErrorCode.RebalanceInProgress);
 

@@ -6,18 +6,20 @@ using Broker.Server.Groups.State;
 
 namespace Broker.Server.Groups.Consumer;
 
-// One round at a time: what a group is stands in the table, and nowhere else. A round decides on that, its records are
-// appended, and until they are in the table or certain not to come the next one waits. So nothing has to be taken back,
-// and a storm of members costs a few writes.
+// A group's state is only in the table, and one round runs at a time. A round starts from the table and appends its
+// records, and the next round waits until those are applied or can no longer commit. So nothing is ever rolled back,
+// and a burst of heartbeats costs only a few writes.
 
 /// <summary>
-/// The groups of the newer protocol of one coordinator. A group without members costs nothing. Under the coordinator's
-/// lock, all of it.
+/// The consumer protocol groups of one coordinator. An empty group has no entry here. Every call must hold the
+/// coordinator's lock.
 /// </summary>
-/// <param name="append">Puts records into the log, all or none. Told, under the lock, of the outcome, and then, maybe
-/// later, that nothing more happens to them.</param>
-/// <param name="due">A group's time has come; called without the lock.</param>
-/// <param name="becameClassic">Of a group with members that speaks the classic protocol now.</param>
+/// <param name="append">
+/// Appends records atomically. Reports the outcome and then, possibly later, that the write can no longer commit. Both
+/// callbacks run under the lock.
+/// </param>
+/// <param name="due">Called without the lock when a group's timer fires.</param>
+/// <param name="becameClassic">Called for a group that has members and now uses the classic protocol.</param>
 internal sealed partial class ConsumerGroups(
     GroupTable table,
     GroupResources resources,
@@ -26,7 +28,7 @@ internal sealed partial class ConsumerGroups(
     Action<LiveConsumerGroup> due,
     Action<string> becameClassic)
 {
-    /// <summary>In one round, so that its records fit into one batch.</summary>
+    /// <summary>The limit per round, so that its records fit in one batch.</summary>
     private const int AsksAtOnce = 200;
 
     private readonly SortedDictionary<string, LiveConsumerGroup> _groups = new(StringComparer.Ordinal);
@@ -34,10 +36,10 @@ internal sealed partial class ConsumerGroups(
 
     private TimeSpan Now => resources.Time.GetElapsedTime(_epoch);
 
-    /// <summary>It has members, or may soon have some.</summary>
+    /// <summary>Whether the group has members or pending heartbeats.</summary>
     public bool IsLive(string id) => _groups.ContainsKey(id);
 
-    /// <summary>Whoever is a member has all of its session before it.</summary>
+    /// <summary>Starts a term, in which every stored member has a full session timeout.</summary>
     public void Begin()
     {
         foreach (string id in table.Ids)
@@ -58,8 +60,8 @@ internal sealed partial class ConsumerGroups(
         _groups.Clear();
     }
 
-    /// <summary>Answered when all that the answer says is durable.</summary>
-    /// <param name="moved">A classic group that moves to the newer protocol with this.</param>
+    /// <summary>Queues a heartbeat. Completes when the state in the response is durable.</summary>
+    /// <param name="moved">The converted state of a classic group that this heartbeat upgrades.</param>
     public Task<HeartbeatAnswer> AskAsync(string id, HeartbeatAsk ask, ConsumerGroup? moved = null)
     {
         var answer = new TaskCompletionSource<HeartbeatAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -70,7 +72,7 @@ internal sealed partial class ConsumerGroups(
         return answer.Task;
     }
 
-    /// <summary>Its time has come; nothing if it is another's by now.</summary>
+    /// <summary>Removes the members that have timed out. Ignores the timer of a group that was dropped.</summary>
     public void Expire(LiveConsumerGroup live)
     {
         if (_groups.GetValueOrDefault(live.Id) != live)
@@ -94,12 +96,12 @@ internal sealed partial class ConsumerGroups(
         return live;
     }
 
-    /// <summary>After each call: what waits is decided on, and its next time is waited for.</summary>
+    /// <summary>Runs after each call: processes the queued heartbeats, and sets the group's timer.</summary>
     private void Settle(LiveConsumerGroup live)
     {
         while (!live.IsWriting && live.Waiting.Count > 0)
         {
-            // They ask again, and find what their group is by then.
+            // The group has become classic. The clients retry, and reach it in its new form.
             if (live.Moved is null && IsClassic(live.Id))
                 Refuse(live, ErrorCode.CoordinatorNotAvailable);
             else
@@ -118,7 +120,7 @@ internal sealed partial class ConsumerGroups(
             return;
         }
 
-        // While a round is written, whoever is late may be in it.
+        // No timer during a write: the round may contain the heartbeat of a member that looks overdue.
         TimeSpan next = live.IsWriting ? Sessions.Never : live.Sessions.Next;
         if (next == (live.ArmedFor ?? Sessions.Never))
             return;
@@ -177,7 +179,7 @@ internal sealed partial class ConsumerGroups(
         long now = resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
         if (Migration.IsClassic(after))
         {
-            // Whoever wanted it to move was refused.
+            // The heartbeat that would have upgraded the group was rejected.
             if (before.Members.IsEmpty)
                 return [];
             if (resources.Groups.Consumers.CanDowngrade)
@@ -217,7 +219,7 @@ internal sealed partial class ConsumerGroups(
             });
     }
 
-    /// <summary>A member is told what it may read until it says that it reads just that.</summary>
+    /// <summary>Builds the response. It repeats the assignment until the member reports owning exactly that.</summary>
     private HeartbeatAnswer Told(
         LiveConsumerGroup live, HeartbeatAsk ask, HeartbeatAnswer answer, ErrorCode error)
     {
@@ -235,7 +237,7 @@ internal sealed partial class ConsumerGroups(
     {
         while (live.Waiting.TryDequeue(out (HeartbeatAsk Ask, Action<HeartbeatAnswer> Answer) next))
         {
-            // It lives, and can't help it.
+            // The member is alive, and the failure is not its fault, so its session is renewed.
             live.Sessions.Heard(next.Ask.MemberId, null, Now);
             next.Answer(HeartbeatAnswer.Refuse(error, next.Ask.MemberId));
         }

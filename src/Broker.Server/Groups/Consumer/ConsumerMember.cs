@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>A member of a group: what it said, what it is to have, and what it has.</summary>
+/// <summary>A group member: its subscription, target assignment and current assignment.</summary>
 internal sealed record ConsumerMember(string Id)
 {
     public Subscription Subscription { get; init; } = Subscription.None;
@@ -11,10 +11,10 @@ internal sealed record ConsumerMember(string Id)
 
     public Holding Holding { get; init; } = Holding.Nothing;
 
-    /// <summary>Nobody else may read it.</summary>
+    /// <summary>Whether the partition is assigned or pending revocation, so no other member may get it.</summary>
     public bool Holds(PartitionId partition) =>
         Holding.Assigned.Contains(partition) || Holding.Revoking.Contains(partition);
 
-    /// <summary>Has what it is to have, as it was shared out in that epoch.</summary>
+    /// <summary>Whether the member has reached the target assignment of that epoch.</summary>
     public bool IsSettledIn(int epoch) => Holding.State == MemberState.Stable && Holding.Epoch == epoch;
 }

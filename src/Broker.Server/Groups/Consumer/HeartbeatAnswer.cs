@@ -2,10 +2,10 @@ using Broker.Protocol;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>What a member hears.</summary>
-/// <param name="Message">Why not, and what to do; null with no error.</param>
-/// <param name="Epoch">What it is to say from now on.</param>
-/// <param name="Assigned">All that it may read; null: what it said last that it reads.</param>
+/// <summary>The result of ConsumerGroupHeartbeat.</summary>
+/// <param name="Message">Explains the error and the remedy. Null on success.</param>
+/// <param name="Epoch">The member epoch to send from now on.</param>
+/// <param name="Assigned">The member's whole assignment, or null if it equals what the member reported.</param>
 internal sealed record HeartbeatAnswer(
     ErrorCode Error, string? Message, string MemberId, int Epoch, PartitionSet? Assigned)
 {

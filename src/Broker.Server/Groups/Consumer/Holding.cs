@@ -2,16 +2,18 @@ using Broker.Model;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>What a member has, and since when. A partition is in the holding of one member at most.</summary>
-/// <param name="Epoch">What it has to say in its next heartbeat; 0: it has only just joined.</param>
-/// <param name="PreviousEpoch">What it says again if the answer that told it of the last one was lost.</param>
-/// <param name="State">Whether there is more to come.</param>
-/// <param name="Assigned">What it may read.</param>
-/// <param name="Revoking">What it may have read until now: nobody else gets that until it has let go.</param>
+/// <summary>
+/// A member's current assignment and epoch. A partition is assigned to, or pending revocation from, at most one member.
+/// </summary>
+/// <param name="Epoch">The member epoch, which the next heartbeat must carry. 0 right after joining.</param>
+/// <param name="PreviousEpoch">The epoch that the member resends if the response with the new one was lost.</param>
+/// <param name="State">The progress of reconciliation.</param>
+/// <param name="Assigned">The partitions that the member may consume.</param>
+/// <param name="Revoking">Partitions pending revocation. No other member gets them until they are released.</param>
 internal sealed record Holding(
     int Epoch, int PreviousEpoch, MemberState State, PartitionSet Assigned, PartitionSet Revoking)
 {
-    /// <summary>The epoch of a static member that is away and will be back.</summary>
+    /// <summary>The epoch of a static member that has left temporarily.</summary>
     public const int Away = -2;
 
     public static readonly Holding Nothing = new(0, 0, MemberState.Stable, PartitionSet.Empty, PartitionSet.Empty);

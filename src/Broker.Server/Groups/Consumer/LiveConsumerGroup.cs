@@ -3,29 +3,29 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>A group that has members, or may soon have some: what only its coordinator knows of it.</summary>
+/// <summary>The coordinator's in-memory state of a group that has members or pending heartbeats.</summary>
 internal sealed class LiveConsumerGroup(string id, TimeSpan sessionTimeout, Action<LiveConsumerGroup> due) : Deadline
 {
     public string Id { get; } = id;
 
     public Sessions Sessions { get; } = new(sessionTimeout);
 
-    /// <summary>Heartbeats that come while a round is being written are decided on together, in the next.</summary>
+    /// <summary>Heartbeats that arrive while a round is being written. The next round handles them together.</summary>
     public Queue<(HeartbeatAsk Ask, Action<HeartbeatAnswer> Answer)> Waiting { get; } = new();
 
-    /// <summary>A round is on its way into the log: the table has the group as it was before it.</summary>
+    /// <summary>A round's records are in flight, and the table still has the state from before that round.</summary>
     public bool IsWriting { get; set; }
 
-    /// <summary>That has been taking so long that nobody waits for it any more.</summary>
+    /// <summary>The write has timed out but may still commit. Heartbeats fail until it ends.</summary>
     public bool IsStuck { get; set; }
 
-    /// <summary>As it comes from the classic protocol, until the round that writes it; null: it does not.</summary>
+    /// <summary>The state converted from a classic group, until a round writes it. Otherwise null.</summary>
     public ConsumerGroup? Moved { get; set; }
 
-    /// <summary>The topics of the cluster by which the work was shared out; null: by another coordinator.</summary>
+    /// <summary>The topic metadata of the last successful round. Null before this coordinator's first.</summary>
     public ImmutableSortedDictionary<string, TopicShape>? Seen { get; set; }
 
-    /// <summary>The time for which its deadline is set; null: it is not.</summary>
+    /// <summary>When the timer fires, or null if it is not set.</summary>
     public TimeSpan? ArmedFor { get; set; }
 
     protected internal override void Expired() => due(this);

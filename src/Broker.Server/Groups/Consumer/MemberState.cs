@@ -1,16 +1,14 @@
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>
-/// How far a member is on the way to what it is to have. The numbers are Kafka's, and stand in the log.
-/// </summary>
+/// <summary>A member's reconciliation state. The values are Kafka's, and are stored in the log.</summary>
 internal enum MemberState : sbyte
 {
-    /// <summary>Has what it was to have in its epoch.</summary>
+    /// <summary>The member has the target assignment of its epoch.</summary>
     Stable = 0,
 
-    /// <summary>Was asked to give partitions up, and has not said yet that it did.</summary>
+    /// <summary>The member must revoke partitions, and has not confirmed that yet.</summary>
     Revoking = 1,
 
-    /// <summary>Some of what it is to have is still another member's.</summary>
+    /// <summary>Another member still owns some of this member's target partitions.</summary>
     Waiting = 2,
 }

@@ -3,7 +3,7 @@ using Broker.Model;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>Partitions, each once and in order. Immutable, and compared by what is in it.</summary>
+/// <summary>A sorted set of partitions. Immutable, and compared by content.</summary>
 internal sealed class PartitionSet : IEquatable<PartitionSet>, IReadOnlyCollection<PartitionId>
 {
     public static readonly PartitionSet Empty = new([]);
@@ -20,7 +20,7 @@ internal sealed class PartitionSet : IEquatable<PartitionSet>, IReadOnlyCollecti
         return sorted.Length == 0 ? Empty : new PartitionSet(sorted);
     }
 
-    /// <summary>As messages and records name them.</summary>
+    /// <summary>Builds a set from the per-topic lists of messages and records.</summary>
     public static PartitionSet Of(IEnumerable<(TopicId Topic, List<int> Partitions)> topics) =>
         Of(topics.SelectMany(topic => topic.Partitions.Select(index => new PartitionId(topic.Topic, index))));
 

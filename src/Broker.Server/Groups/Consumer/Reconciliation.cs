@@ -2,23 +2,23 @@ using Broker.Model;
 
 namespace Broker.Server.Groups.Consumer;
 
-//                    the target takes something away
+//                    the target removes partitions
 //     Stable  ----------------------------------------> Revoking
 //       |  ^                                               |
-//       |  |  all of it is free                            |  the member has let go
+//       |  |  all partitions are free                      |  the member has released them
 //       |  +------------------ Waiting <-------------------+--------> Stable
-//       +------------------------^      some of it is another's still
+//       +------------------------^      another member still owns some
 //
-// A member enters the target's epoch once it holds nothing any more that is not in the target. Until then it may go on
-// committing what it read, in the epoch that it knows.
+// A member enters the target epoch once it owns nothing outside its target assignment. Until then it keeps its epoch,
+// and can still commit the offsets of what it has consumed.
 
-/// <summary>Leads one member from what it has to what it is to have.</summary>
+/// <summary>Moves one member from its current assignment towards its target assignment.</summary>
 internal static class Reconciliation
 {
-    /// <param name="member">Whoever is asking.</param>
-    /// <param name="owned">What it says that it reads; null: it does not say.</param>
-    /// <param name="epoch">Of the target.</param>
-    /// <param name="isFree">Whether a partition is no other member's.</param>
+    /// <param name="member">The member that sent the heartbeat.</param>
+    /// <param name="owned">The partitions that the member reports owning; null if the heartbeat omits them.</param>
+    /// <param name="epoch">The epoch of the target assignment.</param>
+    /// <param name="isFree">Whether no other member owns a partition.</param>
     public static Holding Next(ConsumerMember member, PartitionSet? owned, int epoch, Predicate<PartitionId> isFree)
     {
         Holding holding = member.Holding;
@@ -33,7 +33,7 @@ internal static class Reconciliation
         PartitionSet leaving = holding.Assigned.Except(kept);
         if (leaving.Count > 0 && (owned is null || owned.Overlaps(leaving)))
         {
-            // There is more to give up: in another epoch, so that nothing is committed any more of what is gone.
+            // A further revocation bumps the epoch, which fences commits for the partitions already revoked.
             return holding.Enter(wasRevoking ? holding.Epoch + 1 : holding.Epoch, holding.Assigned) with
             {
                 State = MemberState.Revoking,

@@ -4,19 +4,18 @@ using Broker.Protocol;
 namespace Broker.Server.Groups.Consumer;
 
 /// <summary>
-/// What becomes of a group, all at once: members that are lost go, those that ask come, stay or leave, the work is
-/// shared out anew if that changes anything, and each who asked is led towards what it is to have. A function of what
-/// it is given; nothing that it answers may be told before the group that it returns is durable.
+/// One atomic step of a group: removes expired members, applies the heartbeats, recomputes the target assignment if
+/// needed, and reconciles each member that sent a heartbeat. A pure function. No response may be sent before the
+/// returned group is durable.
 /// </summary>
 internal static class Round
 {
-    /// <param name="group">As it is.</param>
-    /// <param name="lost">Members that were not heard of for too long, or did not give up in time what they had
-    /// to.</param>
-    /// <param name="asks">In the order in which they came.</param>
-    /// <param name="topics">Of the cluster.</param>
-    /// <param name="areTopicsNew">They may be others than the last time.</param>
-    /// <param name="options">What groups may do.</param>
+    /// <param name="group">The current state.</param>
+    /// <param name="lost">The members whose session timeout or rebalance timeout has expired.</param>
+    /// <param name="asks">The heartbeats, in arrival order.</param>
+    /// <param name="topics">The cluster's topics.</param>
+    /// <param name="areTopicsNew">The topics may have changed since the last round.</param>
+    /// <param name="options">The broker's group settings.</param>
     public static (ConsumerGroup Group, IReadOnlyList<HeartbeatAnswer> Answers) Decide(
         ConsumerGroup group,
         IReadOnlyList<string> lost,
@@ -51,7 +50,7 @@ internal static class Round
     private static (ConsumerGroup Group, HeartbeatAnswer Answer) Reconcile(
         ConsumerGroup group, HeartbeatAsk ask, Holders holders)
     {
-        // Somebody who asked later in the same round may have taken its place.
+        // A later heartbeat of the same round may have replaced or removed the member.
         if (!group.Members.TryGetValue(ask.MemberId, out ConsumerMember? member))
             return (group, HeartbeatAnswer.Refuse(ErrorCode.UnknownMemberId, ask.MemberId));
 
@@ -73,13 +72,13 @@ internal static class Round
             Former(before, member) is not { } former || !former.Subscription.SharesAs(member.Subscription));
     }
 
-    // A static member that is back under another id is the one that was away.
+    // A static member that rejoined under a new member id is matched by its instance id.
     private static ConsumerMember? Former(ConsumerGroup before, ConsumerMember member) =>
         before.Members.TryGetValue(member.Id, out ConsumerMember? same) ? same
         : member.Subscription.InstanceId is { } instance ? before.FindInstance(instance)
         : null;
 
-    /// <summary>Whose each partition is, counted when it is first asked for.</summary>
+    /// <summary>The owner of each partition, computed on first use.</summary>
     private sealed class Holders(ConsumerGroup group)
     {
         private Dictionary<PartitionId, string>? _members;

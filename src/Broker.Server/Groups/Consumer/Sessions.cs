@@ -1,9 +1,9 @@
 namespace Broker.Server.Groups.Consumer;
 
 /// <summary>
-/// Until when the members of a group are waited for, and what they said last that they read. Known to the coordinator
-/// alone: the next one begins anew, with all time before everybody. Ends are pushed back with every heartbeat, so what
-/// is kept is only a time before which nothing is due.
+/// The session and revocation timeouts of a group's members, and the partitions that each last reported owning. Not
+/// stored: the next coordinator gives every member a full timeout. Every heartbeat extends a session, so only a lower
+/// bound on the next expiry is kept.
 /// </summary>
 internal sealed class Sessions(TimeSpan timeout)
 {
@@ -14,11 +14,13 @@ internal sealed class Sessions(TimeSpan timeout)
     /// <summary>The group's session timeout. A change applies to each member from its next heartbeat.</summary>
     public TimeSpan Timeout { get; set; } = timeout;
 
-    /// <summary>Nothing is due before.</summary>
+    /// <summary>No timeout expires before this time.</summary>
     public TimeSpan Next { get; private set; } = Never;
 
-    /// <summary>After any change: newcomers have a session, and who has to give something up has its time for
-    /// that.</summary>
+    /// <summary>
+    /// Call after each change to the group. Starts the sessions of new members, and the rebalance timeout of members
+    /// that must revoke partitions.
+    /// </summary>
     public void Follow(ConsumerGroup group, TimeSpan now)
     {
         foreach (string gone in _members.Keys.Where(id => !group.Members.ContainsKey(id)).ToArray())
@@ -38,7 +40,7 @@ internal sealed class Sessions(TimeSpan timeout)
         }
     }
 
-    /// <summary>A sign of life; nothing of somebody who is no member.</summary>
+    /// <summary>Renews a member's session. Ignores unknown members.</summary>
     public void Heard(string member, PartitionSet? owned, TimeSpan now)
     {
         if (!_members.TryGetValue(member, out Session? session))
@@ -47,10 +49,10 @@ internal sealed class Sessions(TimeSpan timeout)
         session.Owned = owned ?? session.Owned;
     }
 
-    /// <summary>What a member said last that it reads; null: it has not said so to this coordinator.</summary>
+    /// <summary>The partitions that a member last reported owning; null if this coordinator has no report.</summary>
     public PartitionSet? OwnedBy(string member) => _members.GetValueOrDefault(member)?.Owned;
 
-    /// <summary>Those whose time is up.</summary>
+    /// <summary>Returns the members that have timed out.</summary>
     public IReadOnlyList<string> Lost(TimeSpan now)
     {
         Next = Never;
@@ -64,7 +66,7 @@ internal sealed class Sessions(TimeSpan timeout)
         return lost;
     }
 
-    /// <summary>They could not be taken out of the group: that is tried again, and not at once.</summary>
+    /// <summary>Postpones the expiry of members whose removal failed, so that the retry is not immediate.</summary>
     public void Bear(IReadOnlyList<string> lost, TimeSpan until)
     {
         foreach (Session session in lost.Select(_members.GetValueOrDefault).OfType<Session>())
@@ -87,7 +89,7 @@ internal sealed class Sessions(TimeSpan timeout)
 
         public TimeSpan Timeout { get; set; }
 
-        /// <summary>The epoch in which it has to give something up; null: it does not have to.</summary>
+        /// <summary>The epoch in which the member must revoke partitions; null if it has none to revoke.</summary>
         public int? RevokesIn { get; set; }
 
         public TimeSpan RevokeEnd { get; set; } = Never;

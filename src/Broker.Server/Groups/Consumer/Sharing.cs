@@ -3,14 +3,14 @@ using Broker.Server.Groups.Consumer.Assignors;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>Says what each member is to have, whenever that may be another thing than before.</summary>
+/// <summary>Recomputes the target assignment when members, subscriptions or topics have changed.</summary>
 internal static class Sharing
 {
-    /// <param name="group">As its members are now.</param>
-    /// <param name="topics">As they are now.</param>
-    /// <param name="mustShare">Members came, went or want something else.</param>
-    /// <param name="assignors">That may be asked for, the one that is taken if nobody asks first.</param>
-    /// <returns>The same group, if all can stay as it is.</returns>
+    /// <param name="group">The group with its current members.</param>
+    /// <param name="topics">The cluster's current topics.</param>
+    /// <param name="mustShare">Members have joined, left or changed their subscriptions.</param>
+    /// <param name="assignors">The permitted assignors, with the default first.</param>
+    /// <returns>The same instance if no new assignment is needed.</returns>
     public static ConsumerGroup Share(
         ConsumerGroup group, KnownTopics topics, bool mustShare, IReadOnlyList<string> assignors)
     {
@@ -36,7 +36,7 @@ internal static class Sharing
         return group with { Epoch = epoch, TargetEpoch = epoch, Topics = read, Members = members.ToImmutable() };
     }
 
-    /// <summary>The one that most members ask for; of several the one that the broker prefers.</summary>
+    /// <summary>The assignor that most members select. A tie goes to the first in the broker's list.</summary>
     public static string AssignorOf(ConsumerGroup group, IReadOnlyList<string> assignors) => assignors.MaxBy(
         name => group.Members.Values.Count(member => member.Subscription.Assignor == name))!;
 

@@ -2,7 +2,7 @@ using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>Who a member is, and what it wants to read.</summary>
+/// <summary>A member's client details and subscription.</summary>
 internal sealed record Subscription
 {
     public static readonly Subscription None = new();
@@ -10,29 +10,29 @@ internal sealed record Subscription
     /// <summary>Null: not a static member.</summary>
     public string? InstanceId { get; init; }
 
-    /// <summary>Null: it did not say where it is.</summary>
+    /// <summary>Null if the member sent no rack.</summary>
     public string? RackId { get; init; }
 
     public string ClientId { get; init; } = "";
 
     public string ClientHost { get; init; } = "";
 
-    /// <summary>How long it may take to give up what it is asked for.</summary>
+    /// <summary>How long the member may take to revoke partitions.</summary>
     public TimeSpan RebalanceTimeout { get; init; }
 
-    /// <summary>In order, each once.</summary>
+    /// <summary>Sorted, without duplicates.</summary>
     public IReadOnlyList<string> Topics { get; init; } = [];
 
-    /// <summary>Besides these, the topics whose whole names match; null for none.</summary>
+    /// <summary>Also subscribes to the topics whose whole name matches; null for none.</summary>
     public string? Pattern { get; init; }
 
-    /// <summary>Null: whatever the others or the broker prefer.</summary>
+    /// <summary>Null if the member has no preference.</summary>
     public string? Assignor { get; init; }
 
-    /// <summary>Null: it speaks the newer protocol.</summary>
+    /// <summary>Null for a member of the consumer protocol.</summary>
     public ClassicSide? Classic { get; init; }
 
-    /// <summary>Whether the work is shared out by it just as by the other.</summary>
+    /// <summary>Whether the two are equal in every field that affects the assignment.</summary>
     public bool SharesAs(Subscription other) =>
         Topics.SequenceEqual(other.Topics) && Pattern == other.Pattern && Assignor == other.Assignor
         && RackId == other.RackId;

@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Broker.Server.Groups.Consumer;
 
 /// <summary>
-/// A regular expression that a member subscribes with. It is matched in time that grows with the name alone, as RE2
-/// does it: what would need to go back (references, looking around) is not allowed.
+/// The regular expression of a subscription. As in RE2, matching takes time linear in the length of the name, so
+/// constructs that need backtracking (backreferences, lookaround) are rejected.
 /// </summary>
 internal static class TopicPattern
 {
@@ -14,7 +14,7 @@ internal static class TopicPattern
 
     private const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant;
 
-    /// <summary>False: it is none, or there is none.</summary>
+    /// <summary>Returns false if the text is empty, too long or not valid RE2.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out Regex? pattern)
     {
         pattern = null;
@@ -25,7 +25,7 @@ internal static class TopicPattern
         {
             string translated = new Re2Syntax(text).Translate();
 
-            // First by itself: what closes a bracket too many would otherwise close ours.
+            // Compiled alone first, because an unbalanced ')' would close the wrapping group below.
             _ = new Regex(translated, Options);
             pattern = new Regex($@"\A(?:{translated})\z", Options);
             return true;

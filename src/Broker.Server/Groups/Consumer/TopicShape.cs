@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>What of a topic decides how it is shared out.</summary>
+/// <summary>The properties of a topic that affect assignment.</summary>
 internal readonly record struct TopicShape(TopicId Id, int Partitions);

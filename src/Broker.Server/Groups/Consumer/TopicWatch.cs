@@ -6,8 +6,7 @@ using Broker.Server.Controller;
 namespace Broker.Server.Groups.Consumer;
 
 /// <summary>
-/// The topics as all groups of a broker see them, made anew when the metadata has changed and somebody asks. Any
-/// thread.
+/// The topic metadata that all groups of a broker share, rebuilt on first use after a metadata change. Thread-safe.
 /// </summary>
 internal sealed class TopicWatch(IClusterView cluster)
 {

@@ -5,10 +5,10 @@ using Broker.Server.Coordination;
 
 namespace Broker.Server.Groups.Log;
 
-/// <summary>Records of a group coordinator as one batch, and what a batch means once it is committed.</summary>
+/// <summary>Encodes group records as batches, and decodes committed batches.</summary>
 internal static class GroupBatch
 {
-    /// <param name="now">Unix milliseconds: when the records were made.</param>
+    /// <param name="now">The records' timestamp, in Unix milliseconds.</param>
     public static byte[] Of(IReadOnlyList<GroupRecord> records, long now) =>
         CoordinatorBatch.Of(records.Select(GroupRecordCodec.Encode), now);
 
@@ -39,8 +39,8 @@ internal static class GroupBatch
             yield return CoordinatorBatch.Of(batch, now);
     }
 
-    /// <summary>What of a batch is understood here.</summary>
-    /// <param name="unreadable">Told of every record that is not.</param>
+    /// <summary>Decodes the records of known types, or a transaction marker.</summary>
+    /// <param name="unreadable">Called with the reason for each malformed record or batch.</param>
     public static IReadOnlyList<GroupRecord> Read(ReadOnlyMemory<byte> batch, Action<string> unreadable)
     {
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);

@@ -1,4 +1,4 @@
 namespace Broker.Server.Groups.Log;
 
-/// <param name="Stored">Null: there is no such group any more, but for its offsets.</param>
+/// <param name="Stored">Null in a tombstone, which deletes the group's metadata but not its offsets.</param>
 internal sealed record GroupMetadataRecord(string Group, StoredGroup? Stored) : GroupRecord(Group);

@@ -1,4 +1,4 @@
 namespace Broker.Server.Groups.Log;
 
-/// <summary>A record of __consumer_offsets, understood.</summary>
+/// <summary>A decoded record of __consumer_offsets.</summary>
 internal abstract record GroupRecord(string Group);

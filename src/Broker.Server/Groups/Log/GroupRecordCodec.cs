@@ -7,8 +7,8 @@ using Broker.Server.Groups.Share;
 namespace Broker.Server.Groups.Log;
 
 /// <summary>
-/// Kafka's form of these records: key and value each begin with a version of their own, and the key's says also what
-/// it is a key of. Kinds that are not known are a newer coordinator's: they stand in the log, and mean nothing here.
+/// Kafka's encoding of group records. Key and value each start with a version, and the key's version also identifies
+/// the record type. Unknown types come from a newer coordinator: they stay in the log and are ignored.
 /// </summary>
 internal static class GroupRecordCodec
 {
@@ -18,7 +18,7 @@ internal static class GroupRecordCodec
     private const short MetadataKey = 2;
     private const short MetadataValue = 3;
 
-    /// <summary>A null value says that what the key names is gone.</summary>
+    /// <summary>A null value is a tombstone.</summary>
     public static (byte[] Key, byte[]? Value) Encode(GroupRecord record) => record switch
     {
         OffsetRecord { Group: var group, Partition: var partition } offset => (
@@ -37,8 +37,8 @@ internal static class GroupRecordCodec
         _ => throw new InvalidOperationException($"{record} cannot be serialized."),
     };
 
-    /// <summary>Null if this broker knows no such record.</summary>
-    /// <exception cref="ProtocolException">It is malformed, or of a version that is not known.</exception>
+    /// <summary>Returns null for an unknown record type.</summary>
+    /// <exception cref="ProtocolException">The record is malformed, or its value has an unknown version.</exception>
     public static GroupRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value)
     {
         var reader = new ProtocolReader(key);
@@ -72,7 +72,7 @@ internal static class GroupRecordCodec
 
     private static byte[] Encode(CommittedOffset offset)
     {
-        // Version 1 alone has room for an end of its own, and none for the leader epoch.
+        // Only version 1 has an expiry timestamp, and it has no leader epoch.
         bool endsByItself = offset.ExpireTimestamp >= 0;
         short version = offset.TopicId.IsEmpty ? OffsetValue : OffsetValueWithTopicId;
         return Bytes(endsByItself ? (short)1 : version, new OffsetCommitValue

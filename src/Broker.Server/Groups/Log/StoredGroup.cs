@@ -2,6 +2,6 @@ using Broker.Server.Groups.Classic;
 
 namespace Broker.Server.Groups.Log;
 
-/// <summary>A classic group as its last record has it.</summary>
-/// <param name="Since">When it came to be so, in Unix milliseconds; -1 where an old record does not say.</param>
+/// <summary>A classic group as stored in its latest record.</summary>
+/// <param name="Since">When the group entered this state, in Unix milliseconds; -1 in old records.</param>
 internal sealed record StoredGroup(GroupMetadata Metadata, long Since);

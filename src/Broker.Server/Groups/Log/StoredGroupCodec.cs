@@ -4,7 +4,7 @@ using Broker.Server.Groups.Classic;
 
 namespace Broker.Server.Groups.Log;
 
-/// <summary>A group's metadata as Kafka's record has it, and back.</summary>
+/// <summary>Converts a classic group's metadata to and from Kafka's record value.</summary>
 internal static class StoredGroupCodec
 {
     public static GroupMetadataValue ValueOf(StoredGroup stored)
@@ -31,7 +31,7 @@ internal static class StoredGroupCodec
         return value;
     }
 
-    /// <exception cref="ProtocolException">It is malformed, or of a version that is not known.</exception>
+    /// <exception cref="ProtocolException">The value is malformed, or has an unknown version.</exception>
     public static StoredGroup Read(string group, ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtocolReader(bytes);

@@ -2,6 +2,5 @@ using Broker.Model;
 
 namespace Broker.Server.Groups.Log;
 
-/// <summary>The marker of a producer's transaction: what is pending of it is committed, or gone. Of no single
-/// group.</summary>
+/// <summary>A transaction marker, which commits or discards the producer's pending offsets in all groups.</summary>
 internal sealed record TransactionEnded(ProducerId Producer, bool IsCommit) : GroupRecord("");

@@ -5,13 +5,12 @@ using Broker.Server.Groups.Consumer;
 namespace Broker.Server.Groups.Moving;
 
 /// <summary>
-/// What members that speak the classic protocol ask of a group of the newer one, and what they hear. To them it is a
-/// group in which another one always leads: they are never asked to share out anything, and join again whenever there
-/// is something to give up or to get.
+/// Translates between classic protocol requests and a consumer protocol group. A classic member is never the leader, so
+/// it never computes an assignment. It rejoins whenever it has partitions to revoke or to receive.
 /// </summary>
 internal static class ClassicDialect
 {
-    /// <summary>A join as a heartbeat that says all; null where its subscription can't be read.</summary>
+    /// <summary>Converts JoinGroup to a full heartbeat. Returns null if the subscription cannot be parsed.</summary>
     public static HeartbeatAsk? AskOf(JoinAsk ask, string memberId, KnownTopics topics)
     {
         if (ask.ProtocolType != Subscriptions.ProtocolType || ask.Protocols.Count == 0
@@ -49,7 +48,7 @@ internal static class ClassicDialect
             ProtocolName = ask.Protocols[0].Name,
         };
 
-    /// <summary>None, and whom it is about.</summary>
+    /// <summary>Validates a classic member's identity and generation, and finds the member.</summary>
     public static ErrorCode Check(ConsumerGroup group, MemberClaim claim, out ConsumerMember member)
     {
         ConsumerMember? named = group.Members.GetValueOrDefault(claim.MemberId);
@@ -65,7 +64,7 @@ internal static class ClassicDialect
         return claim.Generation == named.Holding.Epoch ? ErrorCode.None : ErrorCode.IllegalGeneration;
     }
 
-    /// <summary>There is something to give up, or to get.</summary>
+    /// <summary>Whether the member has an old epoch, or partitions to revoke or to receive.</summary>
     public static bool MustJoinAgain(ConsumerGroup group, ConsumerMember member) => member.Holding.State switch
     {
         MemberState.Stable => member.Holding.Epoch < group.Epoch,
@@ -74,7 +73,7 @@ internal static class ClassicDialect
             partition => group.Members.Values.All(other => other.Id == member.Id || !other.Holds(partition))),
     };
 
-    /// <summary>What a member may read. One that has to give something up hears what it keeps.</summary>
+    /// <summary>Returns the member's assignment. During a revocation, that is the partitions that it keeps.</summary>
     public static SyncAnswer Sync(ConsumerGroup group, SyncAsk ask)
     {
         ErrorCode error = Check(group, ask.Claim, out ConsumerMember member);

@@ -2,9 +2,9 @@ using Broker.Server.Groups.Classic;
 
 namespace Broker.Server.Groups.Moving;
 
-/// <summary>What is known of a member that speaks the classic protocol in a group of the newer one.</summary>
-/// <param name="SessionTimeout">Its own choice.</param>
-/// <param name="Protocols">Ways to share out that it can follow, should the group become classic again.</param>
+/// <summary>The extra state of a classic member in a consumer protocol group.</summary>
+/// <param name="SessionTimeout">Chosen by the member, not by the broker.</param>
+/// <param name="Protocols">The assignment protocols that the member supports, kept for a downgrade.</param>
 internal sealed record ClassicSide(TimeSpan SessionTimeout, IReadOnlyList<MemberProtocol> Protocols)
 {
     public bool Equals(ClassicSide? other) =>

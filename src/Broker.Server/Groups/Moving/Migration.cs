@@ -5,14 +5,14 @@ using Broker.Server.Groups.Consumer;
 namespace Broker.Server.Groups.Moving;
 
 /// <summary>
-/// Turns a group from one protocol to the other while it runs: with the first member that speaks the newer one, and
-/// when the last of them is gone. Nobody loses what it reads by that.
+/// Converts a running group between the protocols: upgrades it when the first consumer protocol member joins, and
+/// downgrades it when the last one leaves. The conversion preserves every member's assignment.
 /// </summary>
 internal static class Migration
 {
-    /// <summary>Null where what its members say can't be read: it stays classic.</summary>
-    /// <param name="group">A stable one.</param>
-    /// <param name="topics">Of the cluster.</param>
+    /// <summary>Returns null if a subscription or assignment cannot be parsed. The group then stays classic.</summary>
+    /// <param name="group">A stable classic group.</param>
+    /// <param name="topics">The cluster's topics.</param>
     public static ConsumerGroup? ToConsumer(GroupMetadata group, KnownTopics topics)
     {
         var moved = new ConsumerGroup(group.GroupId) { Epoch = group.Generation, TargetEpoch = group.Generation };
@@ -25,7 +25,7 @@ internal static class Migration
                 return null;
             }
 
-            // A leader that gave something to two of them is not believed.
+            // If the leader assigned a partition twice, only the first member keeps it.
             assigned = assigned.Except(taken);
             taken = taken.With(assigned);
             moved = moved.With(new ConsumerMember(member.MemberId)
@@ -50,12 +50,12 @@ internal static class Migration
         return moved;
     }
 
-    /// <summary>Nobody speaks the newer protocol any more, and all can follow one way to share out.</summary>
+    /// <summary>Whether all members are classic, and support a common assignment protocol.</summary>
     public static bool IsClassic(ConsumerGroup group) =>
         !group.Members.IsEmpty && group.Members.Values.All(member => member.Subscription.Classic is not null)
         && ProtocolOf(group) is not null;
 
-    /// <summary>Without a leader, which says that its work has to be shared out anew.</summary>
+    /// <summary>The result has no leader, which makes the restored group rebalance.</summary>
     public static GroupMetadata ToClassic(ConsumerGroup group)
     {
         string protocol = ProtocolOf(group)!;

@@ -5,10 +5,10 @@ public enum MigrationPolicy
 {
     Bidirectional,
 
-    /// <summary>To the newer one, and not back.</summary>
+    /// <summary>From the classic protocol to the consumer protocol only.</summary>
     Upgrade,
 
-    /// <summary>To the classic one only.</summary>
+    /// <summary>From the consumer protocol to the classic protocol only.</summary>
     Downgrade,
 
     Disabled,

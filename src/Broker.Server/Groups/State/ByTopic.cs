@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Server.Groups.State;
 
-/// <summary>Partitions in the ordinal order of their topics, then of their numbers.</summary>
+/// <summary>Orders partitions by topic name (ordinal), and then by index.</summary>
 internal sealed class ByTopic : IComparer<TopicPartition>
 {
     public static readonly ByTopic Order = new();

@@ -8,9 +8,9 @@ using Broker.Storage;
 namespace Broker.Server.Groups.State;
 
 /// <summary>
-/// The bytes of a checkpoint of a group coordinator's replica: see <see cref="CoordinatorCheckpoint"/>. The second
-/// version, written only while offsets are pending, goes on with them, in the order of the log: i32 how many | for
-/// each: i32 length, key, i32 length, value, i32 length, i64 producer.
+/// The checkpoint format of a group coordinator's replica: see <see cref="CoordinatorCheckpoint"/>. The second version,
+/// written only while offsets are pending, appends them in log order: i32 count | for each: i32 length, key, i32
+/// length, value, i32 length, i64 producer id.
 /// </summary>
 internal static class GroupCheckpoint
 {
@@ -41,8 +41,8 @@ internal static class GroupCheckpoint
         }
     }
 
-    /// <summary>Fills the table; returns what the partition itself remembers.</summary>
-    /// <exception cref="StorageException">The bytes are no such checkpoint: offsets would be missing.</exception>
+    /// <summary>Fills the table, and returns the partition's own state.</summary>
+    /// <exception cref="StorageException">The checkpoint is invalid, and ignoring it would lose offsets.</exception>
     public static ReadOnlySpan<byte> Read(ReadOnlySpan<byte> bytes, GroupTable table)
     {
         table.Clear();

@@ -8,8 +8,8 @@ using Broker.Server.Groups.Share;
 namespace Broker.Server.Groups.State;
 
 /// <summary>
-/// What the records of one partition of __consumer_offsets come to: for every group its metadata or, in the newer
-/// protocol, its members, and its offsets; the last record of each key. No locks.
+/// The state of one __consumer_offsets partition, which is the latest record of each key: every group's classic
+/// metadata or members, and its offsets. Not thread-safe.
 /// </summary>
 internal sealed class GroupTable
 {
@@ -21,10 +21,10 @@ internal sealed class GroupTable
     /// <summary>Gets a group, and its changes to <see cref="GroupBytes"/> and <see cref="MemberBytes"/>.</summary>
     public event Action<string, long, long>? Resized;
 
-    /// <summary>All that have metadata or offsets, in the order of their ids.</summary>
+    /// <summary>The groups that have metadata or offsets, sorted by id.</summary>
     public IReadOnlyCollection<string> Ids => _groups.Keys;
 
-    /// <summary>Of transactions that are open.</summary>
+    /// <summary>The offsets of open transactions.</summary>
     public PendingOffsets Pending { get; } = new();
 
     /// <summary>The estimated size of the groups and their offsets, which outlive the members.</summary>
@@ -38,12 +38,12 @@ internal sealed class GroupTable
 
     public StoredGroup? MetadataOf(string group) => _groups.GetValueOrDefault(group)?.Metadata;
 
-    /// <summary>Null: it is none of the newer protocol.</summary>
+    /// <summary>Null unless the id names a consumer protocol group.</summary>
     public ConsumerGroup? ConsumerOf(string group) => _groups.GetValueOrDefault(group)?.Consumer;
 
     public ShareGroup? ShareOf(string group) => _groups.GetValueOrDefault(group)?.Share;
 
-    /// <summary>In the order of topics and partitions.</summary>
+    /// <summary>Sorted by topic and partition.</summary>
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> OffsetsOf(string group) =>
         _groups.GetValueOrDefault(group)?.Offsets ?? NoOffsets;
 
@@ -68,8 +68,9 @@ internal sealed class GroupTable
         }
     }
 
-    /// <summary>Records that make the same table out of an empty one, but for what is pending; the same for the same
-    /// table.</summary>
+    /// <summary>
+    /// The records that rebuild this table, without the pending offsets. Equal tables yield equal sequences.
+    /// </summary>
     public IEnumerable<GroupRecord> Records()
     {
         foreach ((string id, Group group) in _groups)

@@ -3,10 +3,10 @@ using Broker.Server.Groups.Log;
 
 namespace Broker.Server.Groups.State;
 
-// An offset that is committed overrides whatever was appended before it, also what is pending: that is dropped then,
-// and nobody has to remember which came first.
+// A committed offset overrides every earlier record for its partition, including pending ones. Those are dropped at
+// once, so committed offsets need not remember their log position.
 
-/// <summary>Offsets of open transactions, in the order in which they were appended. No locks.</summary>
+/// <summary>The offsets of open transactions, in log order. Not thread-safe.</summary>
 internal sealed class PendingOffsets
 {
     private readonly List<PendingOffset> _pending = [];
@@ -14,7 +14,7 @@ internal sealed class PendingOffsets
     /// <summary>Gets a group, and the change in the size of its pending offsets.</summary>
     public event Action<string, long>? Resized;
 
-    /// <summary>In the order of the log.</summary>
+    /// <summary>In log order.</summary>
     public IReadOnlyList<PendingOffset> All => _pending;
 
     public bool Has(string group) => _pending.Exists(each => each.Group == group);
@@ -28,7 +28,7 @@ internal sealed class PendingOffsets
         Count(offset, 1);
     }
 
-    /// <summary>Takes out what a producer's transaction leaves, the last of each partition.</summary>
+    /// <summary>Removes a transaction's offsets. On commit, returns the last one for each partition.</summary>
     public IReadOnlyList<OffsetRecord> End(ProducerId producer, bool isCommit)
     {
         var committed = new List<OffsetRecord>();
@@ -39,7 +39,7 @@ internal sealed class PendingOffsets
                 continue;
             committed.Add(offset);
 
-            // Of other transactions, too: what was appended before this must not come after it.
+            // Earlier pending offsets, including those of other transactions, must not overwrite this one later.
             for (int before = i - 1; before >= 0; before--)
             {
                 if (IsSame(_pending[before].Offset, offset))
@@ -55,7 +55,7 @@ internal sealed class PendingOffsets
         return committed;
     }
 
-    /// <summary>Drops what is pending for a partition of a group.</summary>
+    /// <summary>Drops the pending offsets that a committed offset supersedes.</summary>
     public void Override(OffsetRecord committed) => RemoveAll(each => IsSame(each.Offset, committed));
 
     public void Clear() => RemoveAll(_ => true);

@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups.Consumer.Assignors;
 
-/// <summary>All assignors that there are.</summary>
+/// <summary>The built-in server-side assignors.</summary>
 internal static class AssignorTable
 {
     private static readonly IAssignor[] All = [new UniformAssignor(), new RangeAssignor()];

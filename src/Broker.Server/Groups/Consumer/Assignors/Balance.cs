@@ -2,11 +2,11 @@ using Broker.Model;
 
 namespace Broker.Server.Groups.Consumer.Assignors;
 
-// Readers and topics are numbers here. The balance is the best that there is when no partition can go from one reader
-// to another that has at least two less, be it through others who each hand one on: so says the theorem on
-// semi-matchings (Harvey, Ladner, Lovász, Tamir: Semi-matchings for bipartite graphs and load balancing, 2006).
+// Members ("readers") and topics are array indexes here. The balance is optimal when no partition can move to a member
+// that has at least two fewer, either directly or along a chain of members that each pass one on (Harvey, Ladner,
+// Lovász, Tamir: Semi-matchings for bipartite graphs and load balancing, 2006).
 
-/// <summary>Who has which partitions while they are being shared out evenly.</summary>
+/// <summary>The working state of the uniform assignor: the owner of each partition.</summary>
 internal sealed class Balance
 {
     private const int Nobody = -1;
@@ -17,10 +17,10 @@ internal sealed class Balance
     private readonly List<int>[] _topicsOf;
     private readonly int[] _loads;
 
-    /// <summary>Of each topic its partitions' readers.</summary>
+    /// <summary>The owning member, by topic and partition.</summary>
     private readonly int[][] _owners;
 
-    /// <summary>Of each topic its partitions' racks; empty where no reader says where it is.</summary>
+    /// <summary>The replicas' racks, by topic and partition. Empty if no member has a rack.</summary>
     private readonly IReadOnlyList<string>[][] _racks;
 
     public Balance(IReadOnlyList<Reader> readers, KnownTopics known)
@@ -46,7 +46,7 @@ internal sealed class Balance
         }
     }
 
-    /// <summary>Everybody keeps what it had, if it still reads that.</summary>
+    /// <summary>Leaves each member its previous partitions of the topics that it still subscribes to.</summary>
     public void Keep()
     {
         for (int reader = 0; reader < _readers.Count; reader++)
@@ -62,8 +62,10 @@ internal sealed class Balance
         }
     }
 
-    /// <summary>What is nobody's goes first to readers close by, up to an even share, and then to whoever has
-    /// least.</summary>
+    /// <summary>
+    /// Assigns the unowned partitions: first to members in a replica's rack, up to an even share, and then to the least
+    /// loaded members.
+    /// </summary>
     public void Place()
     {
         int share = _readers.Count == 0 ? 0 : _topics.Sum(topic => topic.Partitions) / _readers.Count;
@@ -72,7 +74,7 @@ internal sealed class Balance
         Place((_, _) => true);
     }
 
-    /// <summary>Moves as little as makes the balance the best that there is.</summary>
+    /// <summary>Moves only as many partitions as an optimal balance requires.</summary>
     public void Level()
     {
         for (bool hasMoved = true; hasMoved;)
@@ -100,7 +102,7 @@ internal sealed class Balance
 
     private void Place(Func<int, bool, bool> mayHave)
     {
-        // Those that few read first: the others can go to many.
+        // Topics with few subscribers go first, because they leave the least choice.
         foreach (int topic in Enumerable.Range(0, _topics.Length).OrderBy(topic => _readersOf[topic].Count))
         {
             for (int i = 0; i < _owners[topic].Length; i++)
@@ -123,7 +125,9 @@ internal sealed class Balance
         }
     }
 
-    /// <summary>Takes one partition off the reader with most of them that can be reached from this one.</summary>
+    /// <summary>
+    /// Shifts one partition to this member from the most loaded member that a chain of moves can reach.
+    /// </summary>
     private bool Relieve(int light)
     {
         var takers = new (int Reader, int Topic)[_readers.Count];
@@ -159,7 +163,7 @@ internal sealed class Balance
         return true;
     }
 
-    /// <summary>The partition that is best at the one and worst at the other.</summary>
+    /// <summary>Picks the partition to move: preferably one in the taker's rack and not in the owner's.</summary>
     private int Spare(int topic, int owner, int taker) => Enumerable.Range(0, _owners[topic].Length)
         .Where(i => _owners[topic][i] == owner)
         .MaxBy(i => (IsClose(topic, i, taker) ? 1 : 0) - (IsClose(topic, i, owner) ? 1 : 0));

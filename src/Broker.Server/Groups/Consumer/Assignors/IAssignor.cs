@@ -1,14 +1,11 @@
 namespace Broker.Server.Groups.Consumer.Assignors;
 
-/// <summary>
-/// Shares out the partitions of topics among those that read them: a function, the same for the same.
-/// </summary>
+/// <summary>Assigns the partitions of topics to their subscribers. Must be a pure function.</summary>
 internal interface IAssignor
 {
-    /// <summary>As members ask for it.</summary>
+    /// <summary>The name by which members select the assignor.</summary>
     string Name { get; }
 
-    /// <summary>Every partition that anybody reads is in one answer; the answers stand in the order of the
-    /// readers.</summary>
+    /// <summary>Returns one set per member, in input order. Every subscribed partition is in exactly one set.</summary>
     IReadOnlyList<PartitionSet> Assign(IReadOnlyList<Reader> readers, KnownTopics topics);
 }

@@ -3,9 +3,9 @@ using Broker.Model;
 namespace Broker.Server.Groups.Consumer.Assignors;
 
 /// <summary>
-/// Gives each reader of a topic one range of its partitions. Readers stand in one order for all topics, so that those
-/// of several topics get the same numbers of each: what belongs together by its key is read together. Whoever had
-/// something keeps its place in that order, and newcomers stand behind.
+/// Gives each subscriber of a topic one range of its partitions. Members have the same order for all topics, so that
+/// co-partitioned topics have the same partition numbers, and so the same keys, on one member. Members with a previous
+/// assignment keep their order, and new members come last.
 /// </summary>
 internal sealed class RangeAssignor : IAssignor
 {
@@ -42,7 +42,7 @@ internal sealed class RangeAssignor : IAssignor
         return [.. shares.Select(PartitionSet.Of)];
     }
 
-    // The first readers have one more each, as many as are left over.
+    // The first members get one extra partition each, until the remainder is used up.
     private static int PlaceOf(int partition, int partitions, int readers)
     {
         (int each, int left) = (partitions / readers, partitions % readers);

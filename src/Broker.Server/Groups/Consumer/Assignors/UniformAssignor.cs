@@ -1,9 +1,9 @@
 namespace Broker.Server.Groups.Consumer.Assignors;
 
 /// <summary>
-/// Gives every reader as many partitions as the others, as far as their topics allow, and leaves where it is whatever
-/// need not move for that. What has to go somewhere goes to a reader in a rack with a replica, where that is known and
-/// costs no balance.
+/// Gives all members the same number of partitions, as far as their subscriptions allow, and moves only the partitions
+/// that this requires. A partition that needs a new owner goes to a member in the rack of one of its replicas, if racks
+/// are known and the balance does not suffer.
 /// </summary>
 internal sealed class UniformAssignor : IAssignor
 {

@@ -1,13 +1,13 @@
 namespace Broker.Server.Groups.Consumer.Log;
 
-/// <summary>What has to be written so that one group becomes another.</summary>
+/// <summary>Computes the records that turn one state of a group into another.</summary>
 internal static class Changes
 {
-    /// <summary>Records that make the group out of nothing.</summary>
+    /// <summary>The records that create the group from scratch.</summary>
     public static IEnumerable<ConsumerGroupRecord> Of(ConsumerGroup group) =>
         Between(new ConsumerGroup(group.Id), group);
 
-    /// <summary>Records that end a group which has no members.</summary>
+    /// <summary>The tombstones that delete an empty group.</summary>
     public static IEnumerable<ConsumerGroupRecord> End(ConsumerGroup group) =>
         Between(group, new ConsumerGroup(group.Id));
 
@@ -21,7 +21,7 @@ internal static class Changes
             yield return new SubscriptionRecord(group, gone, null);
         }
 
-        // Those that are as they were are the same objects.
+        // An unchanged member is the same instance.
         (ConsumerMember? Old, ConsumerMember New)[] changed =
         [
             .. after.Members.Values.Select(member => (Old: before.Members.GetValueOrDefault(member.Id), New: member))

@@ -3,7 +3,7 @@ using Broker.Protocol.Messages;
 
 namespace Broker.Server.Groups.Consumer.Log;
 
-/// <summary>Kafka's form of these records. The version of the key says which of them it is.</summary>
+/// <summary>Kafka's encoding of consumer group records. The key's version identifies the record type.</summary>
 internal static class ConsumerRecordCodec
 {
     private const short Epoch = 3;
@@ -13,7 +13,7 @@ internal static class ConsumerRecordCodec
     private const short Target = 7;
     private const short Holding = 8;
 
-    /// <summary>The version of the key, the key, and the value; null: what the key names is gone.</summary>
+    /// <summary>Returns the key's version, the key and the value, which is null for a tombstone.</summary>
     public static (short Version, IMessagePart Key, IMessagePart? Value) Encode(ConsumerGroupRecord record) =>
         record switch
         {
@@ -32,8 +32,8 @@ internal static class ConsumerRecordCodec
             _ => throw new InvalidOperationException($"{record} cannot be serialized."),
         };
 
-    /// <summary>Null if this broker knows no such record.</summary>
-    /// <exception cref="ProtocolException">It is malformed, or of a version that is not known.</exception>
+    /// <summary>Returns null for an unknown record type.</summary>
+    /// <exception cref="ProtocolException">The record is malformed, or its value has an unknown version.</exception>
     public static ConsumerGroupRecord? Decode(short version, ref ProtocolReader key, ReadOnlyMemory<byte>? value)
     {
         if (version is Subscription or Target or Holding)

@@ -7,7 +7,7 @@ using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Groups.Consumer.Log;
 
-/// <summary>The values of a group's records as Kafka has them, and back. Null stands for null.</summary>
+/// <summary>Converts group state to and from Kafka's record values. Null maps to null.</summary>
 internal static class MemberForms
 {
     public static ConsumerGroupPartitionMetadataValue ValueOf(ImmutableSortedDictionary<string, TopicShape> topics)

@@ -1,7 +1,7 @@
 namespace Broker.Server.Groups.Consumer.Log;
 
-// What is known of a member comes in any order, once older records of the same key are compacted away: so it is there
-// as long as any of its records is.
+// After compaction, a member's records can be replayed in any order. So the member exists as long as any of its records
+// does.
 
 /// <summary>A record of one member.</summary>
 internal abstract record MemberRecord(string Group, string Member) : ConsumerGroupRecord(Group)

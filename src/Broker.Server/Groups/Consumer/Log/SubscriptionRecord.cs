@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups.Consumer.Log;
 
-/// <param name="Subscription">Null: it is no member any more.</param>
+/// <param name="Subscription">Null in a tombstone.</param>
 internal sealed record SubscriptionRecord(string Group, string Member, Subscription? Subscription)
     : MemberRecord(Group, Member)
 {

@@ -1,6 +1,6 @@
 namespace Broker.Server.Groups.Consumer.Log;
 
-/// <param name="Target">What the member is to have; null: it is none any more.</param>
+/// <param name="Target">The member's target assignment; null in a tombstone.</param>
 internal sealed record TargetRecord(string Group, string Member, PartitionSet? Target) : MemberRecord(Group, Member)
 {
     protected override ConsumerMember ApplyTo(ConsumerMember member) =>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Broker.Server.Groups.Consumer.Log;
 
-/// <param name="Topics">That its members read; none, too, where there is no such group any more.</param>
+/// <param name="Topics">The subscribed topics; empty in a tombstone.</param>
 internal sealed record TopicsRecord(string Group, ImmutableSortedDictionary<string, TopicShape> Topics)
     : ConsumerGroupRecord(Group)
 {
