@@ -4,8 +4,9 @@ using Broker.Server.Groups.State;
 namespace Broker.Server.Transactions;
 
 /// <summary>
-/// Where in a coordinator's log each partition last took part in a commit. Every replica keeps it in memory, so it
-/// survives a failover. A backup uses it to prove that an older cut of a partition splits no transaction. No locks.
+/// Records where in a coordinator's log each partition last took part in a commit. Every replica keeps it in memory, so
+/// it survives a failover. A backup uses it to prove that an older cut of a partition splits no transaction. Not
+/// thread-safe.
 /// </summary>
 internal sealed class CommitHistory
 {
@@ -18,7 +19,7 @@ internal sealed class CommitHistory
     private Offset _first;
     private Offset _next;
 
-    /// <summary>Precedes the records of a batch. A gap is what a checkpoint or compaction has skipped.</summary>
+    /// <summary>Call before applying a batch. A gap means that a checkpoint or compaction skipped batches.</summary>
     public void Advance(Offset first, Offset next)
     {
         if (first != _next)
@@ -37,7 +38,7 @@ internal sealed class CommitHistory
     }
 
     /// <summary>The partitions of all commits from an offset on; null if they are not known that far back.</summary>
-    /// <param name="highWatermark">Of the applied state.</param>
+    /// <param name="highWatermark">The high watermark of the applied state.</param>
     public TopicPartition[]? Since(Offset offset, Offset highWatermark) =>
         offset < (highWatermark > _next ? highWatermark : _first) || offset > Offset.Max(highWatermark, _next)
             ? null

@@ -2,7 +2,7 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Transactions;
 
-/// <summary>The time of one transaction.</summary>
+/// <summary>The timeout timer of one open transaction.</summary>
 internal sealed class OpenTransaction(string id, long number, Action<OpenTransaction> due) : Deadline
 {
     public string Id => id;

@@ -1,6 +1,6 @@
 namespace Broker.Server.Transactions;
 
-/// <summary>The requests that wait for the state of a transactional id to change. No locks.</summary>
+/// <summary>The requests that wait for the state of a transactional id to change. Not thread-safe.</summary>
 internal sealed class Settlements
 {
     private readonly SortedDictionary<string, TaskCompletionSource> _awaited = new(StringComparer.Ordinal);
@@ -18,7 +18,7 @@ internal sealed class Settlements
             settled.SetResult();
     }
 
-    /// <summary>Nobody here will say any more; who waits asks again, and hears why.</summary>
+    /// <summary>Wakes all waiters when the coordinator resigns. They check again, and get its error.</summary>
     public void End()
     {
         foreach (TaskCompletionSource settled in _awaited.Values)

@@ -7,7 +7,7 @@ using Broker.Server.Transactions.Verifying;
 
 namespace Broker.Server.Transactions;
 
-// What partitions' leaders ask before they append in a transaction.
+// Handles the checks that partition leaders make before they append a transactional write.
 internal sealed partial class TransactionCoordinator
 {
     private readonly Admissions _admissions = new();
@@ -15,7 +15,7 @@ internal sealed partial class TransactionCoordinator
     // The ids whose open transaction began right after the previous one, and whose commit will reserve the next.
     private readonly HashSet<string> _backToBack = new(StringComparer.Ordinal);
 
-    /// <summary>Whether a transaction is open and holds the partition: from memory, nothing is written.</summary>
+    /// <summary>Checks in memory that a transaction is open and includes the partition. Writes nothing.</summary>
     public VerificationReply Verify(string id, ProducerId producer, short epoch, TopicPartition partition)
     {
         lock (_gate)
@@ -33,8 +33,8 @@ internal sealed partial class TransactionCoordinator
     }
 
     /// <summary>
-    /// Adds the partition to the producer's transaction, and begins that if need be. Waits while another record of
-    /// the id is in flight.
+    /// Adds the partition to the producer's transaction, and begins one if necessary. Waits while another record of the
+    /// id is in flight.
     /// </summary>
     public Task<VerificationReply> AdmitAsync(string id, ProducerId producer, short epoch, TopicPartition partition)
     {
@@ -55,7 +55,7 @@ internal sealed partial class TransactionCoordinator
         }
     }
 
-    // Admits all that may be admitted: by one record, or without one if their partitions are reserved.
+    // Adds the partitions of all waiting requests with one record, or with none if they are reserved.
     private void Admit(string id)
     {
         TransactionState? state = Current(id);
@@ -94,7 +94,7 @@ internal sealed partial class TransactionCoordinator
             Write(new TransactionRecord(id, next), written => Answer(written, next, next, term));
         }
 
-        // All are of the same producer and epoch.
+        // All valid requests have the same producer id and epoch.
         TransactionDecision Add(List<Admission> asked) => TransactionRules.Add(
             state, asked[0].Producer, asked[0].Epoch, [.. asked.Select(each => each.Partition)], Now, overlaps);
 

@@ -4,11 +4,11 @@ using Broker.Server.Transactions.Rules;
 
 namespace Broker.Server.Transactions;
 
-// Ends decided transactions. That the markers are written need not be durable, since a successor sends them again, so
-// it takes effect in memory. A busy producer's next record then makes a record of its own unnecessary.
+// Completes decided transactions. The fact that the markers are written need not be durable, since a successor sends
+// them again, so it takes effect in memory. For a busy producer, the next record then replaces the Complete record.
 internal sealed partial class TransactionCoordinator
 {
-    /// <summary>Also how long a reservation lasts.</summary>
+    /// <summary>How long a deferred state stays unwritten, and so how long a reservation lasts.</summary>
     internal static readonly TimeSpan DeferredWriteDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly SortedDictionary<string, DeferredState> _deferred = new(StringComparer.Ordinal);
@@ -56,7 +56,7 @@ internal sealed partial class TransactionCoordinator
         }
     }
 
-    /// <summary>Starts the markers that the state needs, or takes note of their end. Returns the new state.</summary>
+    /// <summary>Starts the markers that the state needs, or records their completion. Returns the new state.</summary>
     private TransactionState? FollowMarkers(string id)
     {
         TransactionState? state = Current(id);

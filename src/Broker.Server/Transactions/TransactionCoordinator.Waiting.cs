@@ -6,8 +6,9 @@ using Given = (Broker.Protocol.ErrorCode Error, Broker.Model.ProducerId Producer
 
 namespace Broker.Server.Transactions;
 
-// A transaction is decided before its partitions have their markers, and clients begin the next one at once. Kafka
-// tells them CONCURRENT_TRANSACTIONS, and they ask again after a pause: longer than the rest of the ending takes.
+// EndTxn returns before the partitions have their markers, and clients begin the next transaction at once. Kafka
+// returns CONCURRENT_TRANSACTIONS, but the clients' retry backoff is longer than the markers take, so requests wait
+// here.
 internal sealed partial class TransactionCoordinator
 {
     /// <summary>
@@ -19,9 +20,9 @@ internal sealed partial class TransactionCoordinator
     private readonly Settlements _settlements = new();
 
     /// <summary>
-    /// Gives a producer the id, and ends what another one had begun. Waits a little for what is being ended.
+    /// Handles InitProducerId, and aborts the open transaction, if any. Waits briefly for a transaction that is ending.
     /// </summary>
-    /// <param name="expected">What it has been given before, if it has.</param>
+    /// <param name="expected">The producer's current id and epoch, if it has any.</param>
     public async Task<Given> InitAsync(
         string id, int timeout, (ProducerId, short)? expected, CancellationToken cancellation)
     {
@@ -40,7 +41,9 @@ internal sealed partial class TransactionCoordinator
         bool IsSettled() => !_underway.Contains(id) && Current(id)?.FindEnding() is null;
     }
 
-    /// <summary>Adds partitions to a transaction, and begins it if need be. Waits a little for the last one.</summary>
+    /// <summary>
+    /// Adds partitions to a transaction, and begins one if necessary. Waits briefly for the previous one's markers.
+    /// </summary>
     public Task<ErrorCode> AddAsync(
         string id,
         ProducerId producer,
@@ -73,7 +76,8 @@ internal sealed partial class TransactionCoordinator
         if (error != ErrorCode.None)
             return error;
 
-        // This client keeps its epoch, so a leader without the marker would count its next batch to the prior.
+        // This client keeps its epoch, so a leader without the marker would add its next batch to the prior
+        // transaction.
         await WaitAsync(id, begun, HasNoPrior, timeout);
         lock (_gate)
         {
@@ -86,7 +90,7 @@ internal sealed partial class TransactionCoordinator
         bool HasNoPrior() => Current(id)?.Prior is null;
     }
 
-    /// <summary>Waits a little for the prior's markers, or for the record of a deferred state.</summary>
+    /// <summary>Waits briefly for the prior transaction's markers, or for the write of a deferred state.</summary>
     private async Task<T> WhenItMayEndAsync<T>(string id, Func<Task<T>> end)
     {
         long begun = _resources.Time.GetTimestamp();

@@ -12,15 +12,15 @@ using Given = (Broker.Protocol.ErrorCode Error, Broker.Model.ProducerId Producer
 
 namespace Broker.Server.Transactions;
 
-// Who may do what, all under one lock for each partition of __transaction_state:
-//   requests, timers, markers   decide by the rules, and hand the record to the group in the order of their decisions
-//   the group's owner           applies committed records; what has to be done about a transaction follows from that
-// One record of an id is under way at a time: until the group has said its last word about it, nothing else is decided
-// for that id. A decision of one term is written in that term or never.
+// Threading: each partition of __transaction_state has one lock, which these callers take:
+//   requests, timers, markers   make decisions with TransactionRules, and propose their records in the same order
+//   the Raft group's owner      applies committed records, which starts the transaction's markers or timer
+// An id has at most one record in flight: until the Raft group has finished with it, nothing else is decided for that
+// id. A decision is written in the term in which it was made, or never.
 
 /// <summary>
-/// The transactional ids of one partition of __transaction_state: their state on any replica, coordinated by the
-/// leader.
+/// The transactional ids of one __transaction_state partition. Every replica has their state, and the leader
+/// coordinates them.
 /// </summary>
 internal sealed partial class TransactionCoordinator : ICoordinator<TransactionRecord>
 {
@@ -65,7 +65,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     public Task<ErrorCode> EndAsync(string id, ProducerId producer, short epoch, bool commit) => WhenItMayEndAsync(
         id, () => DecideAsync(id, (state, now) => TransactionRules.End(state, producer, epoch, commit, now)));
 
-    /// <summary>The same, and says as whom the producer goes on.</summary>
+    /// <summary>Ends a transaction, and returns the producer id and epoch for the next one (KIP-890).</summary>
     public Task<Given> EndAndRenewAsync(
         string id, ProducerId producer, short epoch, bool commit, CancellationToken cancellation)
     {
@@ -79,7 +79,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         }
     }
 
-    /// <summary>What is known of an id; null with an error, or if nothing is.</summary>
+    /// <summary>Returns an id's state after a read barrier. Null on an error, or if the id is unknown.</summary>
     public async Task<(ErrorCode Error, TransactionState? State)> DescribeAsync(string id)
     {
         (ErrorCode error, TransactionState? state) = Find(id);
@@ -88,19 +88,19 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         return error == ErrorCode.None ? (error, state) : (error, null);
     }
 
-    /// <summary>The same as this replica knows it, which another one may have followed.</summary>
+    /// <summary>Returns an id's state without a read barrier, so it is stale if a new leader has taken over.</summary>
     internal (ErrorCode Error, TransactionState? State) Find(string id)
     {
         lock (_gate)
             return Check() is var error && error != ErrorCode.None ? (error, null) : (error, Current(id));
     }
 
-    /// <summary>All ids that this replica coordinates, in their order.</summary>
+    /// <summary>Lists the transactional ids that this replica coordinates, sorted by id.</summary>
     public (ErrorCode Error, IReadOnlyList<TransactionState> States) List()
     {
         lock (_gate)
         {
-            // One that does not lead has none to tell of; another broker does.
+            // A follower returns an empty list, because the leader's broker lists these ids.
             if (Check() is var error && error != ErrorCode.None)
                 return (error == ErrorCode.NotCoordinator ? ErrorCode.None : error, []);
             return (error, [.. _table.All.Select(state => Current(state.Id)!)]);
@@ -127,7 +127,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             return _history.Since(offset, _partition.HighWatermark);
     }
 
-    /// <summary>Lets ids go that were not used since a time; nothing where this replica does not coordinate.</summary>
+    /// <summary>Deletes the ids that are unused since that time. Does nothing on an inactive coordinator.</summary>
     public void Expire(long before)
     {
         lock (_gate)
@@ -215,7 +215,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             Resign();
     }
 
-    /// <summary>The replica has stopped.</summary>
+    /// <summary>Called when the replica has stopped.</summary>
     public void Close()
     {
         Depose();
@@ -250,7 +250,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         return _partition.Status is { IsLeader: true } ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.NotCoordinator;
     }
 
-    // A rule may need a producer id that was never given to anybody, which can't be had under the lock.
+    // A rule may need an unused producer id, which cannot be allocated under the lock.
     private async Task<Given> GiveAsync(
         string id,
         Func<TransactionState?, ProducerId?, long, TransactionDecision> rule,
@@ -305,7 +305,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         }
     }
 
-    // A record that is written proves who coordinates. Where none is needed, another one may have decided otherwise.
+    // A committed write proves leadership. Without one a read barrier must, since a successor may have newer state.
     private async Task<ErrorCode> ConfirmAsync() =>
         await _partition.Replica.ReadBarrierAsync(CancellationToken.None) ? ErrorCode.None : ErrorCode.NotCoordinator;
 
@@ -334,7 +334,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         proposal.Begin(_partition.Replica, _resources.Deadlines.After(_resources.WriteTimeout));
     }
 
-    // Only now is it known what the log holds of it.
+    // Only now is it certain whether the record was committed in this term.
     private void Settled(string id, Term term)
     {
         lock (_gate)
@@ -348,7 +348,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         }
     }
 
-    // What a transaction's state asks for, done once.
+    // Starts the markers, timer and admissions that the id's state requires. Idempotent.
     private void Follow(string id)
     {
         TransactionState? state = FollowMarkers(id);

@@ -13,23 +13,28 @@ using Broker.Server.Transactions.Verifying;
 
 namespace Broker.Server.Transactions;
 
-/// <summary>The transaction coordinators of this broker: one for each replica of __transaction_state. Any
-/// thread.</summary>
+/// <summary>
+/// This broker's transaction coordinators, one per local replica of __transaction_state. Thread-safe.
+/// </summary>
 internal sealed class TransactionCoordinators(IClusterView cluster, TransactionResources resources)
 {
-    /// <summary>For the end of the transaction before. Brokers that ask give up a little later.</summary>
+    /// <summary>
+    /// How long a request waits for the previous transaction to end. Shorter than the peer call's timeout.
+    /// </summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(1500);
 
-    // Never enumerated but to be sorted: its order is a hash's.
+    // Enumerate only to sort, because hash order is not deterministic.
     private readonly ConcurrentDictionary<PartitionId, TransactionCoordinator> _coordinators = new();
 
     public CommitPause Pause => resources.Pause;
 
-    /// <summary>In the order of their partitions.</summary>
+    /// <summary>Returns the coordinators in partition order.</summary>
     public IReadOnlyList<TransactionCoordinator> All() => [.. _coordinators.Values.OrderBy(each => each.Id)];
 
-    /// <summary>The coordinator of an id, if this broker has a replica of its partition; whether it leads, it says
-    /// itself.</summary>
+    /// <summary>
+    /// Finds an id's coordinator, if this broker has a replica of its partition. The coordinator itself checks that it
+    /// is the leader.
+    /// </summary>
     public ErrorCode Find(string id, out TransactionCoordinator? coordinator)
     {
         coordinator = null;
@@ -42,7 +47,7 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
         return coordinator is null ? ErrorCode.NotCoordinator : ErrorCode.None;
     }
 
-    /// <summary>Lets go what was not used for too long.</summary>
+    /// <summary>Deletes the transactional ids that have been unused for the expiration period.</summary>
     public void Expire(TimeSpan expiration)
     {
         long now = resources.Time.ExpiryNow();
@@ -50,7 +55,7 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
             coordinator.Expire(now - (long)expiration.TotalMilliseconds);
     }
 
-    /// <summary>What a partition's leader on any broker is told of an id that is coordinated here.</summary>
+    /// <summary>Handles the verification request of a local or remote partition leader.</summary>
     public async Task<VerificationReply> VerifyAsync(VerificationAsk ask)
     {
         ErrorCode error = Find(ask.Id, out TransactionCoordinator? coordinator);

@@ -6,17 +6,17 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Transactions;
 
-/// <summary>What all transaction coordinators of a broker share.</summary>
+/// <summary>The dependencies that all transaction coordinators of a broker share.</summary>
 internal sealed record TransactionResources
 {
-    /// <summary>After so long the outcome of a write is told as not known.</summary>
+    /// <summary>A write times out after this long, with an unknown outcome.</summary>
     public required TimeSpan WriteTimeout { get; init; }
 
     public StateBudgets Budgets { get; init; } = new();
 
     public required Deadlines Deadlines { get; init; }
 
-    /// <summary>A producer id that nobody else has or will have; null while none can be had.</summary>
+    /// <summary>Allocates a producer id that is unique in the cluster; null if that is not possible now.</summary>
     public required Func<CancellationToken, ValueTask<ProducerId?>> NextProducerId { get; init; }
 
     public required MarkerWriter Markers { get; init; }

@@ -4,7 +4,7 @@ using Broker.Server.Groups.State;
 
 namespace Broker.Server.Transactions;
 
-/// <summary>What the last record of a transactional id says of it.</summary>
+/// <summary>The state of a transactional id, as its latest record stores it.</summary>
 internal sealed record TransactionState(string Id)
 {
     public static readonly ImmutableSortedSet<TopicPartition> NoPartitions =
@@ -12,44 +12,43 @@ internal sealed record TransactionState(string Id)
 
     public required ProducerId Producer { get; init; }
 
-    /// <summary>Of the producer that may write now; while an abort that fences is under way, none may.</summary>
+    /// <summary>The epoch that may write now. During a fencing abort, no producer holds it.</summary>
     public required short Epoch { get; init; }
 
     /// <summary>
-    /// What the producer had before it asked for the epoch that it has; -1 if that was given to another one. Asked for
-    /// again with it, the answer is the same.
+    /// The producer's epoch before its own last bump; -1 if the current epoch went to another producer. A retry with
+    /// this epoch gets the same response.
     /// </summary>
     public short LastEpoch { get; init; } = -1;
 
-    /// <summary>The id whose epochs were used up; -1 if there was none.</summary>
+    /// <summary>The previous producer id, whose epochs were exhausted; -1 if there was none.</summary>
     public ProducerId Previous { get; init; } = ProducerId.None;
 
     /// <summary>
-    /// The id with which the producer goes on once the transaction that used up the epochs is complete; -1 where it
-    /// keeps its own.
+    /// The producer id that takes over once the transaction that exhausted the epochs is complete; -1 if the id stays.
     /// </summary>
     public ProducerId Next { get; init; } = ProducerId.None;
 
-    /// <summary>Milliseconds.</summary>
+    /// <summary>The transaction timeout in milliseconds.</summary>
     public required int Timeout { get; init; }
 
     public required TransactionStatus Status { get; init; }
 
-    /// <summary>All that hold a part of it, and have to get its marker.</summary>
+    /// <summary>The partitions in the transaction, each of which needs its marker.</summary>
     public ImmutableSortedSet<TopicPartition> Partitions { get; init; } = NoPartitions;
 
     /// <summary>Unix milliseconds.</summary>
     public required long UpdatedAt { get; init; }
 
     /// <summary>
-    /// The number of the last transaction: Unix milliseconds of its beginning, and greater than that of the one before
-    /// whatever the clock says. -1 if there was none yet.
+    /// Identifies the latest transaction: its start time in Unix milliseconds, raised if necessary to exceed the
+    /// previous number. -1 before the first transaction.
     /// </summary>
     public long Number { get; init; } = -1;
 
     /// <summary>
-    /// The previous transaction as it was prepared, if this one began before all its markers were written. It has the
-    /// same producer and epoch. This one cannot end until then.
+    /// The previous transaction in its prepared state, if this one began before all its markers were written. It has
+    /// the same producer id and epoch. This transaction cannot end until those markers are written.
     /// </summary>
     public TransactionState? Prior { get; init; }
 
@@ -68,7 +67,7 @@ internal sealed record TransactionState(string Id)
     /// <summary>When this producer's last transaction began, in Unix milliseconds; -1 if it has begun none.</summary>
     public long StartTime => Status == TransactionStatus.Empty ? -1 : Number;
 
-    /// <summary>As whom the producer goes on.</summary>
+    /// <summary>The producer id and epoch to use for the next transaction.</summary>
     public (ProducerId Producer, short Epoch) Heir => Next == ProducerId.None ? (Producer, Epoch) : (Next, (short)0);
 
     public bool IsEnding => Status is TransactionStatus.PrepareCommit or TransactionStatus.PrepareAbort;

@@ -1,6 +1,6 @@
 namespace Broker.Server.Transactions;
 
-/// <summary>How far a transaction has come; the numbers are those of Kafka's records.</summary>
+/// <summary>The state of a transaction. The values are those of Kafka's records.</summary>
 public enum TransactionStatus : sbyte
 {
     /// <summary>The id has a producer, which has not begun a transaction.</summary>
@@ -8,10 +8,10 @@ public enum TransactionStatus : sbyte
 
     Ongoing = 1,
 
-    /// <summary>Decided for good: the markers are being written.</summary>
+    /// <summary>The commit is final, and the markers are being written.</summary>
     PrepareCommit = 2,
 
-    /// <summary>Decided for good: the markers are being written.</summary>
+    /// <summary>The abort is final, and the markers are being written.</summary>
     PrepareAbort = 3,
 
     /// <summary>All partitions have their markers.</summary>

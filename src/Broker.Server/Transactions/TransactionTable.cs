@@ -3,14 +3,14 @@ using Broker.Server.Transactions.Log;
 namespace Broker.Server.Transactions;
 
 /// <summary>
-/// What the records of one partition of __transaction_state come to: the last one of each transactional id. No locks.
+/// The state of one __transaction_state partition: the latest record of each transactional id. Not thread-safe.
 /// </summary>
 /// <param name="resized">Gets an id, and the changes in its size and in that of its partitions.</param>
 internal sealed class TransactionTable(Action<string, long, long> resized)
 {
     private readonly SortedDictionary<string, TransactionState> _states = new(StringComparer.Ordinal);
 
-    /// <summary>In the order of their ids.</summary>
+    /// <summary>Sorted by id.</summary>
     public IReadOnlyCollection<TransactionState> All => _states.Values;
 
     public long IdBytes { get; private set; }

@@ -4,10 +4,10 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Transactions.Ending;
 
-/// <summary>Carries markers to the brokers that lead their partitions.</summary>
+/// <summary>Sends transaction markers to the leaders of their partitions.</summary>
 internal interface IMarkerTransport
 {
-    /// <summary>One outcome for each wish; null if it is not known whether the broker heard them.</summary>
+    /// <summary>Returns one outcome per request, or null if no valid response arrived.</summary>
     ValueTask<ImmutableArray<EndOutcome>?> CallAsync(
         BrokerId leader, ImmutableArray<MarkerWish> wishes, TimeSpan patience, CancellationToken cancellation);
 }

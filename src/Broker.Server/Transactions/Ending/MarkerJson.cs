@@ -15,11 +15,11 @@ internal sealed partial class MarkerJson : JsonSerializerContext
     public static byte[] Encode(ImmutableArray<EndOutcome> outcomes) =>
         JsonSerializer.SerializeToUtf8Bytes(outcomes, Default.ImmutableArrayEndOutcome);
 
-    /// <exception cref="JsonException">The bytes are no list of wishes.</exception>
+    /// <exception cref="JsonException">The bytes are not a list of marker requests.</exception>
     public static ImmutableArray<MarkerWish> DecodeWishes(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize(bytes, Default.ImmutableArrayMarkerWish);
 
-    /// <exception cref="JsonException">The bytes are no list of outcomes.</exception>
+    /// <exception cref="JsonException">The bytes are not a list of outcomes.</exception>
     public static ImmutableArray<EndOutcome> DecodeOutcomes(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize(bytes, Default.ImmutableArrayEndOutcome);
 }

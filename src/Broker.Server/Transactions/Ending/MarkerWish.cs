@@ -3,9 +3,9 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Transactions.Ending;
 
-/// <summary>What a coordinator asks of a partition's leader: to write a transaction's marker.</summary>
-/// <param name="Term">Of the partition's leader, as the coordinator knows it.</param>
-/// <param name="Number">The transaction's.</param>
+/// <summary>A coordinator's request to a partition's leader to write a transaction marker.</summary>
+/// <param name="Term">The partition leader's term, as the coordinator knows it.</param>
+/// <param name="Number">See <see cref="TransactionState.Number"/>.</param>
 internal sealed record MarkerWish(
     PartitionId Partition,
     int Term,

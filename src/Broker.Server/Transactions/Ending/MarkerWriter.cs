@@ -8,15 +8,15 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Transactions.Ending;
 
-/// <summary>Has every partition of a transaction write its marker, however long that takes.</summary>
+/// <summary>Writes a transaction's marker to each of its partitions, and retries without limit.</summary>
 internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transport, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns when all have it.</summary>
-    /// <param name="coordinator">The term in which the caller coordinates.</param>
+    /// <summary>Completes when every partition that still exists has the marker, or has fenced the request.</summary>
+    /// <param name="coordinator">The coordinator's term, which is the marker's coordinator epoch.</param>
     public async Task EndAsync(TransactionState state, Term coordinator, CancellationToken cancellation)
     {
         // The caller holds a lock.
@@ -80,7 +80,7 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
             : [];
     }
 
-    // A broker that has just begun to coordinate may not have heard of a topic that exists.
+    // A new coordinator's metadata may lag, so a topic counts as deleted only after a read barrier.
     private async Task ForgetAsync(
         List<TopicPartition> gone, ImmutableSortedSet<TopicPartition>.Builder left, CancellationToken cancellation)
     {
@@ -93,7 +93,7 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
         }
     }
 
-    // The one of that name may be another by now, and have fewer partitions.
+    // The topic may have been recreated with fewer partitions.
     private TopicImage? FindTopic(TopicPartition partition) =>
         cluster.Image.FindTopic(partition.Topic) is { } topic && partition.Partition < topic.Partitions.Count
             ? topic

@@ -5,13 +5,13 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Transactions.Ending;
 
-/// <summary>Writes the markers of partitions that this broker leads. Any thread.</summary>
+/// <summary>Writes markers to the partitions that this broker leads. Thread-safe.</summary>
 internal sealed class MarkersHere(HostedPartitions partitions, TimeProvider time)
 {
-    // The caller asks again before it gives up.
+    // Shorter than the caller's timeout, so that it gets the other partitions' outcomes and retries the rest.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
-    /// <summary>One outcome for each.</summary>
+    /// <summary>Returns one outcome per request, in order.</summary>
     public async Task<ImmutableArray<EndOutcome>> WriteAsync(ImmutableArray<MarkerWish> wishes)
     {
         var outcomes = new EndOutcome[wishes.Length];

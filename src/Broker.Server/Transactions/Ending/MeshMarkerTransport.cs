@@ -6,13 +6,13 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Transactions.Ending;
 
-/// <summary>Markers as calls between brokers, over the connections that replication has anyway.</summary>
-/// <param name="here">Writes those of partitions that this broker leads.</param>
+/// <summary>Sends markers as peer calls, over the replication connections.</summary>
+/// <param name="here">Writes the markers of partitions that this broker leads.</param>
 internal sealed class MeshMarkerTransport(BrokerId self, PeerMesh mesh, MarkersHere here) : IMarkerTransport
 {
     private static readonly PeerMethod Method = PeerMethods.WriteMarkers;
 
-    /// <summary>Answers what other brokers ask from now on.</summary>
+    /// <summary>Starts serving the calls of other brokers.</summary>
     public void Serve() => mesh.Handle(
         Method,
         async (_, body, _) => MarkerJson.Encode(await here.WriteAsync(MarkerJson.DecodeWishes(body.Span))));
@@ -33,7 +33,7 @@ internal sealed class MeshMarkerTransport(BrokerId self, PeerMesh mesh, MarkersH
         }
         catch (JsonException)
         {
-            // A newer broker's answer that this one can't read tells nothing, like none.
+            // An unreadable response from a newer broker counts as no response.
             return null;
         }
     }

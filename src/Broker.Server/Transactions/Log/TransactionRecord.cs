@@ -1,5 +1,5 @@
 namespace Broker.Server.Transactions.Log;
 
-/// <summary>A record of __transaction_state, understood.</summary>
-/// <param name="State">Null: nothing is known of the id any more.</param>
+/// <summary>A decoded record of __transaction_state.</summary>
+/// <param name="State">Null in a tombstone.</param>
 internal sealed record TransactionRecord(string Id, TransactionState? State);

@@ -6,21 +6,21 @@ using Broker.Protocol.Messages;
 namespace Broker.Server.Transactions.Log;
 
 /// <summary>
-/// Kafka's form of these records: key and value each begin with a version of their own. Keys of other versions are
-/// those of a newer coordinator: they stand in the log, and mean nothing here.
+/// Kafka's encoding of transaction records. Key and value each start with a version. Keys of other versions come from a
+/// newer coordinator: they stay in the log and are ignored.
 /// </summary>
 internal static class TransactionRecordCodec
 {
     private const short KeyVersion = 0;
     private const short ValueVersion = 1;
 
-    /// <summary>A null value says that what the key names is gone.</summary>
+    /// <summary>A null value is a tombstone.</summary>
     public static (byte[] Key, byte[]? Value) Encode(TransactionRecord record) => (
         Bytes(KeyVersion, new TransactionLogKey { TransactionalId = record.Id }),
         record.State is { } state ? Bytes(ValueVersion, ValueOf(state)) : null);
 
-    /// <summary>Null if this broker knows no such record.</summary>
-    /// <exception cref="ProtocolException">It is malformed, or of a version that is not known.</exception>
+    /// <summary>Returns null for an unknown record type.</summary>
+    /// <exception cref="ProtocolException">The record is malformed, or its value has an unknown version.</exception>
     public static TransactionRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value)
     {
         var reader = new ProtocolReader(key);

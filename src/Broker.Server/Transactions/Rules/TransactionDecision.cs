@@ -2,12 +2,12 @@ using Broker.Protocol;
 
 namespace Broker.Server.Transactions.Rules;
 
-/// <summary>What comes of a request: what is to be written first, if anything, and what is said then.</summary>
-/// <param name="Error">Said once <paramref name="Next"/> is committed.</param>
-/// <param name="Next">Null: nothing has to be written.</param>
+/// <summary>The result of a request: the state to write first, if any, and the error code to return.</summary>
+/// <param name="Error">Returned once <paramref name="Next"/> is committed.</param>
+/// <param name="Next">Null if nothing has to be written.</param>
 internal readonly record struct TransactionDecision(ErrorCode Error, TransactionState? Next)
 {
-    /// <summary>It can't be decided without a producer id that was never given to anybody.</summary>
+    /// <summary>The rule needs an unused producer id, and must be called again with one.</summary>
     public bool NeedsProducerId { get; init; }
 
     public static TransactionDecision Refuse(ErrorCode error) => new(error, null);

@@ -4,34 +4,34 @@ using Broker.Protocol;
 
 namespace Broker.Server.Transactions.Rules;
 
-// What may follow what:
+// State transitions:
 //   (nothing)            → Empty                          a producer's first InitProducerId
 //   Empty, Complete*     → Empty                          InitProducerId: the next epoch, or a new id
 //   Empty, Complete*     → Ongoing                        the first partition is added
 //   Prepare*             → Ongoing, with a prior          the same, before all markers are written
 //   Ongoing              → Ongoing                        one more partition
 //   Ongoing              → PrepareCommit, PrepareAbort    EndTxn
-//   Ongoing              → PrepareAbort, next epoch       InitProducerId, or its time is over: the old epoch is fenced
+//   Ongoing              → PrepareAbort, next epoch       InitProducerId, or a timeout: the old epoch is fenced
 //   PrepareCommit        → CompleteCommit                 all partitions have their markers
 //   PrepareAbort         → CompleteAbort
-//   Empty, Complete*     → PrepareAbort, next epoch       a producer that renews its epoch has begun nothing
+//   Empty, Complete*     → PrepareAbort, next epoch       EndTxn with an epoch bump aborts an empty transaction
 //   Empty, Complete*     → (nothing)                      unused for too long
-// Nothing else. What is prepared is done: neither a request nor a timeout changes it. A transaction with a prior does
-// not end, or its marker could overtake the prior's.
+// There are no others. A prepared outcome is final: neither a request nor a timeout changes it. A transaction with a
+// prior (TransactionState.Prior) cannot end, because its marker could overtake the prior's.
 
 /// <summary>
-/// Decides about transactions: pure functions of what the last record says, of the request and of the time. Error codes
-/// are Kafka's for the newest versions of its requests.
+/// The transaction state machine: pure functions of the current state, the request and the time. Error codes are those
+/// of the newest versions of Kafka's requests.
 /// </summary>
 internal static class TransactionRules
 {
-    /// <summary>The last epoch that a producer is given; the one behind it is left to fence it.</summary>
+    /// <summary>The highest epoch that a producer receives. The one above it is reserved for fencing.</summary>
     public const short LastEpochGiven = short.MaxValue - 1;
 
-    /// <summary>A producer wants to begin, or to go on after an error.</summary>
-    /// <param name="state">Null: nothing is known of the id.</param>
-    /// <param name="expected">What the producer has been given, if it has been given something.</param>
-    /// <param name="fresh">A new id, if there is one at hand.</param>
+    /// <summary>Handles InitProducerId, from a producer that starts or recovers from an error.</summary>
+    /// <param name="state">Null if the transactional id is unknown.</param>
+    /// <param name="expected">The producer's current id and epoch, if it has any.</param>
+    /// <param name="fresh">An unused producer id, if one has been allocated.</param>
     public static TransactionDecision Init(
         TransactionState? state,
         string id,
@@ -105,7 +105,7 @@ internal static class TransactionRules
         });
     }
 
-    /// <summary>Markers are ordered for each producer id, so a new id waits for the old one's.</summary>
+    /// <summary>Markers are ordered per producer id, so a new id must wait for the old id's markers.</summary>
     public static bool MayAdd(TransactionState? state, bool overlaps) =>
         state is not { IsEnding: true } || (overlaps && state.Next == ProducerId.None);
 
@@ -123,7 +123,7 @@ internal static class TransactionRules
             PresumedAfter = state.LastEpoch,
         };
 
-    /// <summary>Whether a producer may write to a partition in the transaction that is open; changes nothing.</summary>
+    /// <summary>Checks that the open transaction includes the partition. Changes nothing.</summary>
     public static ErrorCode Verify(
         TransactionState? state, ProducerId producer, short epoch, TopicPartition partition)
     {
@@ -159,10 +159,10 @@ internal static class TransactionRules
     }
 
     /// <summary>
-    /// The same for a producer that goes on with another epoch after every transaction (KIP-890, part 2): the marker
-    /// has the new one, and from then on nothing of the old one can be appended anywhere.
+    /// Handles EndTxn for a producer whose epoch is bumped after every transaction (KIP-890, part 2). The marker has
+    /// the new epoch, so no write of the old epoch can follow it.
     /// </summary>
-    /// <param name="fresh">A new id, if there is one at hand.</param>
+    /// <param name="fresh">An unused producer id, if one has been allocated.</param>
     public static TransactionDecision EndAndRenew(
         TransactionState? state, ProducerId producer, short epoch, bool commit, ProducerId? fresh, long now)
     {
@@ -195,11 +195,11 @@ internal static class TransactionRules
         });
     }
 
-    /// <summary>The time of a transaction is over; null if there is none to end.</summary>
+    /// <summary>Aborts a transaction that has timed out. Returns null if none is open.</summary>
     public static TransactionState? TimeOut(TransactionState state, long now) =>
         state.Status == TransactionStatus.Ongoing ? Interrupt(state, now) : null;
 
-    /// <summary>Every partition has its marker.</summary>
+    /// <summary>The state once every partition has its marker.</summary>
     public static TransactionState Complete(TransactionState state, long now) => state with
     {
         Producer = state.Heir.Producer,
@@ -211,11 +211,11 @@ internal static class TransactionRules
         UpdatedAt = now,
     };
 
-    /// <summary>Every partition of <see cref="TransactionState.FindEnding"/> has its marker.</summary>
+    /// <summary>The state once every partition of <see cref="TransactionState.FindEnding"/> has its marker.</summary>
     public static TransactionState Ended(TransactionState state, long now) =>
         state.IsEnding ? Complete(state, now) : state with { Prior = null };
 
-    /// <summary>Whether an id is unused since a time.</summary>
+    /// <summary>Whether the id has no unfinished transaction, and was last updated before that time.</summary>
     public static bool IsUnused(TransactionState state, long before) =>
         state.Status != TransactionStatus.Ongoing && !state.IsEnding && state.UpdatedAt < before;
 
@@ -231,7 +231,7 @@ internal static class TransactionRules
         UpdatedAt = now,
     };
 
-    // The next epoch is nobody's: whoever writes with the one that was given is refused from the marker on.
+    // No producer holds the bumped epoch, and from the marker on, partitions reject writes with the old one.
     private static TransactionState Fence(TransactionState state, long now) =>
         Prepare(state, (short)(state.Epoch + 1), commit: false, now) with { LastEpoch = -1 };
 
@@ -250,7 +250,7 @@ internal static class TransactionRules
 
     private static long NextNumber(TransactionState state, long now) => Math.Max(now, state.Number + 1);
 
-    // It has been given its next epoch, and has not heard of it.
+    // The producer's epoch was bumped, but the producer has not received the new one.
     private static bool IsBehind(TransactionState state, (ProducerId Producer, short Epoch) had) =>
         had.Epoch >= 0 && had.Epoch == state.LastEpoch
         && had.Producer == (state.Epoch == 0 ? state.Previous : state.Producer);
@@ -275,7 +275,7 @@ internal static class TransactionRules
 
     private static ErrorCode Check(TransactionState? state, ProducerId producer, short epoch)
     {
-        // Its new id is in force once the transaction that used up the old one is complete.
+        // The new producer id takes effect once the transaction that exhausted the old id's epochs is complete.
         if (state is { IsEnding: true } && (producer, epoch) == state.Heir)
             return ErrorCode.None;
         if (state is null || state.Producer != producer)

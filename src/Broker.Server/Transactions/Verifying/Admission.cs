@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Server.Transactions.Verifying;
 
-/// <summary>A partition's leader waits until a producer's transaction holds the partition.</summary>
+/// <summary>A partition leader's pending request to add its partition to a producer's transaction.</summary>
 internal sealed class Admission(ProducerId producer, short epoch, TopicPartition partition)
 {
     private readonly TaskCompletionSource<VerificationReply> _answer =

@@ -4,8 +4,8 @@ using Broker.Protocol;
 namespace Broker.Server.Transactions.Verifying;
 
 /// <summary>
-/// Who waits to be let into transactions, in the order in which they came. Who asks again while it waits gets the same
-/// answer, so there are never more than partitions. No locks.
+/// The pending requests to add partitions to transactions, in arrival order. A retry shares the pending request, so a
+/// producer epoch has at most one per partition. Not thread-safe.
 /// </summary>
 internal sealed class Admissions
 {
@@ -22,7 +22,7 @@ internal sealed class Admissions
         return admission.Answered;
     }
 
-    /// <summary>All that wait for an id; whoever takes them answers them.</summary>
+    /// <summary>Removes and returns the requests for an id. The caller must complete them.</summary>
     public IReadOnlyList<Admission> Take(string id) =>
         _waiting.Remove(id, out List<Admission>? waiting) ? waiting : [];
 

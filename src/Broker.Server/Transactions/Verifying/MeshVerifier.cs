@@ -11,14 +11,14 @@ using Broker.Server.Partitions.Transactions;
 namespace Broker.Server.Transactions.Verifying;
 
 /// <inheritdoc cref="ITransactionVerifier"/>
-/// <param name="here">Answers for the ids that this broker coordinates.</param>
+/// <param name="here">Verifies the transactional ids that this broker coordinates.</param>
 internal sealed class MeshVerifier(
     IClusterView cluster, PeerMesh mesh, Func<VerificationAsk, Task<VerificationReply>> here) : ITransactionVerifier
 {
     private static readonly PeerMethod Method = PeerMethods.VerifyTransaction;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>Answers what other brokers ask from now on.</summary>
+    /// <summary>Starts serving the calls of other brokers.</summary>
     public void Serve() => mesh.Handle(
         Method,
         async (_, body, _) => VerificationJson.Encode(await here(VerificationJson.DecodeAsk(body.Span))));
@@ -57,7 +57,7 @@ internal sealed class MeshVerifier(
         }
         catch (JsonException)
         {
-            // A newer broker's answer that this one can't read tells nothing, like none.
+            // An unreadable response from a newer broker counts as no response.
             return null;
         }
     }

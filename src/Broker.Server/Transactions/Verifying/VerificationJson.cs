@@ -13,11 +13,11 @@ internal sealed partial class VerificationJson : JsonSerializerContext
     public static byte[] Encode(VerificationReply reply) =>
         JsonSerializer.SerializeToUtf8Bytes(reply, Default.VerificationReply);
 
-    /// <exception cref="JsonException">The bytes are no question.</exception>
+    /// <exception cref="JsonException">The bytes are not a verification request.</exception>
     public static VerificationAsk DecodeAsk(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize(bytes, Default.VerificationAsk) ?? throw new JsonException("Empty request.");
 
-    /// <exception cref="JsonException">The bytes are no answer.</exception>
+    /// <exception cref="JsonException">The bytes are not a verification response.</exception>
     public static VerificationReply DecodeReply(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize(bytes, Default.VerificationReply) ?? throw new JsonException("Empty response.");
 }

@@ -3,8 +3,8 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Transactions.Verifying;
 
-/// <summary>What the coordinator knows.</summary>
-/// <param name="Error">Kafka's code; 0 for yes.</param>
+/// <summary>The coordinator's response to a verification request.</summary>
+/// <param name="Error">Kafka's error code; 0 if the write may proceed.</param>
 internal sealed record VerificationReply(short Error, long Number, int CoordinatorEpoch)
 {
     public PriorTransaction? Prior { get; init; }
