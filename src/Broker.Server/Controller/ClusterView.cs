@@ -7,7 +7,7 @@ using Broker.Server.Partitions;
 namespace Broker.Server.Controller;
 
 /// <inheritdoc cref="IClusterView"/>
-/// <param name="ownReplica">What this broker's replica of a partition knows of its leader; null if it has none.</param>
+/// <param name="ownReplica">The leader that this broker's replica of a partition knows; null without a replica.</param>
 internal sealed class ClusterView(
     BrokerId self,
     MetadataWatch watch,
@@ -36,7 +36,7 @@ internal sealed class ClusterView(
             if (leader != BrokerId.None && (leader == self || IsAlive(leader)))
                 return leader;
 
-            // Rather not this one: cut off from the others, it would never hear of a leader.
+            // Prefer another broker: if this one is cut off, it will never learn of a leader.
             return Image.Brokers.Keys.Where(IsAlive).OrderBy(broker => broker == self).FirstOrDefault(BrokerId.None);
         }
     }
@@ -132,7 +132,7 @@ internal sealed class ClusterView(
         || (Image.FindPartition(id) is { } partition && partition.Term == leader.Epoch
             && !partition.InSync.Contains(self));
 
-    // While replicas move, the image does not say which of them vote.
+    // During a reassignment, the image does not show which replicas are voters.
     private bool MayElect(PartitionImage partition) =>
         partition.Reassignment is not null
         || partition.Replicas.Count(CanBeReached) > partition.Replicas.Length / 2;

@@ -5,7 +5,7 @@ using Broker.Server.Controller.Messages;
 
 namespace Broker.Server.Controller;
 
-/// <summary>The controller as handlers see it, on any broker.</summary>
+/// <summary>The controller client that request handlers use, on any broker.</summary>
 internal sealed class ControllerClient(
     ControllerRoute route,
     MetadataWatch watch,
@@ -67,7 +67,8 @@ internal sealed class ControllerClient(
     public async Task<(ControllerFault Fault, Refusal? Refusal)> AlterBrokerConfigsAsync(
         BrokerConfigWish wish, bool validateOnly, TimeSpan timeout, CancellationToken cancellation)
     {
-        // Below the level brokers have nothing but the mark, and a leader of an older version knows no other question.
+        // Below the feature level the draining flag is a broker's only setting, and an older leader knows only
+        // MarkDraining.
         ControllerRequest request =
             watch.Image.Level < FeatureLevel.BrokerConfigs && wish is { Changes: [], IsDraining: { } isDraining }
                 ? new MarkDraining(wish.Broker, isDraining, validateOnly)
@@ -108,7 +109,7 @@ internal sealed class ControllerClient(
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) =>
         producerIds.NextAsync(cancellation);
 
-    // An array that was never made means an empty one; it can't travel.
+    // A default ImmutableArray cannot be serialized, so it is replaced with an empty one.
     private static TopicWish Whole(TopicWish wish) => wish with
     {
         Assignments = wish.Assignments.IsDefault ? [] : wish.Assignments,
@@ -139,7 +140,7 @@ internal sealed class ControllerClient(
         _ => ControllerFault.NoController,
     };
 
-    // By the image, which every leader reports itself to: what the client asks next may be answered by any broker.
+    // Waits for leaders in the metadata image, because the client's next request may go to any broker.
     private async Task<ImmutableArray<TopicAnswer>> UntilLedAsync(
         ImmutableArray<TopicAnswer> answers, long began, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -150,7 +151,7 @@ internal sealed class ControllerClient(
             answer => IsLed(image, answer) ? answer : answer with { Fault = ControllerFault.TimedOut })];
     }
 
-    // A topic that is gone again, or that was not granted, is not waited for.
+    // A topic that was rejected, or has been deleted since, needs no leaders.
     private static bool IsLed(ClusterImage image, TopicAnswer answer) =>
         answer.Fault != ControllerFault.None
         || image.FindTopic(answer.Id) is not { } topic

@@ -1,16 +1,16 @@
 namespace Broker.Server.Controller;
 
-/// <summary>Why the controller did not grant a wish.</summary>
+/// <summary>Why a controller request did not succeed.</summary>
 public enum ControllerFault : byte
 {
     None,
 
-    /// <summary>Not allowed; the refusal beside it says why.</summary>
+    /// <summary>The request was rejected, and the accompanying refusal has the reason.</summary>
     Refused,
 
-    /// <summary>No metadata leader could be asked, or the outcome is not known.</summary>
+    /// <summary>No metadata leader was reachable, or the outcome is unknown.</summary>
     NoController,
 
-    /// <summary>Granted, but not yet in effect when patience ended.</summary>
+    /// <summary>The change was committed, but had not taken effect by the timeout.</summary>
     TimedOut,
 }

@@ -7,9 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// The way to whoever leads the metadata group: here, or at another broker, or, where leadership is moving, at the
-/// next leader as soon as there is one. Requests may be asked again: each is decided so that a second time changes
-/// nothing.
+/// Routes requests to the metadata leader, local or remote, and retries at the next leader during a failover. Retries
+/// are safe: handling a request a second time changes nothing.
 /// </summary>
 internal sealed class ControllerRoute(
     BrokerId self,
@@ -23,8 +22,8 @@ internal sealed class ControllerRoute(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
-    /// Null if no leader answered within <paramref name="patience"/>. On return this broker's image holds what the
-    /// reply speaks of, unless patience ended first.
+    /// Returns null if no leader responded within <paramref name="patience"/>. Otherwise waits, within the same
+    /// timeout, until this broker's image includes the change.
     /// </summary>
     public async Task<ControllerReply?> AskAsync(
         ControllerRequest request, TimeSpan patience, CancellationToken cancellation)
@@ -55,14 +54,13 @@ internal sealed class ControllerRoute(
             if (Left(began, patience) <= TimeSpan.Zero)
                 return null;
 
-            // The same leader is asked again after a moment: it may only just have begun, or the session be coming
-            // back.
+            // Retry the same leader after a pause: it may be newly elected, or the peer session may be reconnecting.
             await watch.UntilLedAsync(leadership, Min(Pause, Left(began, patience)), cancellation);
         }
     }
 
     /// <summary>
-    /// A leader that is paused or cut off never answers: it is waited for only as long as nobody else leads.
+    /// A paused or unreachable leader never responds, so the call is abandoned when the leadership changes.
     /// </summary>
     private async ValueTask<ControllerReply?> CallAsync(
         MetadataLeadership leadership, ControllerRequest request, CancellationToken cancellation)

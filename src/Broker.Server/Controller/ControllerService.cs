@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// The metadata leader's side of the controller: answers what brokers ask, judges who is alive, and commits each tick's
-/// leadership reports as one record. Every broker has one; it decides only while its broker leads the metadata group.
+/// The controller on the metadata leader: handles the brokers' requests, tracks their liveness, and commits each tick's
+/// leadership reports as one record. Every broker has one, but it is active only on the metadata leader.
 /// </summary>
 internal sealed class ControllerService
 {
@@ -29,8 +29,8 @@ internal sealed class ControllerService
     private readonly RunningClock _clock;
     private long _term = -1;
 
-    /// <param name="decisions">Shared with whoever else decides on this broker.</param>
-    /// <param name="defaults">In force with that image.</param>
+    /// <param name="decisions">Shared with the other components of this broker that propose metadata changes.</param>
+    /// <param name="defaults">Returns the effective topic defaults for an image.</param>
     public ControllerService(
         DecisionQueue decisions,
         IMetadataLog log,
@@ -106,8 +106,9 @@ internal sealed class ControllerService
         };
     }
 
-    /// <summary>A peer's process is known to be gone: it is fenced at the next tick instead of after its
-    /// session.</summary>
+    /// <summary>
+    /// Reports that a peer's process has ended. It is fenced at the next tick, without a session timeout.
+    /// </summary>
     public void PeerGone(BrokerId broker, ProcessIncarnation process)
     {
         lock (_gate)
@@ -150,7 +151,7 @@ internal sealed class ControllerService
             ControllerLog.Fenced(_logger, fenced.Broker);
     }
 
-    // A process that was killed has no connection any more, and is fenced by one of the next ticks only.
+    // A killed broker loses its connection at once, but is fenced only at a later tick.
     private ImmutableSortedSet<BrokerId> Avoided(ClusterImage image) =>
     [
         .. image.Brokers.Keys.Where(broker => _sight.Seen(broker) is null || image.IsInMaintenance(broker)),

@@ -1,32 +1,33 @@
 namespace Broker.Server.Controller;
 
-/// <summary>The controller's times.</summary>
+/// <summary>The controller's intervals and timeouts.</summary>
 internal sealed record ControllerTimings
 {
     public static readonly ControllerTimings Default = new();
 
-    /// <summary>How often the leader commits reports and judges liveness.</summary>
+    /// <summary>How often the leader commits leadership reports and checks broker liveness.</summary>
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How often a broker with nothing to report says that it lives.</summary>
+    /// <summary>The heartbeat interval of a broker that has nothing to report.</summary>
     public TimeSpan Heartbeat { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Silence of this length fences a broker.</summary>
+    /// <summary>A broker that sends no heartbeat for this long is fenced.</summary>
     public TimeSpan Session { get; init; } = TimeSpan.FromSeconds(6);
 
-    /// <summary>How long a broker that leaves, and a reservation of producer ids, wait for the next metadata
-    /// leader.</summary>
+    /// <summary>How long a stopping broker, or a producer id allocation, waits for a new metadata leader.</summary>
     public TimeSpan Failover { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long a client's wish waits for the next metadata leader before its client is told that there is none. More
-    /// than the above: waiting costs nobody anything, and many a client gives up at an error.
+    /// How long a client's request waits for a new metadata leader before it fails. Longer than <see cref="Failover"/>,
+    /// because waiting is cheap and many clients give up on an error.
     /// </summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long one call to the leader may take.</summary>
     public TimeSpan Call { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The same for a heartbeat: one that is lost on a broken link must leave time for another.</summary>
+    /// <summary>
+    /// The call timeout of a heartbeat: one that is lost on a broken link must leave time for another.
+    /// </summary>
     public TimeSpan HeartbeatCall { get; init; } = TimeSpan.FromSeconds(1);
 }

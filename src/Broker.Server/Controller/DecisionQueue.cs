@@ -6,13 +6,12 @@ using Broker.Server.Controller.Messages;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// The metadata leader's one place where something is decided: one decision at a time, each on an image that holds all
-/// before it, and committed only in the term in which it was made. On any other broker it answers that it does not
-/// lead.
+/// Serializes the metadata leader's decisions. Each is made on an image that includes all earlier ones, and is
+/// committed only in the term in which it was made. On any other broker it returns NotLeader.
 /// </summary>
 internal sealed class DecisionQueue(BrokerId self, IMetadataLog log)
 {
-    // Only this broker proposes in its term, but what the term before it left may still be applied in between.
+    // Only this broker proposes in its term, but entries of the previous term may still be applied in between.
     private const int Tries = 3;
 
     private readonly Turns _turn = new(1);

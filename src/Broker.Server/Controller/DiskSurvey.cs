@@ -4,9 +4,9 @@ using Broker.Model;
 
 namespace Broker.Server.Controller;
 
-/// <summary>What brokers answered when they were asked what their disks have room for.</summary>
-/// <param name="Reports">Without those of a version that does not tell.</param>
-/// <param name="Silent">They know the question, and have not answered.</param>
+/// <summary>The disk space reports that were collected from the brokers.</summary>
+/// <param name="Reports">Omits brokers of releases that do not support the call.</param>
+/// <param name="Silent">The other brokers that returned no valid report.</param>
 internal sealed record DiskSurvey(
     IReadOnlyDictionary<BrokerId, RoomReport> Reports, ImmutableSortedSet<BrokerId> Silent)
 {

@@ -3,12 +3,14 @@ using Broker.Model;
 
 namespace Broker.Server.Controller;
 
-/// <summary>What the metadata leader can find out about brokers itself, beside what they report.</summary>
+/// <summary>The metadata leader's direct view of the brokers, in addition to their heartbeats.</summary>
 internal interface IBrokerSight
 {
-    /// <summary>The process that can be called, directly or by relay; without one a broker is in doubt.</summary>
+    /// <summary>
+    /// The broker's process, if it is reachable directly or by relay. Null means that it may be down.
+    /// </summary>
     ProcessIncarnation? Seen(BrokerId broker);
 
-    /// <summary>Asks what their disks have room for.</summary>
+    /// <summary>Collects the brokers' disk space reports.</summary>
     Task<DiskSurvey> AskDisksAsync(IEnumerable<BrokerId> brokers, CancellationToken cancellation);
 }

@@ -5,8 +5,8 @@ using Broker.Server.Partitions;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// The cluster as this broker knows it now: the last image that it applied, overlaid with what its own replicas and
-/// connections know of newer, so that a partition's failover need not wait for the metadata group. Any thread.
+/// This broker's current view of the cluster: its latest metadata image, overlaid with newer facts from its own
+/// replicas and connections, so that a partition's failover need not wait for the metadata quorum. Thread-safe.
 /// </summary>
 public interface IClusterView
 {
@@ -14,16 +14,19 @@ public interface IClusterView
 
     ClusterImage Image { get; }
 
-    /// <summary>The metadata leader; while none is known any broker that lives, since each forwards; else
-    /// none.</summary>
+    /// <summary>
+    /// The metadata leader. If none is known, any live broker, since all of them forward requests; otherwise None.
+    /// </summary>
     BrokerId Controller { get; }
 
-    /// <summary>None, with the newest epoch known, while nobody leads or the leader is known dead.</summary>
+    /// <summary>
+    /// The partition's leader. None, with the newest known epoch, if there is none or it is known dead.
+    /// </summary>
     LeaderView LeaderOf(TopicImage topic, int partition);
 
     /// <summary>
-    /// The leader; while too few replicas can be reached to elect one, a replica that can: it goes on serving what it
-    /// knows to be committed.
+    /// The broker to fetch from: the leader or, while too few replicas are reachable to elect one, a reachable replica,
+    /// which keeps serving the records that it knows to be committed.
     /// </summary>
     LeaderView ReaderOf(TopicImage topic, int partition);
 
@@ -48,18 +51,18 @@ public interface IClusterView
     /// <summary>Whether the broker is known to have a hung or slow disk.</summary>
     bool HasStalledDisk(BrokerId broker) => false;
 
-    /// <summary>Alive, or lost not longer ago than <c>broker.session.timeout.ms</c>.</summary>
+    /// <summary>Whether the broker is alive, or disconnected at most <c>broker.session.timeout.ms</c> ago.</summary>
     bool WasAliveLately(BrokerId broker);
 
     /// <summary>
-    /// Waits, for less than a second and only where something broke just now, until the leaders of these topics'
-    /// partitions are such as a client can be sent to.
+    /// Waits until the partitions of these topics have leaders that clients can be sent to. Pings the leaders and, only
+    /// right after a peer session has ended, waits for elections. Takes less than a second.
     /// </summary>
     ValueTask SettleAsync(IReadOnlyCollection<TopicImage> topics, CancellationToken cancellation);
 
     /// <summary>
-    /// Linearizable: on return <see cref="Image"/> holds all that was committed before the call. False if no metadata
-    /// leader could be asked within <paramref name="patience"/>.
+    /// Linearizable: on return, <see cref="Image"/> includes everything that was committed before the call. Returns
+    /// false if no metadata leader responded within <paramref name="patience"/>.
     /// </summary>
     ValueTask<bool> BarrierAsync(TimeSpan patience, CancellationToken cancellation);
 }

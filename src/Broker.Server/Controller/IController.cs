@@ -5,16 +5,14 @@ using Broker.Model;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// Changes the cluster, at whichever broker leads the metadata group. Answers are values, one for each wish and in
-/// their
-/// order; on return this broker's own image shows what was granted. Any thread.
+/// Changes the cluster's metadata through the metadata leader. Errors are returned as values, with one result per
+/// requested item, in order. On return, this broker's image includes the accepted changes. Thread-safe.
 /// </summary>
 public interface IController
 {
     /// <summary>
-    /// Answers when all partitions have leaders; at <paramref name="timeout"/> with
-    /// <see cref="ControllerFault.TimedOut"/>
-    /// though the topics were created.
+    /// Completes when all partitions have leaders. After <paramref name="timeout"/> it returns
+    /// <see cref="ControllerFault.TimedOut"/>, although the topics were created.
     /// </summary>
     Task<ImmutableArray<TopicAnswer>> CreateTopicsAsync(
         ImmutableArray<TopicWish> wishes, bool validateOnly, TimeSpan timeout, CancellationToken cancellation);
@@ -22,33 +20,31 @@ public interface IController
     Task<ImmutableArray<TopicAnswer>> DeleteTopicsAsync(
         ImmutableArray<TopicId> topics, TimeSpan timeout, CancellationToken cancellation);
 
-    /// <summary>Answers like <see cref="CreateTopicsAsync"/>.</summary>
+    /// <summary>Completes like <see cref="CreateTopicsAsync"/>.</summary>
     Task<ImmutableArray<TopicAnswer>> CreatePartitionsAsync(
         ImmutableArray<PartitionsWish> wishes, bool validateOnly, TimeSpan timeout, CancellationToken cancellation);
 
-    /// <summary>
-    /// Answers when the wishes are written down: the brokers' running partitions follow within moments.
-    /// </summary>
+    /// <summary>Completes when the changes are committed. Running partitions apply them shortly afterwards.</summary>
     Task<ImmutableArray<TopicAnswer>> AlterTopicConfigsAsync(
         ImmutableArray<TopicConfigWish> wishes, bool validateOnly, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>
-    /// Answers when the wishes are written down, not when the replicas have moved. The wishes name different
-    /// partitions.
+    /// Completes when the reassignments are committed, not when the replicas have moved. Each partition may appear only
+    /// once.
     /// </summary>
     Task<ImmutableArray<TopicAnswer>> ReassignAsync(
         ImmutableArray<ReassignmentWish> wishes, TimeSpan timeout, CancellationToken cancellation);
 
-    /// <summary>Answers when this broker, too, is at the level.</summary>
-    /// <returns>Why the level was not raised; no fault where it is there.</returns>
+    /// <summary>Completes when this broker has applied the new level too.</summary>
+    /// <returns>The reason for a failure. It is not a fault if the cluster is already at that level.</returns>
     Task<(ControllerFault Fault, Refusal? Refusal)> RaiseFeatureLevelAsync(
         int level, bool validateOnly, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>
-    /// Changes the configs of a broker, or of all, and whether it is to leave, which moves nothing. Answers when that
-    /// is written down: the brokers follow within moments.
+    /// Changes the configs of one broker or of all, and a broker's draining flag, which itself moves no replicas.
+    /// Completes when the change is committed. Brokers apply it shortly afterwards.
     /// </summary>
-    /// <returns>Why it was not done; no fault where it is so already.</returns>
+    /// <returns>The reason for a failure. It is not a fault if nothing changes.</returns>
     Task<(ControllerFault Fault, Refusal? Refusal)> AlterBrokerConfigsAsync(
         BrokerConfigWish wish, bool validateOnly, TimeSpan timeout, CancellationToken cancellation);
 
@@ -61,7 +57,7 @@ public interface IController
         BrokerId broker, TimeSpan timeout, CancellationToken cancellation) =>
         throw new NotSupportedException("This controller cannot unregister brokers.");
 
-    /// <summary>A producer id that nobody else has or will have; null if no metadata leader could be asked.</summary>
+    /// <summary>Allocates a producer id that is unique in the cluster; null if no metadata leader responds.</summary>
     ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation);
 
     /// <summary>Changes ACLs and client quotas, and returns when the change is committed.</summary>

@@ -6,23 +6,23 @@ namespace Broker.Server.Controller;
 
 /// <summary>
 /// Keeps clients from being sent to a dead leader. Every other broker is pinged before it is named as a leader. For a
-/// second after a peer session ends, a partition without a leader gets the time of an election. Thread-safe.
+/// second after a peer session ends, requests wait for the election of partitions that have no leader. Thread-safe.
 /// </summary>
-/// <param name="hasSession">Whether this broker has a session with that one now.</param>
-/// <param name="signOfLife">Done when the broker has answered, its session has ended, or the time is over.</param>
+/// <param name="hasSession">Whether this broker currently has a peer session with that broker.</param>
+/// <param name="signOfLife">Pings a broker. Completes on its response, the end of its session, or the timeout.</param>
 internal sealed class LeaderSettling(
     BrokerId self,
     Func<BrokerId, bool> hasSession,
     Func<BrokerId, TimeSpan, CancellationToken, Task> signOfLife,
     TimeProvider time)
 {
-    /// <summary>A broker that lives but needs longer is named all the same.</summary>
+    /// <summary>The ping timeout. A live broker that takes longer is still named as the leader.</summary>
     public static readonly TimeSpan Answer = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>What an election after a process's end takes, several times over.</summary>
+    /// <summary>The wait for a leader: several times what an election takes after a process ends.</summary>
     public static readonly TimeSpan Election = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>A partition that has been without a leader for longer is not waited for.</summary>
+    /// <summary>How long after the end of a peer session requests wait for elections.</summary>
     public static readonly TimeSpan Recent = TimeSpan.FromSeconds(1);
 
     private readonly Pulse _changes = new();
@@ -39,7 +39,7 @@ internal sealed class LeaderSettling(
     /// <summary>A leader may have changed.</summary>
     public void Changed() => _changes.Fire();
 
-    /// <summary>Cancelled, it ends at once: the answer is what is known then.</summary>
+    /// <summary>On cancellation it returns at once, and the caller uses the leaders known so far.</summary>
     public async ValueTask SettleAsync(
         IClusterView view, IReadOnlyCollection<TopicImage> topics, CancellationToken cancellation)
     {
@@ -81,7 +81,7 @@ internal sealed class LeaderSettling(
         && leader != BrokerId.None
         && (leader == self || hasSession(leader));
 
-    // What has a leader is not looked at again: an election of thousands of partitions tells of each.
+    // A partition with a leader is not checked again, because thousands of elections each fire a notification.
     private bool AreLed(IClusterView view, Stack<(TopicImage Topic, int Partition)> open)
     {
         while (open.TryPeek(out (TopicImage Topic, int Partition) next) && IsLed(view, next.Topic, next.Partition))

@@ -4,9 +4,8 @@ using Broker.Model;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// What this broker has applied of the metadata log, for whoever asks, and a pulse for whoever waits for a change of
-/// image or
-/// leadership.
+/// Publishes the metadata image that this broker has applied, and lets callers wait for a change of the image or of the
+/// metadata leadership.
 /// </summary>
 internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMetadataSubscriber
 {
@@ -14,20 +13,24 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
     private volatile ClusterImage _image = ClusterImage.Empty;
     private long _topology;
 
-    /// <summary>Called after every change, in order, on the log's thread: quick, and without exceptions.</summary>
+    /// <summary>
+    /// Raised after every change, in order, on the log's thread. Handlers must be quick and not throw.
+    /// </summary>
     public event Action? Changed;
 
-    /// <summary>The image now has this broker's, or another's, report of a partition that it leads.</summary>
+    /// <summary>
+    /// Raised with the partition and its leader when a leadership report is applied or an image is loaded.
+    /// </summary>
     public event Action<PartitionId, BrokerId>? LeaderTold;
 
-    /// <summary>A topic of this name is gone. Like <see cref="Changed"/>.</summary>
+    /// <summary>Raised with the name of a deleted topic, under the rules of <see cref="Changed"/>.</summary>
     public event Action<string>? TopicGone;
 
     public ClusterImage Image => _image;
 
     /// <summary>
-    /// Grows whenever topics, partitions or replicas came or went, or are to be run otherwise; it moves after the image
-    /// does.
+    /// A counter that increases when topics, partitions, replicas or their configs change. It is incremented after the
+    /// image is published.
     /// </summary>
     public long Topology => Volatile.Read(ref _topology);
 
@@ -35,7 +38,7 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
 
     public void Begin() => log.Subscribe(this);
 
-    /// <summary>Whoever waits looks again: something else that it asks for has changed.</summary>
+    /// <summary>Makes waiters check their conditions again, after a change outside the image.</summary>
     public void Nudge() => _changes.Fire();
 
     public Task<bool> UntilAsync(
@@ -61,7 +64,7 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
         }
     }
 
-    /// <summary>Waits for a leader other than the one who just said that it is none.</summary>
+    /// <summary>Waits for a known leadership that differs from the one whose request failed.</summary>
     public Task<bool> UntilLedAsync(
         MetadataLeadership refused, TimeSpan patience, CancellationToken cancellation) => _changes.UntilAsync(
             () => log.Leadership is { } now && now.Leader != BrokerId.None && now != refused,
@@ -69,7 +72,7 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
             time,
             cancellation);
 
-    /// <summary>Waits until another broker leads; at once where this one does not lead.</summary>
+    /// <summary>Waits until another broker is known to be the metadata leader.</summary>
     public Task<bool> UntilLedByAnotherAsync(BrokerId self, TimeSpan patience, CancellationToken cancellation) =>
         _changes.UntilAsync(
             () => log.Leadership.Leader is var now && now != BrokerId.None && now != self,

@@ -3,8 +3,9 @@ using Broker.Model;
 
 namespace Broker.Server.Controller;
 
-/// <summary>A topic that somebody wants to have more partitions.</summary>
-/// <param name="Total">How many it shall have then.</param>
-/// <param name="Assignments">The replicas of the new ones, the preferred leader first; empty to let them be
-/// placed.</param>
+/// <summary>A request to add partitions to a topic.</summary>
+/// <param name="Total">The partition count afterwards.</param>
+/// <param name="Assignments">
+/// The replicas of each new partition, preferred leader first; empty for automatic placement.
+/// </param>
 public sealed record PartitionsWish(string Topic, int Total, ImmutableArray<ImmutableArray<BrokerId>> Assignments);

@@ -11,7 +11,7 @@ internal sealed class ProducerIdBlock(ControllerRoute route, Func<AllocateProduc
     private long _next;
     private long _end;
 
-    /// <summary>Null while no metadata leader can be asked.</summary>
+    /// <summary>Returns null if a new block is needed and no metadata leader provides one.</summary>
     public async ValueTask<ProducerId?> NextAsync(CancellationToken cancellation)
     {
         await _turn.EnterAsync(cancellation);

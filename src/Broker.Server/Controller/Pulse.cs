@@ -3,9 +3,8 @@ using Broker.Replication;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// Something that happens again and again, and whose next time can be awaited. Take <see cref="Next"/> first, look at
-/// the
-/// state second, wait third: so nothing is missed. Costs nothing while nobody waits.
+/// A recurring event that can be awaited. To miss nothing, take <see cref="Next"/> first, then check the state, and
+/// then wait. Firing allocates nothing while there are no waiters.
 /// </summary>
 internal sealed class Pulse
 {
@@ -34,8 +33,7 @@ internal sealed class Pulse
     }
 
     /// <summary>
-    /// Waits until the condition holds; false if that took longer than <paramref name="patience"/>, which may be
-    /// infinite.
+    /// Waits until the condition holds. Returns false after <paramref name="patience"/>, which may be infinite.
     /// </summary>
     public async Task<bool> UntilAsync(
         Func<bool> condition, TimeSpan patience, TimeProvider time, CancellationToken cancellation)

@@ -5,12 +5,10 @@ using Broker.Server.Controller.Messages;
 
 namespace Broker.Server.Controller;
 
-/// <summary>
-/// Several partitions' replicas are to be moved: one decision, and one record for all that is granted.
-/// </summary>
+/// <summary>Plans a reassignment request as one decision, with one record for all accepted moves.</summary>
 internal static class ReassignmentDecisions
 {
-    /// <summary>The wishes name different partitions, so that none depends on another.</summary>
+    /// <summary>Each partition appears only once in the request, so the moves are independent.</summary>
     public static Decision Reassign(ClusterImage image, ReassignPartitions request, TopicDefaults defaults)
     {
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();

@@ -8,12 +8,12 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// Has replicas of brokers that are gone for too long rebuilt on others: looks twice a second, on the metadata leader
-/// alone, and writes down where they are to be. The partitions' leaders do the rest, as for any other move.
+/// Re-replicates the partitions of brokers that have been offline for too long. It checks twice a second, only on the
+/// metadata leader, and commits the new targets. The partitions' leaders do the rest, as for any reassignment.
 /// </summary>
-/// <param name="decisions">Shared with whoever else decides on this broker.</param>
-/// <param name="options">In force now; the delay stays what it was.</param>
-/// <param name="sight">A broker without a connection gets nothing, nor does one whose disk would be full.</param>
+/// <param name="decisions">Shared with the other components of this broker that propose metadata changes.</param>
+/// <param name="options">Returns the current options. The delay is read only once, at construction.</param>
+/// <param name="sight">Excludes target brokers that are unreachable or whose disk would fill up.</param>
 internal sealed class ReplicaRebuilder(
     DecisionQueue decisions,
     IMetadataLog log,
@@ -24,7 +24,9 @@ internal sealed class ReplicaRebuilder(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Disks fill slowly, and what is decided meanwhile is counted.</summary>
+    /// <summary>
+    /// How long disk reports are reused. Disks fill slowly, and the planner counts the moves made since.
+    /// </summary>
     private static readonly TimeSpan DiskPause = TimeSpan.FromSeconds(5);
 
     private readonly BrokerAbsence _absence = new(options().Delay);
@@ -101,7 +103,7 @@ internal sealed class ReplicaRebuilder(
         _disksSeen = Now;
     }
 
-    // Who is back by the image that is decided on is no longer among those who are gone.
+    // A broker that is alive again in this image no longer counts as overdue.
     private Rebuild PlanOn(ClusterImage image, IReadOnlySet<BrokerId> overdue, DiskSurvey disks) =>
         RebuildPlanner.Make(
             image,
@@ -112,7 +114,7 @@ internal sealed class ReplicaRebuilder(
             disks.Reports,
             options().ConcurrentPartitions);
 
-    // Once for each set of brokers that are gone, not once for each look.
+    // Logs each obstacle once per set of offline brokers, not on every check.
     private void Tell(ImmutableArray<StuckPartition> stuck, IReadOnlySet<BrokerId> overdue)
     {
         string brokers = string.Join(", ", overdue);

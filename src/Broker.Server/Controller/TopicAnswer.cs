@@ -3,7 +3,8 @@ using Broker.Model;
 
 namespace Broker.Server.Controller;
 
-/// <summary>What became of a wish about a topic. Id, partitions and factor are the topic's once the wish is
-/// granted.</summary>
+/// <summary>
+/// The result of a topic request. On success, the id, partition count and replication factor are the topic's.
+/// </summary>
 public sealed record TopicAnswer(
     ControllerFault Fault, Refusal? Refusal, string Name, TopicId Id, int Partitions, int ReplicationFactor);

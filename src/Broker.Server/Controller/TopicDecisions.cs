@@ -6,13 +6,12 @@ using Broker.Server.Controller.Messages;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// Several wishes, one decision: each is planned on the image as the wishes before it leave it. A wish that was
-/// granted already
-/// (asked again after a change of leader) is answered as granted: topic ids are drawn by the one who asks.
+/// Plans the topics of a request as one decision, each on the image that the earlier ones produce. A retry after a
+/// failover succeeds if its change was already committed, which is recognizable because the caller generates topic ids.
 /// </summary>
 internal static class TopicDecisions
 {
-    /// <param name="doubted">Brokers that get replicas only where others don't suffice.</param>
+    /// <param name="doubted">Brokers that get replicas only if the other brokers do not suffice.</param>
     public static Decision Create(
         ClusterImage image, CreateTopics request, TopicDefaults defaults, IReadOnlySet<BrokerId> doubted,
         MetadataBudget budget)
@@ -50,7 +49,7 @@ internal static class TopicDecisions
         return draft.Decide(validateOnly: false);
     }
 
-    /// <param name="doubted">Brokers that get replicas only where others don't suffice.</param>
+    /// <param name="doubted">Brokers that get replicas only if the other brokers do not suffice.</param>
     public static Decision Grow(
         ClusterImage image, CreatePartitions request, TopicDefaults defaults, IReadOnlySet<BrokerId> doubted,
         MetadataBudget budget)

@@ -1,23 +1,24 @@
 namespace Broker.Server.Elections;
 
-/// <summary>What became of a wish that a partition be led by its preferred replica.</summary>
+/// <summary>The result of a leader election request for one partition.</summary>
 public enum ElectionOutcome : byte
 {
-    /// <summary>It leads.</summary>
+    /// <summary>The election succeeded.</summary>
     Elected,
 
-    /// <summary>It led already.</summary>
+    /// <summary>No election was needed, for example because the preferred replica already leads.</summary>
     NotNeeded,
 
     /// <summary>
-    /// It is dead, behind, damaged or without room; or nobody leads, and the replicas will elect by themselves.
+    /// The preferred replica is down, lagging, corrupt or out of disk space. Or the partition has no leader, and its
+    /// replicas will elect one themselves.
     /// </summary>
     PreferredNotAvailable,
 
-    /// <summary>Leadership moved meanwhile: whoever was asked does not lead.</summary>
+    /// <summary>The leadership moved, so the broker that received the request no longer leads.</summary>
     NotLeader,
 
-    /// <summary>It was begun, and not seen to have ended in time.</summary>
+    /// <summary>The election was requested, but its completion was not observed in time.</summary>
     TimedOut,
 
     UnknownPartition,

@@ -4,10 +4,10 @@ using Broker.Model;
 
 namespace Broker.Server.Elections;
 
-/// <summary>Carries wishes to the broker that leads the partitions.</summary>
+/// <summary>Sends election requests to another broker.</summary>
 internal interface IElectionTransport
 {
-    /// <summary>One outcome for each wish; null if it is not known whether the broker heard them.</summary>
+    /// <summary>Returns one outcome per request, or null if no valid response arrived.</summary>
     ValueTask<ImmutableArray<ElectionOutcome>?> CallAsync(
         BrokerId leader, ImmutableArray<Handover> wishes, TimeSpan patience, CancellationToken cancellation);
 }

@@ -3,13 +3,14 @@ using Broker.Model;
 
 namespace Broker.Server.Elections;
 
-/// <summary>Gives leadership to preferred replicas, the first of their lists, because somebody wants it. Any
-/// thread.</summary>
+/// <summary>
+/// Runs leader elections on request. The preferred leader is a partition's first replica. Thread-safe.
+/// </summary>
 public interface IElections
 {
     /// <summary>
-    /// One outcome for each partition, in their order. Where it is <see cref="ElectionOutcome.Elected"/>, this broker
-    /// knows of it on return.
+    /// Transfers leadership to the preferred replicas, and returns one outcome per partition, in order. With
+    /// <see cref="ElectionOutcome.Elected"/>, this broker already sees the new leader.
     /// </summary>
     Task<ImmutableArray<ElectionOutcome>> ElectPreferredAsync(
         ImmutableArray<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);

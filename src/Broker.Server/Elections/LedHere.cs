@@ -5,11 +5,11 @@ using Broker.Replication;
 
 namespace Broker.Server.Elections;
 
-/// <summary>Hands over what this broker leads, at somebody's wish.</summary>
-/// <param name="find">This broker's replica; null if it has none.</param>
+/// <summary>Transfers the leadership of partitions that this broker leads, on request.</summary>
+/// <param name="find">Returns this broker's replica, or null if it has none.</param>
 internal sealed class LedHere(Func<PartitionId, Replica?> find)
 {
-    // No proposal is taken while a leadership moves: not all at once.
+    // A partition accepts no writes during a transfer, so the number of concurrent transfers is limited.
     private const int AtOnce = 64;
 
     public async Task<ImmutableArray<ElectionOutcome>> GiveAsync(

@@ -6,13 +6,13 @@ using Broker.Replication;
 
 namespace Broker.Server.Elections;
 
-/// <summary>Wishes as calls between brokers, over the connections that replication has anyway.</summary>
+/// <summary>Sends election requests as peer calls, over the replication connections.</summary>
 internal sealed class MeshElectionTransport(PeerMesh mesh, PeerMethod method) : IElectionTransport
 {
     public static readonly PeerMethod Transfer = PeerMethods.TransferLeadership;
     public static readonly PeerMethod AcceptStateLoss = PeerMethods.AcceptStateLoss;
 
-    /// <summary>Answers what other brokers ask from now on.</summary>
+    /// <summary>Starts serving the calls of other brokers.</summary>
     public void Serve(
         Func<ImmutableArray<Handover>, CancellationToken, Task<ImmutableArray<ElectionOutcome>>> elect) => mesh.Handle(
         method,
@@ -32,7 +32,7 @@ internal sealed class MeshElectionTransport(PeerMesh mesh, PeerMethod method) : 
         }
         catch (JsonException)
         {
-            // A newer broker's answer that this one can't read tells nothing, like none.
+            // An unreadable response from a newer broker counts as no response.
             return null;
         }
     }

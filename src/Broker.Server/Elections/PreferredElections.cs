@@ -43,7 +43,7 @@ internal sealed class PreferredElections(
         return [.. outcomes];
     }
 
-    /// <summary>Elected: the leader is to be asked for it.</summary>
+    /// <summary>Checks a partition. Here, Elected means that its leader should be asked to transfer.</summary>
     private ElectionOutcome Judge(PartitionId id, out BrokerId leader, out BrokerId preferred)
     {
         leader = preferred = BrokerId.None;

@@ -14,7 +14,7 @@ namespace Broker.Server.Controller.Balancing;
 /// Carries out the planner's moves on the metadata leader, a few at a time. It only commits targets: the partitions'
 /// leaders move the replicas, as for any reassignment. Thread-safe.
 /// </summary>
-/// <param name="options">The options in force with an image.</param>
+/// <param name="options">Returns the effective options for an image.</param>
 /// <param name="voters">Null if the metadata log has a fixed set of voters.</param>
 internal sealed class Balancer(
     DecisionQueue decisions,

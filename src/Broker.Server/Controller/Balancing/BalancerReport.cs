@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Server.Controller.Balancing;
 
 /// <summary>The balancer's status, as the metadata leader returns it to any broker.</summary>
-/// <param name="Planned">The first of <paramref name="PlannedMoves"/>.</param>
+/// <param name="Planned">The first moves of the plan, which has <paramref name="PlannedMoves"/> in total.</param>
 internal sealed record BalancerReport(
     BalancerActivity State,
     string Message,

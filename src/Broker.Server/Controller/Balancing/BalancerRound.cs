@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Controller.Balancing;
 
 /// <summary>
-/// What the balancer knows during one term of the metadata leader: measurements, the plan and its timing. Nothing is
+/// The balancer's state during one term of the metadata leader: measurements, the plan and its timing. Nothing is
 /// stored, so a new leader measures, waits and plans again. One caller at a time.
 /// </summary>
 internal sealed class BalancerRound

@@ -37,7 +37,7 @@ internal sealed class MoveTracker(LoadSurvey survey)
     /// <summary>Whether a move that the balancer started is running and not blocked.</summary>
     public bool IsCopyingOwn(ClusterImage image) => Copying(image).Any(entry => entry.IsOwn);
 
-    /// <summary>The way back for the balancer's own moves whose destination has run out of disk space.</summary>
+    /// <summary>The targets that revert the balancer's own moves whose destination has run out of disk space.</summary>
     public IEnumerable<PartitionTarget> Doomed(ClusterImage image) =>
         from running in _running
         where running.Value.IsOwn && running.Value.Adding.Any(each => survey.Disks.GetValueOrDefault(each)?.Room == 0)

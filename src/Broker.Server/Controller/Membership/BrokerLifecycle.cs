@@ -6,9 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Controller.Membership;
 
 /// <summary>
-/// This broker's membership: registers it (again, whenever the metadata leader does not know this process), and then
-/// tells
-/// the leader at every beat that it lives and what it leads.
+/// Maintains this broker's membership. Registers it, again whenever the metadata leader does not know this process, and
+/// then sends heartbeats with its leadership reports.
 /// </summary>
 internal sealed class BrokerLifecycle(
     Func<BrokerWish> wish,
@@ -30,7 +29,7 @@ internal sealed class BrokerLifecycle(
     /// <summary>Called whenever the metadata leader accepts a registration or a heartbeat.</summary>
     public Action Acknowledged { get; init; } = () => { };
 
-    /// <summary>Completes when the cluster has taken this process in.</summary>
+    /// <summary>Completes when this process's first registration is accepted.</summary>
     public Task Registered => _registered.Task;
 
     public async Task RunAsync(CancellationToken cancellation)
@@ -48,7 +47,7 @@ internal sealed class BrokerLifecycle(
         await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation);
     }
 
-    /// <summary>Says good-bye, so that nobody has to wait for the end of the session.</summary>
+    /// <summary>Reports the shutdown, so that the broker is fenced without waiting for its session timeout.</summary>
     public async Task LeaveAsync(CancellationToken cancellation)
     {
         _leaving = true;
@@ -78,7 +77,7 @@ internal sealed class BrokerLifecycle(
         }
     }
 
-    // Asking again would change nothing: another version, or another data directory, has to be started.
+    // A retry cannot succeed: the broker needs another release or another data directory.
     private static bool IsForGood(RefusalReason reason) =>
         reason is RefusalReason.UnsupportedLevel or RefusalReason.WrongCluster;
 
@@ -96,7 +95,7 @@ internal sealed class BrokerLifecycle(
         return reply?.Status != ControllerStatus.RegisterFirst;
     }
 
-    // At least a tick between two beats; until the heartbeat is due, only if there is something to say.
+    // Heartbeats are at least a tick apart, and are sent before the interval ends only if there is a report.
     private async Task RestAsync(CancellationToken cancellation)
     {
         await Task.Delay(timings.Tick, time, cancellation);

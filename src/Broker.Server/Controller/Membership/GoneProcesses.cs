@@ -4,18 +4,18 @@ using Broker.Replication;
 namespace Broker.Server.Controller.Membership;
 
 /// <summary>
-/// Which brokers' processes are known to be gone by the connections with them, before the metadata group says so. Kept
-/// until another process answers in the broker's name.
+/// The broker processes that the peer connections show to have ended, before the metadata does. An entry applies to one
+/// process incarnation, and is removed if that process connects again.
 /// </summary>
 internal sealed class GoneProcesses : IPeerObserver
 {
     private readonly Lock _gate = new();
     private readonly SortedDictionary<BrokerId, ProcessIncarnation> _gone = [];
 
-    /// <summary>Called on the mesh's loop; must not block.</summary>
+    /// <summary>A process has ended. Raised on the mesh's loop; handlers must not block.</summary>
     public event Action<BrokerId, ProcessIncarnation>? Went;
 
-    /// <summary>A session ended, for whatever reason. Called as <see cref="Went"/> is, and before it.</summary>
+    /// <summary>A peer session has ended, for any reason. Raised like <see cref="Went"/>, and before it.</summary>
     public event Action? Lost;
 
     public bool Contains(BrokerId broker, ProcessIncarnation process)

@@ -9,7 +9,9 @@ internal interface IReachability
     /// <summary>No metadata leader has responded for a broker session, so the image may be stale.</summary>
     bool IsCutOff { get; }
 
-    /// <summary>In addition, most voters are silent, or most brokers are out of reach in any way.</summary>
+    /// <summary>
+    /// This broker is cut off, and most voters are silent or most brokers are unreachable by any route.
+    /// </summary>
     bool MayMissChanges { get; }
 
     /// <summary>Whether the connection that this broker dialled to the peer works.</summary>

@@ -5,16 +5,16 @@ using Broker.Model;
 namespace Broker.Server.Controller.Membership;
 
 /// <summary>
-/// What this broker has to say of the partitions that it leads. A partition is said again at every beat until the
-/// image agrees,
-/// so a lost report, or a metadata leader that died with it, needs no care; what the image knows costs nothing.
+/// Collects the leadership and ISR reports of the partitions that this broker leads. A partition is reported in every
+/// heartbeat until the image agrees, so a lost report or a metadata failover needs no special handling. A partition
+/// whose state is in the image is not reported.
 /// </summary>
 internal sealed class LeadershipReporter
 {
     /// <summary>Heartbeats between two comparisons of all led partitions with the image.</summary>
     public const int BeatsPerSweep = 10;
 
-    // A burst (a broker came back with thousands of partitions) goes out in several beats.
+    // A burst, as when a broker returns with thousands of partitions, is spread over several heartbeats.
     private const int MostPerBeat = 2_000;
 
     private readonly Lock _gate = new();
@@ -22,10 +22,10 @@ internal sealed class LeadershipReporter
     private readonly Func<PartitionId, LeadershipReport?> _current;
     private int _beats;
 
-    /// <param name="current">What there is to report of a partition; null if this broker does not lead it.</param>
+    /// <param name="current">Returns a partition's current report; null if this broker does not lead it.</param>
     public LeadershipReporter(Func<PartitionId, LeadershipReport?> current) => _current = current;
 
-    /// <summary>Fires when there is something to say.</summary>
+    /// <summary>Fires when there is something to report.</summary>
     public Pulse Due { get; } = new();
 
     /// <summary>The partitions that this broker leads. Sweeping them repairs any missed notification.</summary>
@@ -40,7 +40,7 @@ internal sealed class LeadershipReporter
         }
     }
 
-    /// <summary>Leadership of the partition or its replicas in sync changed here. Any thread.</summary>
+    /// <summary>The partition's leadership or in-sync replicas have changed on this broker. Thread-safe.</summary>
     public void Changed(PartitionId partition)
     {
         bool added;
@@ -51,8 +51,8 @@ internal sealed class LeadershipReporter
     }
 
     /// <summary>
-    /// The image was told something of a partition. If by this broker, it may have been overtaken: a change that was
-    /// taken back before its report was applied looked, until now, like none.
+    /// Call when a partition's report is applied to the image. This broker's own report may be outdated by then: a
+    /// change that was reverted while its report was in flight looked like no change until now.
     /// </summary>
     public void Told(PartitionId partition, bool byThisBroker)
     {
@@ -75,7 +75,7 @@ internal sealed class LeadershipReporter
         ImmutableArray<LeadershipReport>.Builder reports = ImmutableArray.CreateBuilder<LeadershipReport>();
         foreach (PartitionId id in unsaid)
         {
-            // Taken out first: a change from here on is put in again.
+            // Removed first, so that a concurrent change adds it again.
             lock (_gate)
                 _unsaid.Remove(id);
             if (Unreported(id, image) is not { } report)

@@ -38,7 +38,7 @@ internal sealed class Reachability(
     /// <summary>This broker has no two-way link, although other brokers have them with each other.</summary>
     public bool IsLeftOut => _samplesLeftOut >= _sessionSamples;
 
-    /// <summary>The same as of the last sample, before it has lasted for a broker session.</summary>
+    /// <summary>Like <see cref="IsLeftOut"/>, but as of the last sample, however briefly it has held.</summary>
     public bool SeemsLeftOut => _samplesLeftOut > 0;
 
     /// <summary>This broker reaches no metadata leader, and a majority may be working without it.</summary>

@@ -3,9 +3,8 @@ using Broker.Metadata;
 namespace Broker.Server.Controller.Membership;
 
 /// <summary>
-/// Leadership reports as they come in, until the tick takes them all into one record. Reporters say it again until the
-/// image
-/// agrees with them, so what is dropped here costs a moment and nothing else; that is what bounds it.
+/// Queues leadership reports until the next tick commits them in one record. The queue is bounded by dropping reports,
+/// which only delays them, because brokers repeat a report until the image agrees.
 /// </summary>
 internal sealed class ReportQueue
 {

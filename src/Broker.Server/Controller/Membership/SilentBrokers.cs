@@ -4,8 +4,8 @@ using Broker.Replication;
 namespace Broker.Server.Controller.Membership;
 
 /// <summary>
-/// With which brokers this one has had no session for so long that, were there a metadata leader, it would have fenced
-/// them. Where the metadata group has lost its quorum nobody fences; this is what is known then.
+/// The brokers that have had no peer session with this one for so long that a metadata leader would have fenced them.
+/// This stands in for fencing while the metadata quorum is down.
 /// </summary>
 internal sealed class SilentBrokers : IPeerObserver
 {
@@ -32,14 +32,14 @@ internal sealed class SilentBrokers : IPeerObserver
         }
     }
 
-    /// <summary>Whether a session was reported to have begun, and not yet to have ended.</summary>
+    /// <summary>Whether a session has been reported up, and not down since.</summary>
     public bool IsConnected(BrokerId broker)
     {
         lock (_gate)
             return _connected.Contains(broker);
     }
 
-    /// <summary>Whether its last session ended not longer ago than the limit, and it has no other one.</summary>
+    /// <summary>Whether the broker is disconnected, and its last session ended within the limit.</summary>
     public bool FellSilentLately(BrokerId broker)
     {
         lock (_gate)

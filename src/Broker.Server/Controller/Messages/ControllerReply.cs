@@ -8,28 +8,28 @@ internal enum ControllerStatus
 {
     Done,
 
-    /// <summary>Nothing was decided: ask the leader.</summary>
+    /// <summary>Nothing was changed: retry at the leader.</summary>
     NotLeader,
 
-    /// <summary>Decided and written, but leadership ended first: it may become true, or not. Ask again.</summary>
+    /// <summary>The change was proposed, but the leadership ended before its outcome was known. Retry.</summary>
     Unknown,
 
-    /// <summary>The planner says no, for the reason given.</summary>
+    /// <summary>The planner rejected the request, for the attached reason.</summary>
     Refused,
 
     /// <summary>The leader does not know this process: it must register first.</summary>
     RegisterFirst,
 }
 
-/// <summary>The metadata leader's answer.</summary>
+/// <summary>The metadata leader's response.</summary>
 internal sealed record ControllerReply(ControllerStatus Status)
 {
-    /// <summary>Who asks waits until it has applied this index, so that it sees what it was granted.</summary>
+    /// <summary>The caller waits until it has applied this metadata index, so that it sees its own change.</summary>
     public long Index { get; init; }
 
     public Refusal? Refusal { get; init; }
 
-    /// <summary>One for each wish, in order.</summary>
+    /// <summary>One result per requested item, in order.</summary>
     public ImmutableArray<TopicAnswer> Topics { get; init; } = [];
 
     public long FirstProducerId { get; init; }

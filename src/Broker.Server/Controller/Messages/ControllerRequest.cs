@@ -5,8 +5,10 @@ using Broker.Model;
 
 namespace Broker.Server.Controller.Messages;
 
-/// <summary>What a broker asks of the metadata leader. Travels as JSON: rare, small, and readable in a
-/// capture.</summary>
+/// <summary>
+/// A broker's request to the metadata leader. Sent as JSON: requests are rare and small, and stay readable in a packet
+/// capture.
+/// </summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "ask")]
 [JsonDerivedType(typeof(RegisterBroker), "register")]
 [JsonDerivedType(typeof(BrokerHeartbeat), "heartbeat")]
@@ -26,7 +28,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(DescribeBalancer), "describe-balancer")]
 internal abstract record ControllerRequest
 {
-    /// <summary>The same, after a try whose outcome is not known.</summary>
+    /// <summary>The request to send after an attempt whose outcome is unknown.</summary>
     public virtual ControllerRequest Again() => this;
 }
 
@@ -40,7 +42,7 @@ internal sealed record UnregisterBroker(BrokerId Broker) : ControllerRequest
     public override ControllerRequest Again() => this with { MayBeDone = true };
 }
 
-/// <summary>I am alive, and this is new of the partitions that I lead.</summary>
+/// <summary>A broker's heartbeat, with the changes to the partitions that it leads.</summary>
 internal sealed record BrokerHeartbeat(
     BrokerId Broker, ProcessIncarnation Process, ImmutableArray<LeadershipReport> Reports, bool Leaving)
     : ControllerRequest
@@ -60,7 +62,9 @@ internal sealed record DeleteTopics(ImmutableArray<TopicId> Topics) : Controller
 
 internal sealed record CreatePartitions(ImmutableArray<PartitionsWish> Wishes, bool ValidateOnly) : ControllerRequest
 {
-    /// <summary>An earlier try may have been committed: a topic that has as many as it wishes has got them.</summary>
+    /// <summary>
+    /// An earlier attempt may have been committed, so already having the requested count means success.
+    /// </summary>
     public bool MayBeDone { get; init; }
 
     public override ControllerRequest Again() => this with { MayBeDone = true };
@@ -71,19 +75,21 @@ internal sealed record AllocateProducerIds(BrokerId Broker, ProcessIncarnation P
 internal sealed record ReassignPartitions(ImmutableArray<ReassignmentWish> Wishes) : ControllerRequest
 {
     /// <summary>
-    /// An earlier try may have been committed: what was to be cancelled and does not move is cancelled.
+    /// An earlier attempt may have been committed, so finding no reassignment to cancel means success.
     /// </summary>
     public bool MayBeDone { get; init; }
 
     public override ControllerRequest Again() => this with { MayBeDone = true };
 }
 
-/// <summary>The groups that I lead are where they were to be.</summary>
+/// <summary>Reports that partitions which the sender leads have reached their target replicas.</summary>
 internal sealed record FinishReassignments(ImmutableArray<FinishedMove> Moves) : ControllerRequest;
 
 internal sealed record RaiseFeatureLevel(int Level, bool ValidateOnly) : ControllerRequest;
 
-/// <summary>A broker is to leave, or to stay after all: asked below the feature level of the next.</summary>
+/// <summary>
+/// Sets or clears a broker's draining flag, below the feature level of <see cref="AlterBrokerConfigs"/>.
+/// </summary>
 internal sealed record MarkDraining(BrokerId Broker, bool IsDraining, bool ValidateOnly) : ControllerRequest;
 
 internal sealed record AlterBrokerConfigs(BrokerConfigWish Wish, bool ValidateOnly) : ControllerRequest;

@@ -6,14 +6,16 @@ using Broker.Replication;
 
 namespace Broker.Server.Controller.Messages;
 
-/// <summary>Sees brokers over the connections that replication has anyway. An empty call asks for room.</summary>
-/// <param name="own">This broker's report.</param>
+/// <summary>
+/// Observes brokers over the replication connections. A call with an empty body requests a disk space report.
+/// </summary>
+/// <param name="own">Returns this broker's report.</param>
 internal sealed class MeshBrokerSight(
     PeerMesh mesh, BrokerId self, ProcessIncarnation process, Func<RoomReport> own, TimeSpan patience) : IBrokerSight
 {
     private static readonly PeerMethod Method = PeerMethods.BrokerSight;
 
-    /// <summary>Answers what other brokers ask from now on.</summary>
+    /// <summary>Starts serving the calls of other brokers.</summary>
     public void Serve() => mesh.Handle(
         Method, (_, _, _) => ValueTask.FromResult<ReadOnlyMemory<byte>>(RoomReportJson.Encode(own())));
 
@@ -38,7 +40,7 @@ internal sealed class MeshBrokerSight(
 
         return new DiskSurvey(reports.ToImmutable(), silent.ToImmutable());
 
-        // Awaited here, in the context of who asks: AsTask would go on in the thread pool.
+        // Awaited here to stay in the caller's context. AsTask would continue on the thread pool.
         async Task<PeerReply> CallAsync(BrokerId broker) => broker == self
             ? new PeerReply(PeerCallStatus.Ok, RoomReportJson.Encode(own()))
             : await mesh.CallAsync(broker, Method, default, patience, cancellation);
@@ -52,7 +54,7 @@ internal sealed class MeshBrokerSight(
         }
         catch (JsonException)
         {
-            // A newer broker's answer that this one can't read tells nothing.
+            // An unreadable response from a newer broker counts as no response.
             return null;
         }
     }

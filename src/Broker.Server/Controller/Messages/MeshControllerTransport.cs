@@ -4,12 +4,12 @@ using Broker.Replication;
 
 namespace Broker.Server.Controller.Messages;
 
-/// <summary>Controller requests as calls between brokers, over the connections that replication has anyway.</summary>
+/// <summary>Sends controller requests as peer calls, over the replication connections.</summary>
 internal sealed class MeshControllerTransport(PeerMesh mesh) : IControllerTransport
 {
     public static readonly PeerMethod Method = PeerMethods.Controller;
 
-    /// <summary>Answers what other brokers ask from now on.</summary>
+    /// <summary>Starts serving the calls of other brokers.</summary>
     public static void Serve(PeerMesh mesh, ControllerService service) => mesh.Handle(
         Method,
         async (_, body, cancellation) => ControllerJson.Encode(
@@ -28,7 +28,7 @@ internal sealed class MeshControllerTransport(PeerMesh mesh) : IControllerTransp
         }
         catch (JsonException)
         {
-            // A newer broker's answer that this one can't read tells nothing, like none.
+            // An unreadable response from a newer broker counts as no response.
             return null;
         }
     }

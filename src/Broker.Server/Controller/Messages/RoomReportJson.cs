@@ -5,7 +5,7 @@ using Broker.Model;
 
 namespace Broker.Server.Controller.Messages;
 
-/// <summary>A room report as it travels: by topic, since a broker may have many thousands of replicas.</summary>
+/// <summary>Encodes a disk space report, grouped by topic because a broker may have thousands of replicas.</summary>
 [JsonSerializable(typeof(RoomMessage))]
 internal sealed partial class RoomReportJson : JsonSerializerContext
 {
@@ -24,7 +24,7 @@ internal sealed partial class RoomReportJson : JsonSerializerContext
             report.BlockedMoves?.Order().Select(id => new RoomMessagePartition(id.Topic.Value, id.Index)).ToArray()),
         Default.RoomMessage);
 
-    /// <exception cref="JsonException">The bytes are no report.</exception>
+    /// <exception cref="JsonException">The bytes are not a valid report.</exception>
     public static RoomReport Decode(ReadOnlySpan<byte> bytes)
     {
         if (JsonSerializer.Deserialize(bytes, Default.RoomMessage) is not { Topics: { } topics } told)
