@@ -37,7 +37,7 @@ internal static class FairShare
         return text.Length == name.Length ? name : $"{text}*";
     }
 
-    /// <summary>How much of a generated word is always the same; null if the word is not generated.</summary>
+    /// <summary>The length of a generated word's constant prefix; null if the word does not look generated.</summary>
     private static int? FixedLengthOf(ReadOnlySpan<char> word)
     {
         // Short words such as s3, v2 and k8s are names.

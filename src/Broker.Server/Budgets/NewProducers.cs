@@ -32,7 +32,7 @@ internal sealed class NewProducers(StateBudget budget)
             if (++_sum / 2 <= Capacity && _counts.Count <= MaxClients)
                 return;
 
-            // Halving forgets old counts and small clients, and keeps the large ones apart.
+            // Halving drops old counts and small clients, and keeps the large clients distinguishable.
             _counts = _counts.Where(each => each.Value > 1).ToDictionary(each => each.Key, each => each.Value / 2);
             _sum = _counts.Values.Sum();
         }

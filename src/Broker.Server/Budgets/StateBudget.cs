@@ -64,7 +64,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
 
     private bool LimitsPartitions => Volatile.Read(ref _configured) == NotConfigured;
 
-    /// <summary>Covers a string in memory, and is twice its encoded size.</summary>
+    /// <summary>Estimates a string's memory as twice its UTF-8 size.</summary>
     public static long SizeOf(string? text) => text is null ? 0 : 2L * Encoding.UTF8.GetByteCount(text);
 
     /// <param name="bytes">Null for the budget's share of the heap.</param>
@@ -86,7 +86,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         }
     }
 
-    /// <summary>Whether a limit is near, and the owner holds much compared with what is left.</summary>
+    /// <summary>Whether a limit is near, and the owner holds a large amount compared with what is left.</summary>
     /// <param name="inPartition">What the owner holds in one partition.</param>
     public bool IsPressedBy(string owner, long inPartition) =>
         (LimitsPartitions && IsNear(inPartition, PartitionLimit))
@@ -117,7 +117,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
             Interlocked.Add(ref _nearlyFullPartitions, after > before ? 1 : -1);
     }
 
-    /// <summary>Whether <see cref="Admit"/> would admit it. A refusal is not counted.</summary>
+    /// <summary>Whether <see cref="Admit"/> would allow the growth. Does not count a refusal.</summary>
     public bool Allows(string owner, long growth, bool isExisting) =>
         HasSpace(growth, null) || FindObstacle(RequestOf(owner, growth, isExisting, null)) is null;
 
@@ -127,7 +127,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     public string? Admit(string owner, long growth, bool isExisting, (long Used, long Held)? inPartition = null) =>
         growth <= 0 || HasSpace(growth, inPartition) ? null : Decide(RequestOf(owner, growth, isExisting, inPartition));
 
-    /// <summary>The same for state that the caller has measured, and for which it decides alone.</summary>
+    /// <summary>Like <see cref="Admit"/>, for state that the caller has measured. Ignores the peers' reports.</summary>
     /// <param name="held">Measures the owner's part of <paramref name="used"/>. Called only if needed.</param>
     public string? AdmitMeasured(string owner, long growth, bool isExisting, long used, Func<long> held) =>
         growth > 0 ? Decide(new(owner, growth, isExisting, held) { Used = used }) : null;

@@ -94,7 +94,7 @@ internal sealed class DiskAssessment(TimeSpan deadline)
             case DiskState.Hung when _goodWindows < WindowsToRecover:
                 break;
 
-            // A disk that is slow only under a leader's load recovers whenever it steps aside.
+            // A disk that is slow only under a leader's load recovers whenever its broker stops leading.
             case DiskState.Slow when _goodWindows < WindowsToRecover << _relapses:
                 break;
             default:

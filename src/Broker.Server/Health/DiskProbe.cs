@@ -3,7 +3,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Health;
 
-/// <summary>Gives an idle disk something to do, so that a fault or a recovery shows before a client meets it.</summary>
+/// <summary>Writes to an idle disk, so that a fault or a recovery is detected before a client is affected.</summary>
 internal sealed class DiskProbe : IDisposable
 {
     private readonly IFileSystem _files;

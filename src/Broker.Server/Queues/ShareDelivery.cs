@@ -19,10 +19,10 @@ internal sealed class ShareDelivery(string member, MemoryBudget budget)
 
     public int Bytes { get; private set; }
 
-    /// <summary>Set if the last turn stopped at records that are being downloaded.</summary>
+    /// <summary>Set if the last read attempt stopped at records that are being downloaded.</summary>
     public Task? Download { get; set; }
 
-    /// <summary>Why the last turn could not read from remote storage, or null.</summary>
+    /// <summary>Why the last attempt could not read from remote storage, or null.</summary>
     public string? RemoteError { get; set; }
 
     public bool HasSpareMemory => budget.Used < budget.Capacity / 4;

@@ -330,7 +330,9 @@ internal sealed class SharePartition : Deadline
         _ = Flush();
     }
 
-    /// <summary>Until <see cref="EndFetch"/>, the fetch is due a fair share and is woken when records return.</summary>
+    /// <summary>
+    /// Registers a fetch. Until <see cref="EndFetch"/> it gets a fair share, and is woken when records are ready.
+    /// </summary>
     public void BeginFetch(string member, PartitionWaiter waiter)
     {
         lock (_gate)

@@ -47,7 +47,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     // The read that the last fetch did not finish. Without it, each member would read a large batch again.
     private SharedRead? _leftover;
 
-    // These belong to the fetch whose turn it is.
+    // Only the fetch that holds _turns uses these.
     private readonly List<ScheduledRun> _runs = [];
     private long _bytesPerOffset = 1 << 10;
     private (long Offset, long Since) _downloading = (-1, 0);
@@ -226,7 +226,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             start = found.Offset.Value < 0 ? start : found.Offset.Value;
         }
 
-        // Records that a new partition has already lost were meant for the group, so they count as removed.
+        // Records that a new partition has already deleted were meant for the group, so they count as removed.
         start = isNew ? 0 : Math.Max(start, share.Partition.Replica.LogStart.Value);
         Task<bool> stored = share.Replace(start, onlyIfMissing: true);
         return await stored.WithinAsync(CommitTimeout, resources.Deadlines.Time, default) && await stored;

@@ -17,7 +17,7 @@ namespace Broker.Server.Queues;
 /// </summary>
 internal sealed class ShareReplica(Partition partition, string topic, QueueResources resources) : IReplicaStateMachine
 {
-    /// <summary>A fifth as many more are admitted, by their <see cref="FairShare"/>.</summary>
+    /// <summary>Up to 20% more groups are admitted, subject to their <see cref="FairShare"/>.</summary>
     public const int MaxGroups = 1_000;
 
     /// <summary>Distinct from the first byte of every other checkpoint.</summary>

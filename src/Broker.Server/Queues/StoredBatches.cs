@@ -7,7 +7,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Queues;
 
-/// <summary>Takes apart the record batches that a read returned.</summary>
+/// <summary>Parses the record batches that a read returned.</summary>
 internal static class StoredBatches
 {
     public static IEnumerable<ReadOnlyMemory<byte>> In(LogSlices slices) => slices.Pieces.SelectMany(In);

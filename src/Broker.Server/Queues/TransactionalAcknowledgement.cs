@@ -6,7 +6,7 @@ using Broker.Server.Queues.State;
 namespace Broker.Server.Queues;
 
 /// <summary>
-/// Adds one member's acknowledgements in one partition to a transaction. They pass the same gate as a transactional
+/// Adds one member's acknowledgements in one partition to a transaction. They pass the same checks as a transactional
 /// batch, and turn locks into holds in the step that appends, so the transaction's marker always follows them.
 /// </summary>
 internal sealed class TransactionalAcknowledgement(
@@ -16,7 +16,7 @@ internal sealed class TransactionalAcknowledgement(
     private ShareWrite? _write;
     private (ErrorCode Code, string? Message) _refusal;
 
-    /// <summary>Completes when the holds are committed. NOT_LEADER_OR_FOLLOWER leaves open whether they are.</summary>
+    /// <summary>Completes when the holds are committed. With NOT_LEADER_OR_FOLLOWER, the outcome is unknown.</summary>
     public async Task<(ErrorCode Code, string? Message)> RunAsync()
     {
         (PartitionFault fault, _token) = await share.Partition.EnterAsync(claim);

@@ -9,7 +9,7 @@ namespace Broker.Server.Routing;
 
 /// <summary>What a running broker provides to the AMQP listener.</summary>
 /// <param name="Clients">The limits and the security that it shares with the Kafka listeners.</param>
-/// <param name="Mesh">Only to ask other brokers which subscriptions have consumers.</param>
+/// <param name="Mesh">Used only to query other brokers for the subscriptions that have consumers.</param>
 internal sealed record AmqpHost(
     IClientListener Listener,
     ClientResources Clients,

@@ -17,7 +17,7 @@ internal sealed class CallerAccess(CallContext caller, IClusterView cluster, Aut
 
     public CallContext Caller => caller;
 
-    /// <summary>For the calls that this class has authorized.</summary>
+    /// <summary>The caller's context, marked as authorized, for calls that this class has checked.</summary>
     public CallContext Authorized => caller with { IsAuthorized = true };
 
     public RouteError? Authorize(AclOperation operation, Resource resource)

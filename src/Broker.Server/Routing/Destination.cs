@@ -3,7 +3,9 @@ using Broker.Model;
 namespace Broker.Server.Routing;
 
 /// <summary>A resolved topic or queue. Once it is deleted, calls fail with UNKNOWN_TOPIC_OR_PARTITION.</summary>
-/// <param name="Partitions">When it was resolved. Writes and receives also use partitions that are added later.</param>
+/// <param name="Partitions">
+/// The count when it was resolved. Writes and receives also use partitions added later.
+/// </param>
 /// <param name="IsQueue">Whether the share group of the same name owns it.</param>
 internal sealed record Destination(string Name, TopicId Id, int Partitions, bool IsQueue)
 {

@@ -74,8 +74,8 @@ internal interface ICallerSession : IDisposable
     Task<FetchResult> ReceiveAsync(Destination topic, string group, FetchOptions options, CancellationToken stop);
 
     /// <summary>
-    /// Settles received records, and completes once that is committed. Do not wait between calls, but pass as many
-    /// receipts as are at hand. With timed locks, the receipts of one receive in one partition fail together.
+    /// Settles received records, and completes once that is committed. Do not wait between calls, but pass all
+    /// available receipts together. With timed locks, the receipts of one receive in one partition fail together.
     /// </summary>
     /// <returns>Per receipt, null or the error. INVALID_RECORD_STATE means that the lock had ended.</returns>
     Task<RouteError?[]> AcknowledgeAsync(string group, IReadOnlyList<Receipt> receipts, Settlement settlement);
@@ -102,7 +102,9 @@ internal interface ICallerSession : IDisposable
     /// </summary>
     Task<Routed<Destination>> CreateTemporaryQueueAsync();
 
-    /// <summary>The same, but an ordinary topic that keeps only its latest records, so that it never fills.</summary>
+    /// <summary>
+    /// Like a temporary queue, but an ordinary topic that keeps only its latest records, so it never fills.
+    /// </summary>
     Task<Routed<Destination>> CreateTemporaryTopicAsync();
 
     /// <summary>Begins a transaction. Its transactional id is the broker's own, and needs no ACL.</summary>

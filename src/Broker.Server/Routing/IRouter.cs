@@ -3,7 +3,7 @@ using Broker.Server.Security;
 namespace Broker.Server.Routing;
 
 /// <summary>
-/// The broker as a protocol adapter sees it, if its clients do not find leaders themselves. Every broker serves every
+/// The broker's interface for protocol adapters whose clients do not find leaders themselves. Every broker serves every
 /// topic: a call is direct if the leader or coordinator is local, and uses a peer lane if not. Thread-safe.
 /// </summary>
 internal interface IRouter

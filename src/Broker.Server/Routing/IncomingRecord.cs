@@ -33,7 +33,7 @@ internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp
 /// <param name="Holder">The session that received it.</param>
 internal readonly record struct Receipt(TopicId Topic, int Partition, long Offset, Guid Holder);
 
-/// <summary>What becomes of a received record.</summary>
+/// <summary>The outcome that a consumer chooses for a received record.</summary>
 internal enum Settlement
 {
     Accept = 1,

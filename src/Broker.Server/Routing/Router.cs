@@ -16,7 +16,9 @@ using Broker.Storage;
 
 namespace Broker.Server.Routing;
 
-/// <summary>What the sessions of one broker share. Protocol adapters see it only as <see cref="IRouter"/>.</summary>
+/// <summary>
+/// The state that the sessions of one broker share. Protocol adapters see it only as <see cref="IRouter"/>.
+/// </summary>
 internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(15);
@@ -58,7 +60,9 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
         locks,
         unchecked(Interlocked.Increment(ref _sessions) * 2_654_435_761) >> 8);
 
-    /// <summary>One attempt. Returns null once the batch is durable, or else the state of the topic.</summary>
+    /// <summary>
+    /// One attempt. Returns null once the batch is durable, or else the reason, worded to follow the topic's name.
+    /// </summary>
     public async Task<string?> AppendDeadLettersAsync(TopicImage topic, int partition, byte[] batch)
     {
         SharedBuffer buffer = SharedBuffer.Rent(batch.Length);

@@ -14,7 +14,9 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Has a batch appended, and returns the state of the topic if that fails. Null during startup.</summary>
+    /// <summary>
+    /// Appends a batch at its leader. On failure, returns the text of <see cref="Explain"/>. Null during startup.
+    /// </summary>
     public Func<TopicImage, int, byte[], Task<string?>>? Route { get; set; }
 
     /// <summary>The state of a topic that refused dead letters, as the rest of a sentence. Null for no fault.</summary>

@@ -54,6 +54,6 @@ internal readonly record struct ScheduledRun(long First, long End, DeliveryWindo
 /// <summary>The offsets and the size of a record batch.</summary>
 internal readonly record struct BatchExtent(long First, long End, int Bytes)
 {
-    /// <summary>In the whole batch, of which the extent may be a part.</summary>
+    /// <summary>The record count of the whole batch, of which the extent may be only a part.</summary>
     public int Records { get; init; }
 }

@@ -22,7 +22,7 @@ internal sealed class DeliveryMachine
     // No fetch has examined this offset or any later one.
     private long _frontier;
 
-    // Unexamined offsets below the frontier: remote records that fetches passed while they could not be read.
+    // Unexamined offsets below the frontier: remote records that fetches skipped while they were unreadable.
     private readonly RangeMap<bool> _passed = new();
 
     /// <param name="maxEntries">With this many runs and timers, no new records are examined until some finish.</param>
@@ -74,7 +74,7 @@ internal sealed class DeliveryMachine
 
     public long UntilDue => _ready.NextDue == long.MaxValue ? long.MaxValue : _ready.NextDue - _now;
 
-    // Delayed records add runs when they finish out of order, so in the end only the oldest records are delivered.
+    // Delayed records add runs when they finish out of order, so an exhausted budget allows only the oldest records.
     private long SaturatedEnd => IsExhausted && Entries >= ShareBudget.GuaranteedEntries
         ? Math.Min(_frontier, Ledger.Start + Config.MaxRecordLocks)
         : _frontier;
@@ -140,7 +140,8 @@ internal sealed class DeliveryMachine
     {
         bool isFound = _ready.Runs.TryFind(from, out run);
 
-        // Passed records are new ones, and wait for the budget too. The oldest do not, since finishing them frees it.
+        // Skipped records count as new, so they wait for the budget too. The oldest do not: finishing them frees
+        // budget.
         while (isFound && IsSaturated && run.First - Ledger.Start >= Config.MaxRecordLocks
             && _passed.TryFind(run.First, out OffsetRun<bool> passed) && passed.First == run.First)
         {
@@ -181,7 +182,7 @@ internal sealed class DeliveryMachine
             ceiling = Math.Min(ceiling, Math.Min(locks, (ready + rivals) / (rivals + 1)));
         }
 
-        // Locks that never expire could shut out a later member for good, so most of the free ones are left.
+        // Locks that never expire could starve a later member forever, so most of the free ones are left unused.
         if (into.NeverExpires && _locks.HeldBy(into.Member) is var own)
             ceiling = Math.Min(ceiling, Math.Max(1, (Config.MaxRecordLocks - InFlight + own) / 4) - own);
 

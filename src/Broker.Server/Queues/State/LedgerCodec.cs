@@ -15,7 +15,7 @@ internal static class LedgerCodec
     private const byte ReplaceCode = 2;
     private const byte DeleteCode = 3;
 
-    /// <summary>Added to the operation, so that a broker that knows no holds refuses the change.</summary>
+    /// <summary>Set in the operation byte, so that a broker that does not support holds rejects the change.</summary>
     private const byte HoldsFlag = 0x10;
 
     public static byte[] Update(string group, ShareLedger ledger, RangeMap<RecordState> changes) =>

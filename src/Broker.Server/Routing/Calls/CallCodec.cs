@@ -9,7 +9,9 @@ using Broker.Storage;
 
 namespace Broker.Server.Routing.Calls;
 
-/// <summary>What a broker checks before it routes a call. Brokers differ while security is being enabled.</summary>
+/// <summary>
+/// The checks that a broker makes before it routes a call. Brokers differ while security is being enabled.
+/// </summary>
 internal readonly record struct EntryChecks(bool Authenticates, bool Authorizes);
 
 /// <summary>
@@ -99,7 +101,7 @@ internal static class CallCodec
         };
     }
 
-    /// <summary>The writer takes over the result.</summary>
+    /// <summary>The returned writer owns the result, and disposes it.</summary>
     public static ProtocolWriter Write(RoutedResult result)
     {
         var writer = new ProtocolWriter();

@@ -2,7 +2,7 @@ using Broker.Metadata;
 
 namespace Broker.Server.Routing.Calls;
 
-/// <summary>A way to reach other brokers. Thread-safe.</summary>
+/// <summary>A transport for routed calls to other brokers. Thread-safe.</summary>
 internal interface IRemoteCalls
 {
     /// <summary>Always returns a result, with an error if the broker did not respond.</summary>

@@ -10,7 +10,7 @@ internal sealed class LocalQueues(QueueService queues)
 {
     public SessionLocks NewLocks() => new(queues);
 
-    /// <summary>A subscription only creates the group's state, and unlocks what that acquired.</summary>
+    /// <summary>A Subscribe call only creates the group's state, and unlocks the records that it acquired.</summary>
     public async ValueTask<RoutedResult> ReceiveAsync(RoutedCall call, SessionLocks locks)
     {
         ShareRound round = queues.Begin(call.Group, call.Holder.ToString());

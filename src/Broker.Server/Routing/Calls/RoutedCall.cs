@@ -23,7 +23,7 @@ internal enum CallKind : sbyte
     DescribeGroup = 12,
     DeleteGroup = 13,
 
-    /// <summary>The partition's offset is where the log must end.</summary>
+    /// <summary>The offset in the call is the expected end of the log.</summary>
     AppendSchemas = 14,
 }
 
@@ -58,7 +58,7 @@ internal sealed record RoutedCall(CallKind Kind, CallContext Caller, TopicId Top
     /// <summary>The caller holds its buffer until the call returns.</summary>
     public ProduceBatch? Batch { get; init; }
 
-    /// <summary>Takes over a result that arrives after the call was abandoned. It is not sent.</summary>
+    /// <summary>Takes ownership of a result that arrives after the call was abandoned. Not serialized.</summary>
     public Action<RoutedResult>? Unclaimed { get; init; }
 
     public int Partition => Partitions[0].Partition;

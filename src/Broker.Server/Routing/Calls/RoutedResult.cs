@@ -4,7 +4,7 @@ using Broker.Server.Queues.State;
 
 namespace Broker.Server.Routing.Calls;
 
-/// <summary>One result per partition of a call. Dispose that of a read or receive promptly, and once.</summary>
+/// <summary>One result per partition of a call. Dispose a read's or receive's result promptly, and once.</summary>
 internal sealed class RoutedResult(PartResult[] parts) : IDisposable
 {
     public PartResult[] Parts => parts;

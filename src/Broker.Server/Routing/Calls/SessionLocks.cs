@@ -4,8 +4,8 @@ using Broker.Server.Services.Queues;
 namespace Broker.Server.Routing.Calls;
 
 /// <summary>
-/// The partitions of this broker in which the sessions of one lane, or its own, hold locks that do not expire.
-/// Thread-safe.
+/// Tracks the local partitions in which sessions hold locks that do not expire. There is one for each incoming lane,
+/// and one for this broker's own sessions. Thread-safe.
 /// </summary>
 internal sealed class SessionLocks(QueueService queues)
 {

@@ -16,8 +16,8 @@ using Broker.Storage;
 namespace Broker.Server.Routing.Calls;
 
 /// <summary>
-/// Routes during a rolling upgrade from feature level 8, whose brokers have no lanes. It offers what their HTTP API
-/// and dead letters need, as Kafka requests over tunnels and one peer call. Nothing waits for records.
+/// Routes calls during a rolling upgrade from feature level 8, whose brokers have no lanes. It supports the calls that
+/// the HTTP API and dead letters need, as Kafka requests over tunnels and one peer call. No call waits for records.
 /// </summary>
 internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, PeerMesh mesh) : IRemoteCalls
 {

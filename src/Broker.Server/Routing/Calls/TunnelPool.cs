@@ -12,7 +12,9 @@ namespace Broker.Server.Routing.Calls;
 /// <summary>The tunnels of <see cref="TunnelCalls"/>. Each carries one request at a time. Thread-safe.</summary>
 internal sealed class TunnelPool(ClientTunnels tunnels, TimeProvider time)
 {
-    /// <summary>In use for each broker, so that a hung one delays no other; and idle in all.</summary>
+    /// <summary>
+    /// Limits the tunnels in use per broker, so a hung broker delays no other, and the idle ones in total.
+    /// </summary>
     private const int MaxTunnels = 32;
 
     private static readonly TimeSpan NetworkTimeout = TimeSpan.FromSeconds(2);

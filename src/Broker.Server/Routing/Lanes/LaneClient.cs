@@ -8,8 +8,9 @@ using Broker.Server.Timing;
 namespace Broker.Server.Routing.Lanes;
 
 /// <summary>
-/// The calling end of one lane, from dialing to its end. Writes beyond the window wait here for earlier responses, and
-/// other calls overtake them. The lane is not read while as many bytes of responses are undisposed. Thread-safe.
+/// The calling end of one lane, from dialing until it closes. Writes beyond the flow control window wait here for
+/// earlier responses, and other calls overtake them. Reading pauses while undisposed responses fill a window of the
+/// same size. Thread-safe.
 /// </summary>
 internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windowBytes, TimeProvider time) : ILaneEnd
 {
@@ -52,7 +53,7 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
         }
     }
 
-    /// <summary>Takes over the encoded request.</summary>
+    /// <summary>Takes ownership of the encoded request.</summary>
     public async Task<RoutedResult> CallAsync(RoutedCall call, ProtocolWriter request)
     {
         Pending pending;

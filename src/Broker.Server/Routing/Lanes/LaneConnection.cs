@@ -8,8 +8,8 @@ namespace Broker.Server.Routing.Lanes;
 /// <summary>One end of a lane.</summary>
 internal interface ILaneEnd
 {
-    /// <summary>Takes over a frame. The next one is read when this completes.</summary>
-    /// <exception cref="ProtocolException">The frame is malformed, and was not taken over.</exception>
+    /// <summary>Takes ownership of a frame. The next one is read when this completes.</summary>
+    /// <exception cref="ProtocolException">The frame is malformed, and the caller still owns it.</exception>
     ValueTask ReceivedAsync(long call, ReceivedFrame frame);
 
     /// <summary>Called a few times per second.</summary>
@@ -19,8 +19,9 @@ internal interface ILaneEnd
 }
 
 /// <summary>
-/// The frames of a routing lane, in order. A frame's header is the number of its call. Both ends ping, and close the
-/// lane if the other is silent. The ends limit what they queue here. Thread-safe.
+/// Sends and receives the frames of a routing lane, in order. A frame's header is the number of its call. Both ends
+/// ping, and close the lane if the other is silent. The send queue is unbounded, so each end must limit what it queues.
+/// Thread-safe.
 /// </summary>
 internal sealed class LaneConnection(TimeProvider time)
 {
@@ -43,7 +44,7 @@ internal sealed class LaneConnection(TimeProvider time)
 
     public Task Closed => _closed.Task;
 
-    /// <summary>Takes over the body. Frames may be queued before the lane runs.</summary>
+    /// <summary>Takes ownership of the body. Frames may be queued before the lane runs.</summary>
     public void Send(PeerFrameKind kind, long call, ProtocolWriter? body = null)
     {
         bool isQueued;

@@ -7,8 +7,8 @@ using Broker.Server.Routing.Calls;
 namespace Broker.Server.Routing.Reading;
 
 /// <summary>
-/// One read or receive across the leaders of a topic. It asks them in turn for what they have. If that is nothing, it
-/// waits at all of them, takes the first response and cancels the rest. It holds no response while it waits for
+/// One read or receive across the leaders of a topic. It first polls them in turn without waiting. If none has records,
+/// it long-polls all of them, takes the first response and cancels the rest. It holds no response while it waits for
 /// another, so the lanes' flow control cannot deadlock.
 /// </summary>
 internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, RecordDecoder page)
@@ -21,7 +21,7 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
 
     private static readonly TimeSpan WaitWithoutLanes = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long an empty poll outlasts its wait for an election, memory or a download.</summary>
+    /// <summary>How long an empty poll may exceed its wait time because of an election, memory or a download.</summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long each further pass waits for records that are being downloaded.</summary>

@@ -18,7 +18,10 @@ internal sealed class QueuePoll(
         ? denial
         : access.Find(destination, AclOperation.Read);
 
-    /// <summary>A session with records skips the line: it may wait for its own share, and would block others.</summary>
+    /// <summary>
+    /// A session that holds records skips the line: it may have to wait for its fair share of the locks, and would
+    /// block other receives meanwhile.
+    /// </summary>
     protected override async Task PollAsync(long end, CancellationToken stop)
     {
         TimeSpan wait = Remaining(end);
@@ -76,7 +79,9 @@ internal sealed class QueuePoll(
     }
 
     /// <summary>If this call fails, the locks end with the leader's term, the lane or their duration.</summary>
-    /// <param name="hasFailed">The first record is unreadable. It uses up a delivery, and so fails in the end.</param>
+    /// <param name="hasFailed">
+    /// The first record is unreadable. Its delivery counts, so it eventually reaches the limit.
+    /// </param>
     private void Unlock(BrokerId leader, RoutedCall call, PartResult part, long from, bool hasFailed)
     {
         List<Acknowledgement> unlocked = [];

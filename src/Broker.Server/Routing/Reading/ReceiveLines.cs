@@ -17,7 +17,7 @@ internal sealed class ReceiveLines(TimeProvider time)
     private readonly Dictionary<(string Group, TopicId Topic), Line> _lines = [];
     private uint _rotations;
 
-    /// <summary>Scrambled, so that workers who take turns do not each keep the same first partition.</summary>
+    /// <summary>Scrambled, so that workers polling in turn do not each keep the same first partition.</summary>
     public uint NextRotation() => unchecked(Interlocked.Increment(ref _rotations) * 2_654_435_761) >> 8;
 
     /// <summary>Returns the turn, which ends when it is disposed; or null if the wait ended first.</summary>
@@ -50,7 +50,7 @@ internal sealed class ReceiveLines(TimeProvider time)
     {
         public Turns Turns { get; } = new(Width);
 
-        /// <summary>Those that poll and those that wait.</summary>
+        /// <summary>The number of receives that are polling or waiting.</summary>
         public int Receives { get; set; }
 
         public void Dispose()

@@ -10,7 +10,7 @@ using Broker.Server.Routing.Calls;
 namespace Broker.Server.Routing.Reading;
 
 /// <summary>Copies records out of fetched batches into one page, until that is full.</summary>
-/// <param name="decompression">Runs compressed batches, whose cost has no bound that suits an I/O thread.</param>
+/// <param name="decompression">Decodes compressed batches, which can take too long for an I/O thread.</param>
 internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits, DiskReads decompression)
 {
     private bool _wasThrottled;
@@ -24,10 +24,10 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
     /// <summary>Whether the memory budget forbids starting the page.</summary>
     public bool LacksMemory => Records.Count == 0 && options.Memory is { } memory && memory.Used >= memory.Capacity;
 
-    /// <summary>Whether a part was left undecoded for that reason since the last call.</summary>
+    /// <summary>Whether a part was left undecoded for lack of memory since the last call.</summary>
     public bool TakeThrottled() => Interlocked.Exchange(ref _wasThrottled, false);
 
-    /// <summary>Returns the page's bytes to the budget. Call it once, when the caller takes over.</summary>
+    /// <summary>Returns the page's bytes to the budget. Call it once, when the page passes to the caller.</summary>
     public void ReleaseMemory() => options.Memory?.Release(Bytes);
 
     /// <summary>Adds the records from an offset on. Of a receive or browse, it adds only those in its ranges.</summary>
@@ -46,7 +46,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
 
     private (long Next, string? Failure) Add(RoutedCall call, PartResult part, long next)
     {
-        // Here and not earlier: one batch can queue thousands of readers at the decompression loop.
+        // Checked here and not earlier: one batch can queue thousands of readers at the decompression loop.
         _wasThrottled = LacksMemory;
         if (_wasThrottled)
             return (next, null);

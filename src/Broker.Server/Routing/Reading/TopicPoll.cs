@@ -15,7 +15,9 @@ internal sealed class TopicPoll(
     private readonly Dictionary<int, (int At, long? End)> _known = Enumerable.Range(0, positions.Length)
         .ToDictionary(at => positions[at].Partition, at => (at, default(long?)));
 
-    /// <summary>A full page still needs the other leaders' ends, unless a partition is known to have more.</summary>
+    /// <summary>
+    /// A full page still needs the other leaders' end offsets, unless a partition is known to have more.
+    /// </summary>
     protected override bool IsDecided =>
         Page.IsFull && _known.Values.Any(each => positions[each.At].Offset < each.End);
 

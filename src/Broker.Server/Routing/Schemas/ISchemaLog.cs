@@ -11,7 +11,7 @@ internal interface ISchemaLog
     /// <summary>The restores and recoveries so far. After one, all of the log may be missing.</summary>
     int Recoveries { get; }
 
-    /// <summary>One attempt to find the end of all that was committed before the call: 0 without a log.</summary>
+    /// <summary>One attempt to find the end offset of all records committed before the call; 0 without a log.</summary>
     Task<(long End, RouteError? Error)> FindEndAsync();
 
     /// <summary>Reads committed records, and waits some seconds if there are none.</summary>

@@ -51,7 +51,7 @@ internal sealed class TemporaryQueues(
         return error ?? new RouteError(ErrorCode.UnknownTopicOrPartition, $"Queue '{name}' was deleted at once.");
     }
 
-    /// <summary>The topic goes last, so that a sweep finds what a failure leaves.</summary>
+    /// <summary>The topic is deleted last, so that a sweep finds the leftovers of a failed deletion.</summary>
     public async Task DeleteAsync(CallContext caller, string name)
     {
         if (await subscriptions.DeleteAsync(caller, name) is null or { Code: ErrorCode.GroupIdNotFound }

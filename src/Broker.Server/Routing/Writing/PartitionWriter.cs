@@ -14,7 +14,7 @@ namespace Broker.Server.Routing.Writing;
 /// <summary>
 /// Writes one session's records to one partition as an idempotent producer, and ends when none are left. A retry keeps
 /// a batch's sequence, so the leader drops duplicates and refuses a batch whose predecessor it lacks. When a batch
-/// fails for good, the records that are known to be unwritten go out again in a new epoch.
+/// fails permanently, the records that are known to be unwritten are resent in a new epoch.
 /// </summary>
 internal sealed class PartitionWriter(
     RecordWriter owner, PartitionId partition, LeaderCalls leaders, CallContext caller, IProducerSource producers)
@@ -22,7 +22,10 @@ internal sealed class PartitionWriter(
     /// <summary>With this many batches in flight, only a full one is sent.</summary>
     private const int PartialBatches = 2;
 
-    /// <summary>A partition that has forgotten the producer accepts any sequence, so one batch goes first.</summary>
+    /// <summary>
+    /// A partition that has forgotten the producer accepts any sequence, so after this long without an acknowledgement,
+    /// only one batch is sent at first.
+    /// </summary>
     private static readonly TimeSpan ConfirmationLasts = TimeSpan.FromSeconds(10);
 
     private readonly Wake _wake = new();
@@ -34,7 +37,7 @@ internal sealed class PartitionWriter(
     private long _queuedBytes;
     private WriteRequest? _lastAdded;
 
-    // These belong to the loop.
+    // Only RunAsync's loop uses these.
     private readonly List<Batch> _inFlight = [];
     private ProducerStream? _stream;
     private RouteError? _lastError;
@@ -162,7 +165,7 @@ internal sealed class PartitionWriter(
         }
     }
 
-    /// <summary>Each attempt has its own bytes, because the leader's log takes them over.</summary>
+    /// <summary>Each attempt has its own buffer, because the leader's log takes ownership of it.</summary>
     private async Task SendAsync(RecordBatchBuilder builder, ProducerStream stream, Batch batch)
     {
         batch.Result = null;

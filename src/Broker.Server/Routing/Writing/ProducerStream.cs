@@ -29,7 +29,7 @@ internal sealed class ProducerStream(ProducerId producer, short epoch)
     }
 }
 
-/// <summary>Where writers get their producer id and sequence. Thread-safe.</summary>
+/// <summary>Provides writers with a producer id and sequence. Thread-safe.</summary>
 internal interface IProducerSource
 {
     /// <summary>Null for idempotent writes.</summary>

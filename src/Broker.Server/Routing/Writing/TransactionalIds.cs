@@ -8,8 +8,8 @@ using Broker.Server.Security;
 namespace Broker.Server.Routing.Writing;
 
 /// <summary>
-/// This broker's transactional ids, one for each transaction that is open at once. They are reused, also after a
-/// restart, and initializing one aborts what its last user left open. Thread-safe.
+/// This broker's pool of transactional ids, one per concurrent transaction. They are reused, also after a restart, and
+/// initializing one aborts the transaction that its last user left open. Thread-safe.
 /// </summary>
 internal sealed class TransactionalIds(LeaderCalls leaders, InternalTopic log, LiveOptions options)
 {
