@@ -1,12 +1,12 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// A cleaned segment that is written and flushed under a name that does not count yet. Belongs to whoever got it, until
-/// it is adopted or discarded.
+/// A compacted segment that is written and flushed under a temporary name, which recovery ignores. The caller that
+/// receives it owns it until it is adopted or discarded.
 /// </summary>
 public sealed class CompactedSegment
 {
-    /// <summary>Stands behind the name of a file that does not count.</summary>
+    /// <summary>The suffix of the temporary name.</summary>
     internal const string Unfinished = ".new";
 
     internal CompactedSegment(Segment segment, IReadOnlyList<Segment> sources)
@@ -17,7 +17,7 @@ public sealed class CompactedSegment
 
     internal Segment Segment { get; }
 
-    /// <summary>What it stands for: neighbours in the log, in order.</summary>
+    /// <summary>The adjacent segments that it replaces, in log order.</summary>
     internal IReadOnlyList<Segment> Sources { get; }
 
     internal string UnfinishedPath => Segment.Path + Unfinished;

@@ -4,11 +4,11 @@ namespace Broker.Storage;
 
 /// <summary>How much a log would gain by being compacted.</summary>
 /// <param name="UpTo">The last index that a pass may touch; 0 if there is none.</param>
-/// <param name="CleanBytes">In segments that the passes before have dealt with.</param>
-/// <param name="DirtyBytes">In segments behind these, up to <paramref name="UpTo"/>.</param>
-/// <param name="DirtyOffsets">There are not more new records than these.</param>
+/// <param name="CleanBytes">The size of the segments that earlier passes have compacted.</param>
+/// <param name="DirtyBytes">The size of the segments after those, up to <paramref name="UpTo"/>.</param>
+/// <param name="DirtyOffsets">An upper bound on the number of records that were never compacted.</param>
 public readonly record struct CompactionNeed(LogIndex UpTo, long CleanBytes, long DirtyBytes, long DirtyOffsets)
 {
-    /// <summary>From 0 to 1, as <c>min.cleanable.dirty.ratio</c> has it.</summary>
+    /// <summary>The dirty ratio from 0 to 1, as defined for <c>min.cleanable.dirty.ratio</c>.</summary>
     public double Ratio => DirtyBytes == 0 ? 0 : (double)DirtyBytes / (CleanBytes + DirtyBytes);
 }

@@ -1,9 +1,9 @@
 namespace Broker.Storage;
 
-/// <summary>What one step of a pass did.</summary>
-/// <param name="BytesRead">From the log, in either half of the pass.</param>
-/// <param name="BytesWritten">Into new files.</param>
+/// <summary>The result of one step of a compaction pass.</summary>
+/// <param name="BytesRead">Bytes read from the log, while mapping keys or while rewriting.</param>
+/// <param name="BytesWritten">Bytes written to new files.</param>
 /// <param name="Ready">
-/// A file that is to take the place of others: <see cref="PartitionLog.Adopt"/> it before the next step.
+/// A finished replacement segment, if any. Pass it to <see cref="PartitionLog.Adopt"/> before the next step.
 /// </param>
 public readonly record struct CompactionStep(long BytesRead, long BytesWritten, CompactedSegment? Ready);

@@ -1,11 +1,11 @@
 namespace Broker.Storage;
 
-/// <summary>What becomes of a data entry.</summary>
+/// <summary>Whether compaction keeps, drops or replaces a data entry.</summary>
 /// <param name="Payload">
-/// What stands in its place, with the same offset and span; null: see <see cref="Keeps"/>.
+/// The replacement payload, with the same offset and span. If null, <see cref="Keeps"/> decides.
 /// </param>
-/// <param name="MaxTimestamp">The highest timestamp in that; −1 if there is none.</param>
-/// <param name="Keeps">Without a payload: whether it stays as it is, or goes.</param>
+/// <param name="MaxTimestamp">The largest timestamp in the replacement; −1 if there is none.</param>
+/// <param name="Keeps">Without a replacement: true keeps the entry unchanged, and false drops it.</param>
 public readonly record struct CompactionVerdict(ReadOnlyMemory<byte>? Payload, long MaxTimestamp, bool Keeps)
 {
     public static readonly CompactionVerdict Keep = new(null, -1, Keeps: true);

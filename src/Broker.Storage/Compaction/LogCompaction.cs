@@ -3,10 +3,10 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// One pass over a log: maps what is new to compaction, then writes anew what lies up to there, the oldest segments
-/// first. It goes by steps of about a megabyte, so that whoever drives it sets the pace. One caller at a time, beside
-/// everybody else; what it reads and writes, it has handles of its own for. A failure ends it, and leaves a log in
-/// which some segments are cleaned further than others: the next pass begins over.
+/// One compaction pass over a log: maps the keys of the dirty entries, then rewrites the segments up to the last mapped
+/// entry, oldest first. It runs in steps of about a megabyte, so that the caller can throttle it. One caller at a time,
+/// concurrently with the log's other users; it opens its own file handles. A failure ends the pass and leaves some
+/// segments compacted further than others. The next pass starts over.
 /// </summary>
 public sealed class LogCompaction : IDisposable
 {
@@ -23,7 +23,7 @@ public sealed class LogCompaction : IDisposable
     private CompactedSegment? _ready;
     private LogIndex _lastData;
 
-    /// <param name="segments">All closed segments that may be touched, from the log's beginning on.</param>
+    /// <param name="segments">All closed segments that may be compacted, from the start of the log.</param>
     /// <param name="from">The first entry that no pass has mapped.</param>
     internal LogCompaction(
         LogFiles files, LogState state, Action<LogDamage> damaged, ICompactionPolicy policy, Segment[] segments,
@@ -40,15 +40,15 @@ public sealed class LogCompaction : IDisposable
         _steps = Run().GetEnumerator();
     }
 
-    /// <summary>Up to here the policy knows the keys.</summary>
+    /// <summary>The last index whose keys the policy has mapped.</summary>
     public LogIndex MappedTo { get; private set; }
 
-    /// <summary>Not even one entry's keys fitted: the policy needs more room, or this log is never compacted.</summary>
+    /// <summary>The first entry's keys did not fit: this log cannot be compacted without a larger key map.</summary>
     public bool IsStuck { get; private set; }
 
-    /// <summary>False: the pass is over. What was ready before must have been adopted.</summary>
+    /// <summary>Runs one step; false if the pass is over. The previous step's segment must be adopted first.</summary>
     /// <exception cref="StorageException">
-    /// The disk refused, or what was read is damaged: the log knows of it then.
+    /// An I/O error, or corruption. Corruption is also reported to the log.
     /// </exception>
     public bool TryStep(out CompactionStep step)
     {
@@ -192,7 +192,9 @@ public sealed class LogCompaction : IDisposable
         return Fail<bool>(segment, new LogDamage(cursor.NextIndex, segment.Path, cursor.Position, what));
     }
 
-    /// <summary>Deleted meanwhile, it is no damage, but the pass ends all the same.</summary>
+    /// <summary>
+    /// Ends the pass. Reports corruption, unless the segment was deleted or the log closed meanwhile.
+    /// </summary>
     private T Fail<T>(Segment segment, LogDamage damage)
     {
         bool isGenuine;

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Writes the file that is to stand for some segments: what is kept of their entries, in order, and a hole wherever
-/// something was. Every index and offset of its sources is in it, be it in a hole.
+/// Writes the file that replaces some segments: their kept entries in order, with hole frames for the dropped ones.
+/// Every index and offset of the sources is covered by an entry or a hole.
 /// </summary>
 internal sealed class SegmentRewriter : IDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class SegmentRewriter : IDisposable
     private bool _isFinished;
     private IndexRecord _end;
 
-    /// <summary>Of one term, so that whoever walks the file finds where each term begins.</summary>
+    /// <summary>The pending hole. It never spans terms, so that a scan of the file finds the start of each.</summary>
     private (LogIndex First, LogIndex Last, Term Term, Offset Offset, long Span)? _hole;
 
     public SegmentRewriter(LogFiles files, IReadOnlyList<Segment> sources, LogIndex cleanTo)
@@ -72,7 +72,7 @@ internal sealed class SegmentRewriter : IDisposable
         frame.Release();
     }
 
-    /// <summary>The entry, or what a hole stands for, is not there any more.</summary>
+    /// <summary>Drops an entry or an existing hole, by extending the pending hole or starting one.</summary>
     public void Skip(in LogEntry entry)
     {
         if (_hole is { } open && open.Term == entry.Term && open.Span + entry.OffsetSpan <= int.MaxValue)
@@ -85,7 +85,7 @@ internal sealed class SegmentRewriter : IDisposable
         _hole = (entry.Index, entry.LastIndex, entry.Term, entry.Offset, entry.OffsetSpan);
     }
 
-    /// <summary>Durable on return, but for its name, which does not count yet.</summary>
+    /// <summary>Completes the file. Its content is durable on return, but it still has its temporary name.</summary>
     public CompactedSegment Finish()
     {
         EndHole();

@@ -5,20 +5,20 @@ using Broker.Model;
 namespace Broker.Storage;
 
 // ROOT/lock                          held while a broker runs on it
-// ROOT/meta.json                     whose it is; written last of all at the first start
-// ROOT/power                         whether what was written and not flushed is still there
-// ROOT/votes/                        terms, votes and flushed marks of all partition groups
+// ROOT/meta.json                     the directory's identity; written last during the first start
+// ROOT/power                         the boot id or a clean-shutdown mark, to detect a power loss
+// ROOT/votes/                        terms, votes and flush marks of all partition groups
 // ROOT/journal/                      recent small appends of all logs, until their segments are flushed
-// ROOT/metadata/                     the metadata group's
+// ROOT/metadata/                     the metadata log, on voters
 // ROOT/topics/<topic id>/<index>/    one replica's log
 // ROOT/recovery/                     the state of a recovery from the loss of a majority (Broker.Server)
 // ROOT/rehearsal/                    may be left by an earlier release; ignored
-// ROOT/damaged/votes-<n>/            votes that were lost, as they were found; kept
-// ROOT/damaged/metadata-<n>/         the metadata group's, found damaged; kept
-// ROOT/stray/<n>-<topic id>-<index>/ replicas that the cluster does not know; kept
+// ROOT/damaged/votes-<n>/            the remains of a lost vote journal; never deleted
+// ROOT/damaged/metadata-<n>/         a corrupt metadata log; never deleted
+// ROOT/stray/<n>-<topic id>-<index>/ replicas that the metadata does not list; never deleted
 // Any of the directories may be a link or a mount point.
 
-/// <summary>One broker's data directory: its identity, its lock, and where everything lies in it.</summary>
+/// <summary>One broker's data directory: its identity, its lock and its layout.</summary>
 public sealed class DataDirectory : IJournalDirectory, IDisposable
 {
     internal const string StrayName = "stray";
@@ -51,14 +51,14 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     public ClusterId Cluster => _identity.Cluster;
 
     /// <summary>
-    /// This life of the directory: drawn anew whenever a broker starts with an empty one, or with votes that are lost.
+    /// A random id, generated whenever the broker starts with an empty directory or has lost its vote journal.
     /// </summary>
     public Incarnation Incarnation => _identity.Incarnation;
 
-    /// <summary>Lives before this one, the oldest first, whose logs lie here while their votes are lost.</summary>
+    /// <summary>Earlier incarnations, oldest first. Their votes are lost, but their logs are still here.</summary>
     public ImmutableArray<Incarnation> Former => _identity.Former;
 
-    /// <summary>The life that began with the empty directory.</summary>
+    /// <summary>The incarnation that was created with the empty directory.</summary>
     public Incarnation First => Former.IsEmpty ? Incarnation : Former[0];
 
     public int JournalFiles => _identity.JournalFiles;
@@ -69,8 +69,8 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
 
     private string TopicsPath => Path.Combine(Root, "topics");
 
-    /// <summary>Locks the directory and reads whose it is; makes it this broker's if it is empty.</summary>
-    /// <exception cref="DataDirectoryException">Another process has it, or it is not this broker's.</exception>
+    /// <summary>Locks the directory and reads its identity, or initializes it for this broker if it is empty.</summary>
+    /// <exception cref="DataDirectoryException">Another process has locked it, or it is not this broker's.</exception>
     public static DataDirectory Open(IFileSystem files, string path, BrokerId broker, Random random)
     {
         string root = Path.GetFullPath(path);
@@ -81,7 +81,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         try
         {
             string meta = MetaPath(root);
-            // A process that died may have left names that a power cut can still take away, the directory's own too.
+            // A crashed process may have left unflushed directory entries, including that of the root itself.
             FlushParent(files, root);
             files.FlushDirectory(root);
             DirectoryIdentity identity = files.FileExists(meta)
@@ -109,8 +109,8 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
             RequireNoTopics(files, root);
     }
 
-    /// <summary>Writes down which cluster this broker belongs to; durable on return.</summary>
-    /// <exception cref="DataDirectoryException">It belongs to another one.</exception>
+    /// <summary>Records the broker's cluster id; durable on return.</summary>
+    /// <exception cref="DataDirectoryException">The directory belongs to another cluster.</exception>
     public void JoinCluster(ClusterId cluster)
     {
         if (Cluster == cluster)
@@ -160,9 +160,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         }
     }
 
-    /// <summary>
-    /// The votes of a data directory that is only looked at: neither locked nor taken over by a broker.
-    /// </summary>
+    /// <summary>Reads the vote journal for inspection, without locking or writing the directory.</summary>
     internal static VoteJournal ReadVotes(IFileSystem files, string root)
     {
         try
@@ -176,18 +174,19 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         }
     }
 
-    /// <exception cref="VoteJournalDamagedException">It is missing or incomplete: what was promised is not
-    /// known.</exception>
+    /// <exception cref="VoteJournalDamagedException">
+    /// The journal is missing or incomplete, so the broker's votes are unknown.
+    /// </exception>
     public VoteJournal OpenVotes() => VoteJournal.Open(_files, VotesPath, Incarnation);
 
     /// <summary>
-    /// The votes are lost: from now on this is another member of every group than the one that gave them, with no
-    /// votes and with that one's logs. Durable on return, which is where the old votes are kept, if anything was left
-    /// of them.
+    /// Starts a new incarnation after the vote journal was lost. Every group then treats this broker as a new member,
+    /// which has the old logs but no votes. Durable on return. Returns the path to which the old journal was moved, or
+    /// null if there was none.
     /// </summary>
     public string? BeginNewLife(Random random)
     {
-        // First of all, so that not even votes that turn out to be readable after all are believed again.
+        // The identity changes first, so that the old votes are never trusted again, even if they become readable.
         _identity = _identity with { Incarnation = Incarnation.New(random), Former = Former.Add(Incarnation) };
         Write(_files, Root, _identity);
         string? kept = _files.DirectoryExists(VotesPath) ? KeptDirectories.MoveDamaged(_files, VotesPath) : null;
@@ -196,10 +195,10 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         return kept;
     }
 
-    /// <summary>A process begins to write here, on a kernel that this names.</summary>
+    /// <summary>Records the current boot id, so that the next start can detect a power loss.</summary>
     public PowerMark BeginWriting(string boot, VoteJournal votes) => PowerMark.Begin(_files, Root, boot, votes);
 
-    /// <summary>The replicas that lie here, in order. What is not named like one is passed over.</summary>
+    /// <summary>The replicas in this directory, sorted. Directories with other names are skipped.</summary>
     public IReadOnlyList<PartitionId> Partitions()
     {
         List<PartitionId> found = [];
@@ -222,7 +221,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     /// <summary>Makes a replica's directory, if it is missing, durably; returns its path.</summary>
     public string MakePartition(PartitionId id)
     {
-        // Flushed even if it is there: perhaps by a process that died before it did.
+        // Flush even if it exists: a previous process may have created it and crashed before the flush.
         string path = PartitionPath(id);
         string topic = Path.GetDirectoryName(path)!;
         _files.CreateDirectory(topic);
@@ -236,7 +235,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     public string PartitionPath(PartitionId id) => Path.Combine(
         TopicsPath, id.Topic.ToString(), id.Index.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Deletes what is left of a replica. Only once the deletion of its topic is committed.</summary>
+    /// <summary>Deletes a replica's remaining files. Call only after the deletion of its topic is committed.</summary>
     public void DeletePartition(PartitionId id)
     {
         string path = PartitionPath(id);
@@ -245,8 +244,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         CleanUpAfter(id);
     }
 
-    /// <summary>Moves a replica that the cluster does not know out of the way; nothing of it is lost. Returns where
-    /// to.</summary>
+    /// <summary>Moves a replica that the metadata does not list to stray/, intact. Returns its new path.</summary>
     public string SetAside(PartitionId id)
     {
         string path = PartitionPath(id);
@@ -294,7 +292,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         }
     }
 
-    // The identity is written last: a directory that has one has all the rest.
+    // The identity is written last, so a directory that has one is completely initialized.
     private static DirectoryIdentity Found(IFileSystem files, string root, DirectoryIdentity identity)
     {
         RequireNoTopics(files, root);
@@ -329,7 +327,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         return bytes[..read];
     }
 
-    // Who may not even open the parent has not made a name in it.
+    // A process that cannot open the parent has not created an entry in it, so there is nothing to flush.
     private static void FlushParent(IFileSystem files, string root)
     {
         if (Path.GetDirectoryName(root) is not { Length: > 0 } parent)

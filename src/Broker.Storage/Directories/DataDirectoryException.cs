@@ -1,4 +1,4 @@
 namespace Broker.Storage;
 
-/// <summary>A data directory can't be used by this broker; the message says what was found and what to do.</summary>
+/// <summary>This broker cannot use the data directory. The message gives the cause and the remedy.</summary>
 public sealed class DataDirectoryException(string message, Exception? inner = null) : StorageException(message, inner);

@@ -8,8 +8,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What meta.json says: whose data this is. Readable, with a checksum over its values, since everything else in the
-/// directory is judged by it.
+/// The content of meta.json, which identifies the directory. It is readable JSON with a checksum over its values,
+/// because all other files in the directory are validated against it.
 /// </summary>
 internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Incarnation Incarnation)
 {
@@ -22,9 +22,7 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
 
     private int Format => JournalFiles > 0 ? JournalFormat : FirstFormat;
 
-    /// <summary>
-    /// Lives of the same directory before this one, the oldest first: each ended with the loss of its votes.
-    /// </summary>
+    /// <summary>Earlier incarnations of the directory, oldest first. Each ended with a lost vote journal.</summary>
     public ImmutableArray<Incarnation> Former { get; init; } = [];
 
     public byte[] Encode()
@@ -52,7 +50,9 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
         return bytes.WrittenSpan.ToArray();
     }
 
-    /// <exception cref="FormatException">It is damaged, or of another format; the message says which.</exception>
+    /// <exception cref="FormatException">
+    /// The file is corrupt or its format is invalid; the message says which.
+    /// </exception>
     /// <exception cref="DataDirectoryException">A newer version wrote it.</exception>
     public static DirectoryIdentity Decode(ReadOnlySpan<byte> bytes)
     {
@@ -93,8 +93,7 @@ internal sealed record DirectoryIdentity(ClusterId Cluster, BrokerId Broker, Inc
         }
     }
 
-    // Beside what the first version of this format knows, with a checksum of its own: that version can still read the
-    // rest.
+    // This field has its own checksum, so that a version that does not know it can still verify the other fields.
     private static ImmutableArray<Incarnation> ReadFormer(JsonElement root)
     {
         if (!root.TryGetProperty("former", out JsonElement former))

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace Broker.Storage;
 
-/// <summary>Moves directories out of the way that nobody may use any more: nothing of them is lost.</summary>
+/// <summary>Moves directories that must no longer be used to a place where they are kept for inspection.</summary>
 public static class KeptDirectories
 {
     /// <summary>
-    /// Moves a directory into damaged/ beside it, under its name and a number; durable on return, which is where to.
+    /// Moves a directory to damaged/NAME-NUMBER in its parent, and returns that path. Durable on return.
     /// </summary>
     public static string MoveDamaged(IFileSystem files, string path) => Move(
         files,
@@ -44,7 +44,7 @@ public static class KeptDirectories
         return kept;
     }
 
-    /// <summary>With all that it lies in, durably.</summary>
+    /// <summary>Creates a directory and its missing parents, durably.</summary>
     internal static void Make(IFileSystem files, string path)
     {
         if (files.DirectoryExists(path) || Path.GetDirectoryName(path) is not { Length: > 0 } parent)

@@ -5,14 +5,14 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Whether what earlier processes wrote into a data directory and did not flush is still there: it is while the same
-/// kernel runs, or if the last process stopped in order, and no flush failed. Else relaxed groups may lack the end of
-/// their logs, which is put down in the vote journal, durably, before the mark is set anew. A mark that is missing or
-/// unreadable stands for a loss. One thread at a time, but for <see cref="Suspect"/>.
+/// Detects whether the unflushed writes of earlier processes have survived. They have if no flush failed, and either
+/// the boot id is unchanged or the last process shut down cleanly. Otherwise relaxed groups may have lost the tail of
+/// their logs, which is recorded durably in the vote journal before the mark is rewritten. A missing or unreadable mark
+/// counts as a power loss. One thread at a time, except for <see cref="Suspect"/>.
 /// </summary>
 /// <remarks>
-/// ROOT/power: format, state, boot id, checksum, in one line of a fixed length, so that it can be written over on a
-/// full disk. A torn line is unreadable, and so stands for a loss.
+/// ROOT/power holds the format, state, boot id and checksum in one line of fixed length, so that it can be overwritten
+/// on a full disk. A torn line is unreadable, and so counts as a power loss.
 /// </remarks>
 public sealed class PowerMark
 {
@@ -32,11 +32,11 @@ public sealed class PowerMark
         _boot = boot;
     }
 
-    /// <summary>Nothing that was written before is missing.</summary>
+    /// <summary>Whether all writes of earlier processes have survived.</summary>
     public bool IsKept { get; private set; }
 
-    /// <summary>A process begins to write. Durable on return, as is what the journal was told.</summary>
-    /// <param name="boot">Names the run of the kernel; empty if that is not known: no two runs are one then.</param>
+    /// <summary>Checks the previous mark and records the current boot id. Both results are durable on return.</summary>
+    /// <param name="boot">The kernel's boot id. Empty if unknown, which never matches an earlier one.</param>
     public static PowerMark Begin(IFileSystem files, string root, string boot, VoteJournal journal)
     {
         var mark = new PowerMark(files, root, boot);
@@ -50,18 +50,18 @@ public sealed class PowerMark
 
         try
         {
-            // Anew even if it reads so already: what stands in the page cache need not have reached the disk.
+            // Write even if the content is unchanged: the copy in the page cache may not have reached the disk.
             mark.Write(Running, mark._boot);
         }
         catch (StorageFullException) when (found.Length == 0)
         {
-            // Without a mark the next start takes all for lost, which is safe.
+            // Without a mark, the next start assumes a power loss, which is safe.
         }
 
         return mark;
     }
 
-    /// <summary>All is flushed, and nothing more will be written.</summary>
+    /// <summary>Records a clean shutdown. Call when everything is flushed and nothing more will be written.</summary>
     public void Stop()
     {
         try
@@ -70,13 +70,13 @@ public sealed class PowerMark
         }
         catch (StorageFullException)
         {
-            // There never was room for it: the next start takes all for lost, which is safe.
+            // The mark never fitted on the disk. The next start assumes a power loss, which is safe.
         }
     }
 
     /// <summary>
-    /// Any thread. A flush failed: what the page cache shows from now on need not be what was written. Left in the page
-    /// cache, like all that it speaks of; the disk may refuse it as well, and then nothing more can be done.
+    /// Any thread. Records that a flush failed, so the page cache may no longer match what was written. The mark is not
+    /// flushed: it only has to last as long as the page cache. If this write fails too, nothing more can be done.
     /// </summary>
     public void Suspect()
     {
@@ -87,7 +87,7 @@ public sealed class PowerMark
         }
         catch (StorageException)
         {
-            // See above.
+            // Best effort: the disk is already failing.
         }
     }
 

@@ -3,9 +3,9 @@ using System.Numerics;
 namespace Broker.Storage;
 
 /// <summary>
-/// Arrays by size class, four classes to an octave, so that a new one wastes a fifth at most. Where a class has
-/// none left, one of up to twice the size does: what peers send together is of ever changing sizes. The pool keeps a
-/// bounded number of bytes; what comes back beyond that is discarded.
+/// Pools arrays by size class, with four classes per power of two, so that a new array wastes at most a fifth. If a
+/// class is empty, an array of up to twice the size is used, because the sizes of peer messages vary constantly. The
+/// pool keeps a bounded number of bytes, and discards arrays that are returned beyond that.
 /// </summary>
 internal static class BufferPool
 {

@@ -6,8 +6,8 @@ namespace Broker.Storage;
 /// <summary>
 /// An entry's bytes, the same on every disk and on the wire between brokers. Little-endian:
 /// <code>
-///  0 u32 length of the whole frame     24 i64 offset at which it stands
-///  4 u32 crc32c of all that follows    32 i32 offsets that it takes
+///  0 u32 length of the whole frame     24 i64 base offset
+///  4 u32 crc32c of all that follows    32 i32 number of offsets
 ///  8 i64 index                         36 u32 writer (see WriterMark)
 /// 16 i32 term                          40 i64 highest timestamp, −1 for none
 /// 20 u8  kind, 3 bytes zero            48 i64 flushed index of the writer
@@ -18,7 +18,7 @@ public static class EntryFrame
 {
     public const int HeaderSize = 56;
 
-    /// <summary>No frame is longer; a length beyond it is damage.</summary>
+    /// <summary>The largest frame. A greater length is treated as corruption.</summary>
     public const int MaxLength = 1 << 30;
 
     internal const int LengthSize = 4;
@@ -34,8 +34,8 @@ public static class EntryFrame
     private const int FlushedAt = 48;
 
     /// <summary>
-    /// Builds a frame in place: the payload already stands in the buffer at <paramref name="start"/> +
-    /// <see cref="HeaderSize"/>; this fills in the header before it and the checksum.
+    /// Builds a frame in place by writing its header and checksum. The payload must already be in the buffer, at
+    /// <paramref name="start"/> + <see cref="HeaderSize"/>.
     /// </summary>
     public static LogEntry Seal(SharedBuffer buffer, int start, int payloadLength, in EntryHeader header)
     {
@@ -45,8 +45,8 @@ public static class EntryFrame
     }
 
     /// <summary>
-    /// The same where the checksum of the payload's last <paramref name="tailLength"/> bytes is known already, as a
-    /// record batch's own is: only what stands before them is read.
+    /// Builds a frame whose last <paramref name="tailLength"/> bytes have a known checksum, as a record batch does.
+    /// Only the bytes before them are read.
     /// </summary>
     public static LogEntry Seal(
         SharedBuffer buffer, int start, int payloadLength, in EntryHeader header, uint tailCrc, int tailLength)
@@ -109,7 +109,7 @@ public static class EntryFrame
         bytes.Length >= HeaderSize && TryReadLength(bytes, out _) is FrameStatus.Ok
         && bytes[KindAt + 1] == 0 && bytes[KindAt + 2] == 0 && bytes[KindAt + 3] == 0;
 
-    /// <summary>The entry whose verified frame stands at <paramref name="start"/>.</summary>
+    /// <summary>Returns the entry for the already verified frame at <paramref name="start"/>.</summary>
     internal static LogEntry View(SharedBuffer buffer, int start, ReadOnlySpan<byte> frame) => new()
     {
         Buffer = buffer,

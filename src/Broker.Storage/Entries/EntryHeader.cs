@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <summary>What the leader decides about an entry in the one step that appends it.</summary>
+/// <summary>The fields that the leader assigns to an entry, in the same step as the append.</summary>
 public readonly struct EntryHeader
 {
     public required LogIndex Index { get; init; }
@@ -11,7 +11,7 @@ public readonly struct EntryHeader
 
     public required EntryKind Kind { get; init; }
 
-    /// <summary>The Kafka offset at which the entry stands; for a kind that takes none, the next one.</summary>
+    /// <summary>The entry's base offset. For a kind that takes no offsets, the offset of the next record.</summary>
     public required Offset Offset { get; init; }
 
     /// <summary>How many offsets it takes: a batch's last offset delta + 1, otherwise 0.</summary>

@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>What an entry is. Numbers are on disk and on the wire: they never change.</summary>
+/// <summary>The type of a log entry. The values are stored and sent to peers, and must never change.</summary>
 public enum EntryKind : byte
 {
     /// <summary>Exactly one Kafka record batch (v2). The only kind that takes offsets.</summary>
@@ -12,15 +12,15 @@ public enum EntryKind : byte
     /// <summary>The group's voters.</summary>
     Configuration = 3,
 
-    /// <summary>A new log start: what lies below may be deleted once this is committed.</summary>
+    /// <summary>A new log start. Once it is committed, earlier entries may be deleted.</summary>
     LogStart = 4,
 
     /// <summary>Reserved for checkpoints that travel in the log.</summary>
     Checkpoint = 5,
 
     /// <summary>
-    /// Not an entry, but what compaction leaves where entries were: how many indexes and offsets are gone. Only in
-    /// segments that were cleaned; never appended, sent or shown.
+    /// A placeholder for entries that compaction removed, with their number of indexes and offsets. It occurs only in
+    /// compacted segments, and is never appended, replicated as an entry or returned to a client.
     /// </summary>
     Hole = 6,
 

@@ -1,18 +1,16 @@
 namespace Broker.Storage;
 
-/// <summary>What reading a frame found.</summary>
+/// <summary>The result of parsing a frame.</summary>
 public enum FrameStatus
 {
     Ok,
 
-    /// <summary>The bytes at hand end before the frame does.</summary>
+    /// <summary>The available bytes end before the frame does.</summary>
     Incomplete,
 
-    /// <summary>The length is impossible, or the checksum does not fit.</summary>
+    /// <summary>The length is impossible, or the checksum does not match.</summary>
     Corrupt,
 
-    /// <summary>
-    /// The checksum fits, but the kind is one that this version does not know: written by a newer one.
-    /// </summary>
+    /// <summary>The checksum matches, but the kind is unknown: a newer version wrote the frame.</summary>
     UnknownKind,
 }

@@ -4,8 +4,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// The frame that says what is missing where compaction took entries away: from its index and offset on, so many
-/// indexes (its payload) and offsets (its span). All that is missing was of its term.
+/// The frame that replaces consecutive entries that compaction removed. It has the index and offset of the first of
+/// them, their number of indexes as its payload, and their number of offsets as its span. All of them had its term.
 /// </summary>
 internal static class HoleFrame
 {
@@ -28,7 +28,7 @@ internal static class HoleFrame
         return EntryFrame.Seal(into, start, sizeof(long), header);
     }
 
-    /// <summary>Below the hole's own index if its frame makes no sense.</summary>
+    /// <summary>The last index that the hole covers; less than its first index if the frame is malformed.</summary>
     public static LogIndex LastIndexOf(in LogEntry hole) => hole.Length == Size
         ? hole.Index + (BinaryPrimitives.ReadInt64LittleEndian(hole.Payload.Span) - 1)
         : hole.Index - 1;

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// One sealed entry: a view over a part of a <see cref="SharedBuffer"/>. The view holds nothing itself: it is good
-/// while somebody holds the buffer, and whoever stores it retains the buffer.
+/// One sealed entry, as a view of part of a <see cref="SharedBuffer"/>. The view holds no reference count: it is valid
+/// only while the buffer is held, so code that stores it must retain the buffer.
 /// </summary>
 public readonly struct LogEntry
 {
@@ -30,7 +30,7 @@ public readonly struct LogEntry
 
     public required WriterMark Mark { get; init; }
 
-    /// <summary>The index itself, but for a hole, which stands for several.</summary>
+    /// <summary>The entry's index or, for a hole, the last index that it covers.</summary>
     public LogIndex LastIndex => Kind is EntryKind.Hole ? HoleFrame.LastIndexOf(this) : Index;
 
     public Offset NextOffset => Offset + OffsetSpan;

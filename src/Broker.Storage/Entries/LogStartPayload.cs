@@ -4,9 +4,9 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What a log-start entry holds, little-endian: the first entry that must be kept and the first offset that is served.
-/// The offset may stand in the midst of a batch; the entry is at or before the one that holds it, and before what a
-/// replica that can be brought up by appends has not got.
+/// The payload of a log-start entry, little-endian: the first index that must be kept, and the log start offset. The
+/// offset may be inside a batch. The index is at or before that batch, and keeps every entry that a replica still needs
+/// to catch up by appends.
 /// </summary>
 public static class LogStartPayload
 {

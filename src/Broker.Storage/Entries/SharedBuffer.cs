@@ -1,10 +1,10 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// A pooled block of memory with a count of its holders. Whoever rents it holds it; whoever keeps it longer
-/// than the call that handed it over retains it. The bytes go back to the pool when the last holder releases. This
-/// object is never reused, only its bytes are: so a release too many is always noticed and throws, and a forgotten one
-/// costs only a garbage collection. Thread-safe, but for the bytes themselves.
+/// A pooled, reference-counted block of memory. Renting it takes the first reference, and code that keeps it beyond the
+/// call that passed it must retain it. The last release returns the bytes to the pool. Only the bytes are reused, never
+/// this object, so an extra release always throws, and a missed one costs only a garbage collection. Thread-safe,
+/// except for the bytes themselves.
 /// </summary>
 public sealed class SharedBuffer
 {
@@ -29,10 +29,10 @@ public sealed class SharedBuffer
 
     public Span<byte> Span => Bytes.AsSpan(_start, _length);
 
-    /// <summary>The length that was asked for.</summary>
+    /// <summary>The requested length in bytes.</summary>
     public int Length => _length;
 
-    /// <summary>What it really occupies.</summary>
+    /// <summary>The bytes that the buffer occupies, which may exceed <see cref="Length"/>.</summary>
     public int Capacity { get; }
 
     private byte[] Bytes => Volatile.Read(ref _holders) > 0

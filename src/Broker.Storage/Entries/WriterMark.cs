@@ -4,12 +4,12 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What the leader that framed an entry knew to be flushed on its own disk just then. It binds only the replica that
-/// wrote it, in that life of its data directory: a follower that stores the same bytes has flushed something else.
+/// The index that the leader had flushed when it created an entry. It is evidence only for the replica and incarnation
+/// that wrote it: a follower stores the same bytes, but has a different flushed index.
 /// </summary>
 public readonly record struct WriterMark(uint Writer, LogIndex Flushed)
 {
-    /// <summary>The short form of a data directory's identity that frames carry; never 0.</summary>
+    /// <summary>The 32-bit form of an incarnation that frames carry; never 0.</summary>
     public static uint TagOf(Incarnation incarnation)
     {
         Span<byte> bytes = stackalloc byte[16];

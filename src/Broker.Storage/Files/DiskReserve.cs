@@ -1,26 +1,24 @@
 namespace Broker.Storage;
 
-// Records stop before the disk is full, and what has to go on being written (votes, the metadata log, the entries with
-// which leaders begin a term or move a log's start) finds room. Two things see to that:
-//   - records may be written only while what would be left still suffices to hold the whole reserve;
-//   - a part of it is held in a file of written bytes, because others may fill the disk to its last block. When less
-//     than a slice is free, a slice of that file is given up; when there is plenty again, it is taken back.
+// New records are refused before the disk is full, so that essential writes still succeed: votes, the metadata log,
+// and the entries with which a leader begins its term or moves the log start. Two mechanisms ensure this:
+//   - Records are written only while the remaining space would still hold the whole reserve.
+//   - The reserve is preallocated in a file of written bytes, because other processes may fill the disk. When less
+//     than a slice (an eighth) is free, the file releases a slice. It grows back when there is enough space again.
 // Each other use stops while a fixed share of the reserve is left (decision 0033). The last quarter is never given out.
 
-/// <summary>Room on a broker's disk that records may not take. Any thread; what blocks is marked DISK.</summary>
+/// <summary>Disk space that records may not use. Thread-safe; members that block are marked DISK.</summary>
 public sealed class DiskReserve : IDisposable
 {
     public const string FileName = "reserve";
 
-    /// <summary>Keeps nothing: the disk itself says when it is full.</summary>
+    /// <summary>No reserve: writes are accepted until the disk is full.</summary>
     public static readonly DiskReserve None = new(null, [""], 0, 0);
 
     private const int Slices = 8;
     private const int WrittenAtOnce = 1 << 20;
 
-    /// <summary>
-    /// While so many times the reserve is free, the room is estimated and not measured at every write.
-    /// </summary>
+    /// <summary>While this many times the reserve is free, space is estimated, not measured at every write.</summary>
     private const int Far = 4;
 
     private readonly IFileSystem? _files;
@@ -46,7 +44,7 @@ public sealed class DiskReserve : IDisposable
         _size = size;
     }
 
-    /// <summary>Records are refused: there would not be enough left.</summary>
+    /// <summary>Whether records are refused for lack of disk space.</summary>
     public bool IsShort => _isShort;
 
     public bool IsKept => _size > 0;
@@ -67,15 +65,15 @@ public sealed class DiskReserve : IDisposable
     internal long CoordinatorSegmentBytes => Math.Max(_size / 256, 4 << 10);
 
     /// <summary>
-    /// How many bytes of records may still be written, as it was last measured; 0 while they are refused. Waits for
-    /// nobody who writes.
+    /// The bytes of records that may still be written, as last measured; 0 while records are refused. Does not wait for
+    /// writers.
     /// </summary>
     public long RoomForRecords => _file is null
         ? Math.Min(_files?.AvailableBytes(_directory) ?? long.MaxValue, MeasureOtherVolumes())
         : _isShort ? 0
         : Volatile.Read(ref _measured);
 
-    /// <summary>What the file holds now.</summary>
+    /// <summary>The current size of the reserve file.</summary>
     public long Held
     {
         get
@@ -87,17 +85,19 @@ public sealed class DiskReserve : IDisposable
 
     private long Slice => _size / Slices;
 
-    /// <summary>What records may still take.</summary>
+    /// <summary>The bytes that records may still use.</summary>
     private long Room => Left - _size - _headroom;
 
     private long Left => Math.Min(_free + _held, _freeElsewhere);
 
     private long LeastFree => Math.Min(_free, _freeElsewhere);
 
-    /// <summary>DISK. Takes the reserve, or as much of it as there is.</summary>
+    /// <summary>DISK. Preallocates the reserve, or as much of it as fits.</summary>
     public static DiskReserve Open(IFileSystem files, string directory, long size) => Open(files, directory, size, 0);
 
-    /// <summary>DISK. Also keeps records out of so many more bytes, which are not preallocated.</summary>
+    /// <summary>
+    /// DISK. Also keeps <paramref name="headroom"/> more bytes free of records, without preallocating them.
+    /// </summary>
     public static DiskReserve Open(IFileSystem files, string directory, long size, long headroom) =>
         Open(files, [directory], size, headroom);
 
@@ -125,7 +125,7 @@ public sealed class DiskReserve : IDisposable
         return reserve;
     }
 
-    /// <summary>DISK. Measures, and gives up or takes back a slice. Now and then.</summary>
+    /// <summary>DISK. Measures free space, and shrinks or regrows the file by a slice. Call it periodically.</summary>
     public void Look()
     {
         lock (_gate)
@@ -139,7 +139,7 @@ public sealed class DiskReserve : IDisposable
         }
     }
 
-    /// <summary>DISK. Before something is written that the reserve is for. False: not even that has room.</summary>
+    /// <summary>DISK. Frees a slice for an essential write. False if even the reserve is exhausted.</summary>
     public bool EnsureSlice()
     {
         lock (_gate)
@@ -154,8 +154,8 @@ public sealed class DiskReserve : IDisposable
     }
 
     /// <summary>
-    /// DISK. Whether so many bytes of records may be written. Those that have to be, because entries that the reserve
-    /// is for stand behind them in their log, may take half of it.
+    /// DISK. Whether this many bytes of records may be written. With <paramref name="fromReserve"/> they may use half
+    /// of the reserve, because essential entries after them in their log cannot be written otherwise.
     /// </summary>
     public bool TryTake(long bytes, bool fromReserve)
     {
@@ -164,7 +164,7 @@ public sealed class DiskReserve : IDisposable
             if (_file is null)
                 return true;
 
-            // What else is written beside the records: indexes, names.
+            // The margin is for what is written along with the records: indexes and directory entries.
             long wanted = bytes + (Slice / 2);
             _free -= bytes;
             _freeElsewhere -= bytes;
@@ -225,7 +225,7 @@ public sealed class DiskReserve : IDisposable
         return least;
     }
 
-    // A slice more than what made it short, so that it does not change at every look.
+    // Hysteresis: accepting records again takes one more slice, so that the state does not flap.
     private void Judge()
     {
         _isShort = Room < (_isShort ? 2 * Slice : Slice);

@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>A hold on an open file. The counts belong to <see cref="OpenFiles"/>.</summary>
+/// <summary>A reference-counted use of an open file. <see cref="OpenFiles"/> manages the count.</summary>
 internal sealed class FileLease : IDisposable
 {
     private readonly OpenFiles _owner;
@@ -22,7 +22,7 @@ internal sealed class FileLease : IDisposable
 
     public int Holders => Volatile.Read(ref _holders);
 
-    /// <summary>While nobody holds it: how many sweeps there had been when it was given back.</summary>
+    /// <summary>While the file is unused: the number of sweeps that had run when it was released.</summary>
     public long IdleSince { get; set; }
 
     public bool IsForgotten { get; set; }

@@ -1,8 +1,8 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// A flush failed: what is on the disk is unknown, and a second flush would report success all the same, since the
-/// kernel forgets the pages. The broker must stop; nobody may catch this and go on.
+/// A flush failed, so the content on disk is unknown. A second flush would still report success, because the kernel
+/// marks the pages as clean. The broker must stop: never catch this and continue.
 /// </summary>
 public sealed class FlushFailedException : StorageException
 {

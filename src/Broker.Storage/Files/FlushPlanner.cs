@@ -1,12 +1,12 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// Makes a round of writes durable in the cheapest way: a few files side by side, many with one syncfs per volume.
-/// Belongs to one disk loop. A failure is final, see <see cref="FlushFailedException"/>.
+/// Makes a round of writes durable in the cheapest way: a few files in parallel, or many with one syncfs per volume.
+/// Belongs to one disk loop. A failure is fatal, see <see cref="FlushFailedException"/>.
 /// </summary>
 public sealed class FlushPlanner
 {
-    /// <summary>Beyond so many files one syncfs was faster than flushing each (docs/decisions/0002).</summary>
+    /// <summary>With more files than this, one syncfs is faster than flushing each (docs/decisions/0002).</summary>
     public const int MostFlushedSingly = 24;
 
     private readonly IFileSystem _fileSystem;

@@ -1,8 +1,8 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// Flushes several files side by side: a disk that has many flushes in its queue serves them together. The caller works
-/// along. One list at a time. The threads start with the first list.
+/// Flushes several files in parallel, because a disk serves queued flushes together. The calling thread takes part.
+/// Handles one list at a time, and starts its threads on first use.
 /// </summary>
 internal sealed class FlushThreads : IDisposable
 {

@@ -4,14 +4,14 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Tells a file of a newer broker, which nobody here may touch, from one whose version decayed, which is damaged. The
-/// checksum of version 1 leaves the version out; whatever comes after it has to begin with its version.
+/// Distinguishes a file of a newer broker, which must not be modified, from one whose version field is corrupt. The
+/// checksum of version 1 does not cover the version. The checksum of every later version must start with it.
 /// </summary>
 public static class FormatVersion
 {
     public const int First = 1;
 
-    /// <summary>What a later version puts into the file as its checksum.</summary>
+    /// <summary>The checksum for versions after the first.</summary>
     public static uint ChecksumOf(int version, ReadOnlySpan<byte> content)
     {
         Span<byte> bytes = stackalloc byte[sizeof(int)];
@@ -19,7 +19,7 @@ public static class FormatVersion
         return Crc32C.Append(Crc32C.Compute(bytes), content);
     }
 
-    /// <summary>True: whole, and of a version that is known. False: damaged.</summary>
+    /// <summary>True if the content is intact and its version is supported; false if it is corrupt.</summary>
     /// <exception cref="StorageException">A newer broker wrote it.</exception>
     public static bool IsWhole(
         int version, uint checksum, ReadOnlySpan<byte> content, string what, int newest = First)

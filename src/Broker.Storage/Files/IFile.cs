@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>An open file. Reads may run beside a write; there is one writer at a time.</summary>
+/// <summary>An open file. Reads may run concurrently with a write; there is one writer at a time.</summary>
 public interface IFile : IDisposable
 {
     long Length { get; }
@@ -19,16 +19,16 @@ public interface IFile : IDisposable
 
     void Write(ReadOnlySpan<byte> bytes, long position);
 
-    /// <summary>One vectored write of all pieces, one after another. After a failure any part may be there.</summary>
+    /// <summary>Writes the pieces consecutively in one vectored write. A failure may leave any part written.</summary>
     void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position);
 
-    /// <summary>Cuts the file or lengthens it with zeros. Durable after a <see cref="FlushWithMetadata"/>.</summary>
+    /// <summary>Truncates the file or extends it with zeros. Durable after <see cref="FlushWithMetadata"/>.</summary>
     void SetLength(long length);
 
-    /// <summary>fdatasync: data, and the length as far as it grew.</summary>
+    /// <summary>fdatasync: flushes the data, and the length if the file has grown.</summary>
     void Flush();
 
-    /// <summary>fsync: data, and everything else that is known of the file. Needed after it was cut.</summary>
+    /// <summary>fsync: flushes the data and all metadata. Required after a truncation.</summary>
     void FlushWithMetadata();
 
     /// <summary>Advice: starts writing changed pages to the disk. It does not make them durable.</summary>
@@ -36,6 +36,6 @@ public interface IFile : IDisposable
     {
     }
 
-    /// <summary>Advice: these bytes need not stay in the page cache. Only flushed bytes really leave it.</summary>
+    /// <summary>Advice: drops these bytes from the page cache. Only flushed bytes are actually dropped.</summary>
     void DropCacheBehind(long from, long to);
 }

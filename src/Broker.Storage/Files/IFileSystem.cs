@@ -1,9 +1,10 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// Everything that Storage asks of a disk. Production is <see cref="PosixFileSystem"/>; a simulated one loses what was
-/// not flushed. Any thread may call; every call may block. Failures: <see cref="StorageFullException"/> (no room),
-/// <see cref="FlushFailedException"/> (fatal for the broker), <see cref="StorageException"/> (any other I/O error).
+/// All of Storage's disk access. Production uses <see cref="PosixFileSystem"/>; the simulated implementation can lose
+/// unflushed writes. Any thread may call, and every call may block. Throws <see cref="StorageFullException"/> (no disk
+/// space), <see cref="FlushFailedException"/> (fatal for the broker) or <see cref="StorageException"/> (any other I/O
+/// error).
 /// </summary>
 public interface IFileSystem
 {
@@ -38,7 +39,7 @@ public interface IFileSystem
     IReadOnlyList<string> ListDirectories(string directory);
 
     /// <summary>
-    /// Renames a file (replacing what stood there) or a directory. Durable once the parents were flushed.
+    /// Renames a directory or a file, replacing an existing file. Durable once both parents are flushed.
     /// </summary>
     void Rename(string from, string to);
 
@@ -50,7 +51,7 @@ public interface IFileSystem
     /// <summary>fsync of a directory: makes creations, renames and deletions in it durable.</summary>
     void FlushDirectory(string path);
 
-    /// <summary>Flushes the data of several files, side by side where that is faster.</summary>
+    /// <summary>Flushes the data of several files, in parallel where that is faster.</summary>
     void FlushFiles(IReadOnlyList<IFile> files);
 
     /// <summary>
@@ -70,9 +71,9 @@ public interface IFileSystem
     /// </summary>
     long AvailableBytes(string path);
 
-    /// <summary>The size of the file system that holds <paramref name="path"/>, whoever uses it.</summary>
+    /// <summary>The total size of the file system that holds <paramref name="path"/>.</summary>
     long TotalBytes(string path);
 
-    /// <summary>Takes the lock file, or returns null if another holder has it. Disposing gives it back.</summary>
+    /// <summary>Locks a file, or returns null if it is already locked. Disposing the result unlocks it.</summary>
     IDisposable? TryLock(string path);
 }

@@ -4,10 +4,10 @@ using System.Text;
 namespace Broker.Storage;
 
 /// <summary>
-/// The few C functions that .NET has no honest counterpart for: <c>FileStream.Flush(true)</c> and
+/// The few C functions that have no reliable counterpart in .NET: <c>FileStream.Flush(true)</c> and
 /// <c>RandomAccess.FlushToDisk</c> swallow a failed flush on Linux, and nothing flushes a directory. They are looked up
-/// through the main program, not through a named library, so that a preloaded fault injector is found first.
-/// Delegates, not function pointers: their stubs capture errno before the runtime can overwrite it.
+/// through the main program, not through a named library, so that a preloaded fault injector is found first. They are
+/// delegates, not function pointers, because their stubs capture errno before the runtime can overwrite it.
 /// </summary>
 internal static class Libc
 {
@@ -17,8 +17,8 @@ internal static class Libc
     public const int QuotaExceeded = 122;
     private const int DontNeed = 4;
     private const int StartWriting = 2; // SYNC_FILE_RANGE_WRITE
-    private const int FileSystemWords = 14; // struct statvfs on 64 bits, with what it reserves
-    private const int FileSystemFlags = 9; // the place of f_flag in it
+    private const int FileSystemWords = 14; // struct statvfs on 64 bits, including its reserved fields
+    private const int FileSystemFlags = 9; // the position of f_flag in it
     private const ulong ReadOnly = 1;
     private const int ReadWrite = 2;
     private const int NoAccess = 0; // PROT_NONE
@@ -162,8 +162,8 @@ internal static class Libc
     {
         Call(function, descriptor, name, path);
 
-        // An error can turn a file system read-only in the midst of its use. Newer kernels fail flushes then; older
-        // ones answer with success, whatever became of the data.
+        // An error can remount a file system read-only while it is in use. Newer kernels then fail flushes, but older
+        // ones report success even if the data was not written.
         if (IsOnReadOnlyFileSystem(descriptor))
             throw new FlushFailedException($"{name} of {path} wrote nothing: its file system has become read-only");
     }

@@ -3,10 +3,10 @@ using System.Collections.Concurrent;
 namespace Broker.Storage;
 
 /// <summary>
-/// The open files of all logs: a bounded number, the longest unused go first, and what is unused for long goes too. A
-/// file that somebody holds a lease on is never closed, and whoever has unflushed writes keeps its lease: a handle that
-/// is opened anew does not report the write-back errors of the one before. So the bound can be exceeded by files in
-/// use. Any thread. Sharing a held file takes no lock, and files are opened and closed outside it.
+/// A bounded LRU cache of the open files of all logs, which also closes files that stay idle. A leased file is never
+/// closed, so files in use can exceed the bound. A writer keeps its lease until it has flushed, because a new handle
+/// does not report the write-back errors of an earlier one. Thread-safe. Sharing a leased file takes no lock, and files
+/// are opened and closed outside the lock.
 /// </summary>
 public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.DefaultCapacity) : IDisposable
 {
@@ -26,7 +26,7 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
 
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Opens a file, or shares the open one. Give it back by <see cref="FileLease.Dispose"/>.</summary>
+    /// <summary>Opens a file, or shares its open handle. Release it with <see cref="FileLease.Dispose"/>.</summary>
     internal FileLease Lease(string path, FileMode mode = FileMode.Open)
     {
         if (_byPath.TryGetValue(path, out FileLease? lease) && lease.TryAddHolders(1))
@@ -61,9 +61,7 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
         return lease;
     }
 
-    /// <summary>
-    /// The file was deleted or renamed: who holds it reads on, who asks for the path next opens anew.
-    /// </summary>
+    /// <summary>Call after a deletion or rename. Existing leases stay valid; the next lease reopens the path.</summary>
     internal void Forget(string path)
     {
         FileLease? lease;
@@ -82,7 +80,7 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
         lease.File.Dispose();
     }
 
-    /// <summary>The same for all files of a directory that is gone.</summary>
+    /// <summary>Calls <see cref="Forget"/> for all files under a directory that was removed.</summary>
     public void ForgetBelow(string directory)
     {
         lock (_gate)
@@ -117,7 +115,7 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
             CloseExcess();
     }
 
-    /// <summary>Closes what nobody has used since the call before the last. DISK.</summary>
+    /// <summary>DISK. Closes the files that have not been used since the previous call.</summary>
     public void CloseUnused()
     {
         long sweep;

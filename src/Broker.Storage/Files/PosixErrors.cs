@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>Turns the framework's I/O exceptions into Storage's three.</summary>
+/// <summary>Translates .NET's I/O exceptions into <see cref="StorageException"/> and its subclasses.</summary>
 internal static class PosixErrors
 {
     // An IOException's HResult is the bare errno on Unix, and wraps the Win32 error code on Windows.

@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Broker.Storage;
 
 /// <summary>
-/// The operating system's files. The one place that opens, lists, renames and flushes. Owns a few flush
-/// threads and one descriptor per used file system until it is disposed. See also <see cref="HostPlatform"/>.
+/// The operating system's file system; Storage opens, lists, renames and flushes files only through it. Owns a few
+/// flush threads and one descriptor per used file system until it is disposed. See also <see cref="HostPlatform"/>.
 /// </summary>
 public sealed class PosixFileSystem : IFileSystem, IDisposable
 {
@@ -26,7 +26,7 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     public bool SupportsDirectReads { get; } = !HostPlatform.UsesPortableIo && HasHugePages();
 
-    /// <summary>Names the run of the kernel, whose page cache it is; empty where that can't be told.</summary>
+    /// <summary>The kernel's boot id, which changes whenever the page cache is lost; empty if it is unknown.</summary>
     public static string ReadBootId()
     {
         try
@@ -185,8 +185,8 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         && (found.LinkTarget is not null || (_portable is null && IsMountPoint(directory)));
 
     /// <summary>
-    /// What a file system keeps for root counts for root alone; but ext4 keeps a little for itself, of which it does
-    /// not speak: 2 % of it or 4,096 blocks.
+    /// Blocks reserved for root count only if the process is privileged. Even root cannot use ext4's internal reserve,
+    /// which is reported as free: 2% of the file system, at most 4,096 blocks.
     /// </summary>
     public long AvailableBytes(string path)
     {

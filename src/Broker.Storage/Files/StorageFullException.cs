@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>There is no room left on the file system, or in the quota.</summary>
+/// <summary>The file system is full, or the quota is exceeded.</summary>
 public sealed class StorageFullException : StorageException
 {
     public StorageFullException(string message, Exception? inner = null) : base(message, inner)

@@ -21,7 +21,7 @@ public sealed record DumpedEntry
     /// <summary>The length of the whole frame.</summary>
     public required int Bytes { get; init; }
 
-    /// <summary>What the leader that framed it had flushed.</summary>
+    /// <summary>The leader's flushed index when it created the entry.</summary>
     public required long WriterFlushed { get; init; }
 
     public required string File { get; init; }

@@ -1,14 +1,14 @@
 namespace Broker.Storage.Inspection;
 
 /// <summary>
-/// What a reader of a compacted log would end up with: the last record of each key. Storage knows entries only; whoever
-/// knows what is in them keeps it.
+/// The last record of each key, which is what a consumer of a compacted log ends up with. The caller implements it,
+/// since Storage does not parse entries.
 /// </summary>
 public interface IKeyedView
 {
-    /// <summary>A data entry, in order. It is good during the call.</summary>
+    /// <summary>Adds a data entry, in log order. The entry is valid only during the call.</summary>
     void Take(in LogEntry entry);
 
-    /// <summary>Where another replica's view is not the same, in words; null if it is.</summary>
+    /// <summary>Describes a difference from another replica's view; null if they are equal.</summary>
     string? DifferenceFrom(IKeyedView other);
 }

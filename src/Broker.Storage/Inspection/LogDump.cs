@@ -4,8 +4,8 @@ namespace Broker.Storage.Inspection;
 public static class LogDump
 {
     /// <summary>
-    /// The entries of all replicas under a path (a broker's data directory, a topic's or a partition's in it), each
-    /// replica's one after another, and what is wrong with each replica behind them.
+    /// The entries of all replicas under a data, topic or partition directory, replica by replica. Each replica's
+    /// problems follow its entries.
     /// </summary>
     public static IEnumerable<(string Partition, DumpedEntry? Entry, LogProblem? Problem)> Read(
         IFileSystem files, string path)

@@ -1,9 +1,10 @@
 namespace Broker.Storage.Inspection;
 
-/// <summary>Something that an inspection found.</summary>
-/// <param name="IsError">False for what may well be: the torn end of a write that nobody was told had
-/// succeeded.</param>
-/// <param name="Index">The entry that it is about, or 0.</param>
+/// <summary>A finding of an offline inspection.</summary>
+/// <param name="IsError">
+/// False for a harmless finding, such as the torn tail of a write that was never acknowledged.
+/// </param>
+/// <param name="Index">The affected entry, or 0.</param>
 public sealed record LogProblem(bool IsError, string File, long Position, long Index, string What)
 {
     public override string ToString() =>

@@ -1,15 +1,13 @@
 namespace Broker.Storage.Inspection;
 
-/// <summary>
-/// Verifies replicas offline, each for itself and those of one partition against each other. Changes nothing.
-/// </summary>
+/// <summary>Verifies replicas offline, and compares the replicas of each partition. Changes nothing.</summary>
 public static class LogVerify
 {
-    /// <param name="files">Where the directories are.</param>
+    /// <param name="files">The file system that holds the directories.</param>
     /// <param name="paths">Brokers' data directories, or topics' or partitions' directories in them.</param>
     /// <param name="newView">
-    /// Of one replica's keys: where logs were compacted, the last record of each has to be the same. Null: not
-    /// compared.
+    /// Creates the view of one replica's keys. Compacted replicas must agree on the last record of each key. If null,
+    /// keys are not compared.
     /// </param>
     public static VerifyReport Run(
         IFileSystem files, IReadOnlyList<string> paths, Func<IKeyedView>? newView = null)

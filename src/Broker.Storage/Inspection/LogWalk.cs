@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage.Inspection;
 
 /// <summary>
-/// Walks all entries of a replica's files in order, without changing anything, and collects what is wrong with them. A
-/// damaged segment ends at the damage; the walk goes on with the next one.
+/// Reads all entries of a replica's files in order, and collects their problems. Changes nothing. After corruption in a
+/// segment, it continues with the next segment.
 /// </summary>
 internal sealed class LogWalk : IDisposable
 {
@@ -39,7 +39,7 @@ internal sealed class LogWalk : IDisposable
 
     public long Bytes { get; private set; }
 
-    /// <summary>Up to here the log was compacted: other replicas may have left more or less of it.</summary>
+    /// <summary>The last compacted index. Up to it, other replicas may have kept more or fewer records.</summary>
     public LogIndex CleanedIndex { get; }
 
     public LogIndex FirstIndex { get; private set; } = new(1);
@@ -171,7 +171,7 @@ internal sealed class LogWalk : IDisposable
         _cursor = null;
     }
 
-    /// <summary>A point of the sparse index has to say what stands there.</summary>
+    /// <summary>Checks that the sparse index record for the current entry, if any, matches that entry.</summary>
     private void CheckPoint()
     {
         if (_index is null)

@@ -1,9 +1,9 @@
 namespace Broker.Storage.Inspection;
 
 /// <summary>
-/// How the replicas of one partition compare. They may differ in an uncommitted tail, and only in one way: from some
-/// entry on the terms differ. Where two replicas hold the same term at an index, both are the same up to there, byte
-/// for byte (log matching, figure 3.2 of the thesis); and below what is known to be committed no terms differ at all.
+/// The comparison of one partition's replicas. They may differ only in an uncommitted tail, whose terms differ from
+/// some entry on. If two replicas have the same term at an index, they are byte for byte identical up to that index
+/// (Log Matching, figure 3.2 of the Raft dissertation). Up to the known commit index, all terms must agree.
 /// </summary>
 public sealed record PartitionComparison
 {
@@ -14,15 +14,15 @@ public sealed record PartitionComparison
     /// <summary>The first entry that at least two replicas hold.</summary>
     public required long ComparedFrom { get; init; }
 
-    /// <summary>The last one.</summary>
+    /// <summary>The last entry that at least two replicas hold.</summary>
     public required long ComparedTo { get; init; }
 
-    /// <summary>Up to here all replicas that hold an entry hold the same.</summary>
+    /// <summary>Up to this index, all replicas that hold an entry agree on it.</summary>
     public required long AgreedTo { get; init; }
 
-    /// <summary>Up to here at least one replica knew that it was committed.</summary>
+    /// <summary>The highest commit index that any replica has recorded.</summary>
     public required long Commit { get; init; }
 
-    /// <summary>What contradicts the above: each is lost or changed data.</summary>
+    /// <summary>Violations of these rules. Each means lost or altered data.</summary>
     public required IReadOnlyList<string> Mismatches { get; init; }
 }

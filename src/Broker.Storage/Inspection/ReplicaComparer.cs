@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage.Inspection;
 
 /// <summary>
-/// Walks the replicas of one partition side by side, entry by entry. Where either was compacted they may hold different
-/// entries, and less in them: there the terms have to agree, and the last record of every key.
+/// Compares the replicas of one partition entry by entry. In a range that either has compacted, they may have kept
+/// different entries and records, so only the terms and the last record of each key must agree.
 /// </summary>
 internal sealed class ReplicaComparer : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class ReplicaComparer : IDisposable
     private readonly List<string> _mismatches = [];
     private readonly LogIndex _commit;
 
-    /// <summary>One for each replica, where any was compacted; none where nobody knows keys.</summary>
+    /// <summary>One view per replica. Empty if no replica was compacted, or the caller does not compare keys.</summary>
     private readonly IKeyedView[] _views;
     private LogIndex _from;
     private LogIndex _to;
@@ -47,7 +47,7 @@ internal sealed class ReplicaComparer : IDisposable
         bool areAllThere = true;
         while (_isThere.Contains(true))
         {
-            // What only some have, at either end, says nothing of the others' keys.
+            // Entries that only some replicas have, at either end of the log, are left out of the key comparison.
             areAllThere = areAllThere && !_isThere.Contains(false);
             LogIndex index = new(long.MaxValue);
             for (int i = 0; i < _walks.Length; i++)

@@ -3,7 +3,7 @@ using Broker.Model;
 
 namespace Broker.Storage.Inspection;
 
-/// <summary>One replica's directory, and what the vote journal beside it says of the group.</summary>
+/// <summary>One replica's directory, and the group's state from that broker's vote journal.</summary>
 internal sealed record ReplicaDirectory(string Path, string Partition, GroupState Known)
 {
     private const int JournalReadAttempts = 3;
@@ -82,7 +82,7 @@ internal sealed record ReplicaDirectory(string Path, string Partition, GroupStat
         return new ReplicaDirectory(path, $"{topic}/{index}", known) { Id = isNamed ? new(id, number) : null };
     }
 
-    /// <summary>Without the votes less is known, but the logs can be looked at all the same.</summary>
+    /// <summary>Null if the vote journal is unreadable. The logs can still be inspected, with fewer checks.</summary>
     private static VoteJournal? TryOpenVotes(IFileSystem files, string root)
     {
         try

@@ -16,17 +16,17 @@ public sealed record ReplicaReport
 
     public required long FirstIndex { get; init; }
 
-    /// <summary>The last entry that is whole; the one before the first if there is none.</summary>
+    /// <summary>The last intact entry, or <see cref="FirstIndex"/> − 1 if there is none.</summary>
     public required long LastIndex { get; init; }
 
     public required int LastTerm { get; init; }
 
     public required long NextOffset { get; init; }
 
-    /// <summary>Known to be flushed up to here, by the vote journal; 0 if there is none.</summary>
+    /// <summary>The flush mark in the vote journal; 0 if there is none.</summary>
     public required long Mark { get; init; }
 
-    /// <summary>Known to be committed up to here, by the vote journal; 0 if there is none.</summary>
+    /// <summary>The commit index in the vote journal; 0 if there is none.</summary>
     public required long Commit { get; init; }
 
     public required IReadOnlyList<LogProblem> Problems { get; init; }

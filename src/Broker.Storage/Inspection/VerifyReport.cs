@@ -7,7 +7,7 @@ public sealed record VerifyReport
 
     public required IReadOnlyList<PartitionComparison> Partitions { get; init; }
 
-    /// <summary>Nothing is wrong but, at most, a torn end of a log.</summary>
+    /// <summary>True if there are no errors or mismatches. A torn tail is not an error.</summary>
     public bool IsClean =>
         Replicas.All(replica => !replica.Problems.Any(problem => problem.IsError))
         && Partitions.All(partition => partition.Mismatches.Count == 0);

@@ -4,8 +4,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// The newest checkpoint of what is applied to a log: bytes that Storage does not read, at an entry. Replaced as a
-/// whole: written beside, flushed, renamed.
+/// The newest checkpoint of a log's state machine: bytes that are opaque to Storage, with their index and term. It is
+/// replaced atomically, by writing a temporary file, flushing it and renaming it.
 /// </summary>
 internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
 {
@@ -51,8 +51,8 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
         fileSystem.FlushDirectory(directory);
     }
 
-    /// <summary>Null if there is none or it is damaged; then the log is replayed from its beginning.</summary>
-    /// <param name="fromDisk">Not from the page cache, which may show what the disk has lost.</param>
+    /// <summary>Null if the checkpoint is missing or corrupt; the log is then replayed from its start.</summary>
+    /// <param name="fromDisk">Bypasses the page cache, which can hide corruption on the disk.</param>
     public LogCheckpoint? Read(out bool isDamaged, bool fromDisk = false)
     {
         isDamaged = false;

@@ -76,8 +76,8 @@ internal sealed class EpochTable
     }
 
     /// <summary>
-    /// The end of a term as OffsetForLeaderEpoch defines it: the greatest term at or below the one asked for and where
-    /// the next one begins. A term above all: none.
+    /// The end of a term as OffsetForLeaderEpoch defines it: the greatest term at or below the requested one, and the
+    /// offset at which the next term starts. Null if the requested term is above all terms in the log.
     /// </summary>
     public (Term Term, Offset End)? EndOffsetFor(Term term, Offset logEnd)
     {

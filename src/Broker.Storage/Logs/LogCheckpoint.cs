@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <summary>The state after applying the entry at (Index, Term), in bytes that Storage does not read.</summary>
+/// <summary>The state after applying the entry at (Index, Term). Its bytes are opaque to Storage.</summary>
 public sealed record LogCheckpoint(LogIndex Index, Term Term, ReadOnlyMemory<byte> State);

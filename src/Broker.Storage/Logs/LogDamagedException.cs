@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>The writer met damage where it had to read: nothing was written.</summary>
+/// <summary>A write or a compaction had to read the log and found corruption. Nothing was written.</summary>
 internal sealed class LogDamagedException(LogDamage damage) : StorageException(damage.ToString())
 {
     public LogDamage Damage => damage;

@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <summary>What is done to the files of one log, without knowing what the log holds in memory.</summary>
+/// <summary>The file operations of one log. It keeps none of the log's in-memory state.</summary>
 internal sealed class LogFiles
 {
     private readonly IFileSystem _fileSystem;
@@ -27,12 +27,12 @@ internal sealed class LogFiles
     public FileLease Lease(string path, FileMode mode = FileMode.Open) => _open.Lease(path, mode);
 
     /// <summary>
-    /// A handle beside the shared ones, to read with: its caller closes it soon. Null if there is no such file.
+    /// Opens a private handle for a short read, which the caller closes. Null if the file is missing.
     /// </summary>
     public IFile? OpenApart(string path) =>
         _fileSystem.FileExists(path) ? _fileSystem.Open(path, FileMode.Open) : null;
 
-    /// <summary>An empty file beside the shared handles, to write with. Its caller closes it.</summary>
+    /// <summary>Creates an empty file with a private handle, which the caller closes.</summary>
     public IFile CreateApart(string path)
     {
         IFile file = _fileSystem.Open(path, FileMode.OpenOrCreate);
@@ -40,14 +40,14 @@ internal sealed class LogFiles
         return file;
     }
 
-    /// <summary>Gives a cleaned segment, which is flushed, the name by which it counts. Durable on return.</summary>
+    /// <summary>Renames a flushed, compacted segment to its final name. Durable on return.</summary>
     public void Finish(CompactedSegment ready)
     {
         _fileSystem.Rename(ready.UnfinishedPath, ready.Segment.Path);
         FlushDirectory();
     }
 
-    /// <summary>What is left of it goes at the next opening.</summary>
+    /// <summary>Deletes an unfinished compacted file. If that fails, the next recovery deletes it.</summary>
     public void TryDeleteUnfinished(CompactedSegment unwanted)
     {
         try
@@ -60,7 +60,7 @@ internal sealed class LogFiles
         }
     }
 
-    /// <summary>Makes a file end where the segment does, durably.</summary>
+    /// <summary>Truncates a file to the segment's length, durably.</summary>
     public static void CutTo(IFile file, Segment segment)
     {
         if (segment.Header.Cleaned is not null)
@@ -94,7 +94,7 @@ internal sealed class LogFiles
             : [.. state.Epochs.All.Where(epoch => epoch.FirstIndex <= last.LastIndex)],
     };
 
-    /// <summary>The header of the segment that a log which is built anew goes on with.</summary>
+    /// <summary>The header of the first segment after an installed snapshot.</summary>
     public SegmentHeader HeaderOf(LogBase begin) => new()
     {
         Group = _group,
@@ -131,7 +131,7 @@ internal sealed class LogFiles
         }
         catch
         {
-            // What is left of it must not be taken for a damaged segment later.
+            // Delete the partial file, or recovery would treat it as a corrupt segment.
             lease.Dispose();
             _open.Forget(segment.Path);
             _fileSystem.DeleteFile(segment.Path);
@@ -140,7 +140,8 @@ internal sealed class LogFiles
     }
 
     /// <summary>
-    /// Deletes segments, the last one first, each durably: one that came back behind a gap would be taken for damage.
+    /// Deletes segments from last to first, each durably. A segment that reappeared after a gap would look like
+    /// corruption.
     /// </summary>
     public void Delete(IReadOnlyList<Segment> segments)
     {
@@ -159,9 +160,7 @@ internal sealed class LogFiles
         FlushDirectory();
     }
 
-    /// <summary>
-    /// No handle is kept: the directory may be deleted or renamed now, and another log be made in its place.
-    /// </summary>
+    /// <summary>Drops the segments' cached handles, so that another log can replace the directory.</summary>
     public void Forget(IReadOnlyList<Segment> segments)
     {
         foreach (Segment segment in segments)
@@ -178,7 +177,7 @@ internal sealed class LogFiles
         _fileSystem.FlushDirectory(Path.GetDirectoryName(Directory)!);
     }
 
-    /// <summary>The point at an entry that the segment holds.</summary>
+    /// <summary>Locates an entry of the segment, by scanning from the nearest index record.</summary>
     public IndexRecord Find(IFile file, Segment segment, SegmentIndex index, LogIndex entry)
     {
         int floor = index.FloorByIndex(entry);
@@ -196,7 +195,7 @@ internal sealed class LogFiles
         return cursor.Here;
     }
 
-    /// <summary>Reads the index of a segment that is no longer written to, or makes it anew.</summary>
+    /// <summary>Loads the index of a closed segment, and rebuilds any missing part from the segment.</summary>
     public SegmentIndex LoadIndex(Segment segment)
     {
         lock (_loading)
@@ -248,7 +247,7 @@ internal sealed class LogFiles
         SegmentIndexFile.Append(lease.File, segment, segment.Index!, from, count);
     }
 
-    /// <summary>The same where the file is not needed, as at an orderly end on a full disk.</summary>
+    /// <summary>Appends to the index file on a best-effort basis, as in a clean shutdown on a full disk.</summary>
     public void TryAppendIndex(Segment segment, int from, int count)
     {
         try
@@ -261,7 +260,7 @@ internal sealed class LogFiles
         }
     }
 
-    /// <summary>Makes the index file say what the index in memory says.</summary>
+    /// <summary>Replaces the index file's content with the in-memory index.</summary>
     public void RewriteIndex(Segment segment, SegmentIndex index, bool flush)
     {
         using FileLease lease = _open.Lease(segment.IndexPath, FileMode.OpenOrCreate);
@@ -274,7 +273,7 @@ internal sealed class LogFiles
             lease.File.FlushWithMetadata();
     }
 
-    /// <summary>The same where the file is not needed: it is made again next time if the disk refuses now.</summary>
+    /// <summary>Rewrites the index file on a best-effort basis. After a failure, the next load rebuilds it.</summary>
     public void TryRewriteIndex(Segment segment, SegmentIndex index)
     {
         try
@@ -292,7 +291,7 @@ internal sealed class LogFiles
         lease.File.Flush();
     }
 
-    /// <summary>A segment, finished or not, and its index. Durable after a flush of the directory.</summary>
+    /// <summary>Deletes a segment, finished or not, and its index. Durable after a flush of the directory.</summary>
     public void DeleteByName(string name)
     {
         string path = Path.Combine(Directory, name);

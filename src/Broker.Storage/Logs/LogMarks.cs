@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Tells the vote journal how far a log is flushed: when a segment is closed, at an orderly end, and every few seconds
-/// while it is written. The journal's own flushes carry it; only before a truncation below the mark one is made for it.
+/// Records a log's flush mark in the vote journal: when a segment rolls, at a clean shutdown, and every few seconds
+/// during writes. The mark becomes durable with the journal's next flush. Only a truncation below it forces one.
 /// </summary>
 internal sealed class LogMarks
 {
@@ -36,9 +36,7 @@ internal sealed class LogMarks
             _journal.RecordMark(_group, flushed);
     }
 
-    /// <summary>
-    /// Before entries are cut off that were said to be flushed: otherwise the next recovery would miss them.
-    /// </summary>
+    /// <summary>Call before a truncation, or the next recovery would report the removed entries as lost.</summary>
     public void LowerBelow(LogIndex index)
     {
         if (_journal.Progress.Find(_group) >= index)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Storage;
 
-/// <summary>What Storage tells an operator.</summary>
+/// <summary>Log messages of partition logs.</summary>
 internal static partial class LogMessages
 {
     [LoggerMessage(1001, LogLevel.Information,

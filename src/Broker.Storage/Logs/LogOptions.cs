@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>How one log is kept. Unchanging; a topic's settings are handed over anew when they change.</summary>
+/// <summary>The settings of one log. Immutable: a change of the topic's configs creates a new instance.</summary>
 public sealed record LogOptions
 {
     public static readonly LogOptions Default = new();
@@ -24,8 +24,8 @@ public sealed record LogOptions
     public int RoundBytes { get; init; } = 16 << 20;
 
     /// <summary>
-    /// Flushed bytes this far behind the end leave the page cache, so that its pages are used again instead of new
-    /// ones: those are dear on virtual machines. 0 leaves them all.
+    /// Flushed bytes this far from the log end are dropped from the page cache, so that their pages are reused. Fresh
+    /// pages are expensive on virtual machines. 0 drops nothing.
     /// </summary>
     public long KeptInPageCache { get; init; } = 32L << 20;
 

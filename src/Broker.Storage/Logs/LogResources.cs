@@ -18,16 +18,16 @@ public sealed record LogResources
     /// <summary>If false, the operating system alone decides which log pages stay cached.</summary>
     public bool TrimsPageCache { get; init; } = true;
 
-    /// <summary>Where flushed marks, log starts and damage are remembered beside votes.</summary>
+    /// <summary>Stores flush marks, log starts and known corruption along with the votes.</summary>
     public required VoteJournal Journal { get; init; }
 
     /// <summary>
-    /// Lives of this data directory before the present one: their segments are read, though nobody knows any more what
-    /// was promised of them.
+    /// Earlier incarnations of this data directory. Their segments are accepted, although their votes and flush marks
+    /// are lost.
     /// </summary>
     public ImmutableArray<Incarnation> Former { get; init; } = [];
 
-    /// <summary>Room that records may not take.</summary>
+    /// <summary>Disk space that records may not use.</summary>
     public DiskReserve Reserve { get; init; } = DiskReserve.None;
 
     /// <summary>Caps every log's segment size, because disk space is freed a segment at a time.</summary>

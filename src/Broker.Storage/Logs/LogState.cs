@@ -3,13 +3,13 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What a log knows in memory, shared by its owner, its disk loop and its readers. All of it is guarded by
-/// <see cref="Gate"/>, under which nobody does I/O.
+/// A log's in-memory state, shared by its owner, its disk loop and its readers. All of it is guarded by
+/// <see cref="Gate"/>, which is never held during I/O.
 /// </summary>
 /// <remarks>
-/// The logical log is what the files hold up to <see cref="Written"/>, followed by what the tail holds beyond it. The
-/// files may hold more than that for a while: what was truncated in the meantime is cut by the next round, before
-/// anything else is written (<see cref="PendingCut"/>), and nobody reads files beyond <see cref="Written"/>.
+/// The logical log is the content of the files up to <see cref="Written"/>, followed by the tail's entries after it.
+/// The files may briefly hold truncated entries too. The next round removes those before it writes anything
+/// (<see cref="PendingCut"/>), and readers never go beyond <see cref="Written"/>.
 /// </remarks>
 internal sealed class LogState(TailCacheBudget budget)
 {
@@ -22,7 +22,7 @@ internal sealed class LogState(TailCacheBudget budget)
 
     public EpochTable Epochs { get; } = new();
 
-    /// <summary>In order; the last one is written to. Replaced, never changed.</summary>
+    /// <summary>In log order; the last is the active segment. The array is replaced, never modified.</summary>
     public Segment[] Segments { get; set; } = [];
 
     public LogIndex FirstIndex { get; set; } = new(1);
@@ -33,24 +33,22 @@ internal sealed class LogState(TailCacheBudget budget)
 
     public Offset NextOffset { get; set; }
 
-    /// <summary>Up to here the files hold the logical log.</summary>
+    /// <summary>The last index of the logical log that is in the files.</summary>
     public LogIndex Written { get; set; }
 
-    /// <summary>Up to here it is flushed. Never above Written.</summary>
+    /// <summary>The last flushed index. Never above <see cref="Written"/>.</summary>
     public LogIndex Flushed { get; set; }
 
     /// <summary>The last entry that the running round may be writing; 0 between rounds.</summary>
     public LogIndex InFlight { get; set; }
 
-    /// <summary>
-    /// The lowest index truncated since the running round took its entries: they count only below it.
-    /// </summary>
+    /// <summary>The lowest index truncated during the running round. The round's entries count only below it.</summary>
     public LogIndex Floor { get; set; } = new(long.MaxValue);
 
-    /// <summary>From here on the files must be cut before the next write.</summary>
+    /// <summary>The index from which the files must be truncated before the next write.</summary>
     public LogIndex? PendingCut { get; set; }
 
-    /// <summary>How often the log was truncated: who read without the gate compares.</summary>
+    /// <summary>The number of truncations. Readers compare it to detect one while they did not hold the gate.</summary>
     public int Truncations { get; set; }
 
     public LogIndex LogStartIndex { get; set; } = new(1);
@@ -58,14 +56,12 @@ internal sealed class LogState(TailCacheBudget budget)
     /// <summary>Records below it are deleted. After an eviction it is below <see cref="FirstOffset"/>.</summary>
     public Offset LogStartOffset { get; set; }
 
-    /// <summary>
-    /// Up to here compaction has taken entries away or records out of them: no follower is sent these.
-    /// </summary>
+    /// <summary>The last index that compaction may have changed. Entries up to it are not sent in appends.</summary>
     public LogIndex Cleaned { get; private set; }
 
     /// <summary>
-    /// The first entry that a follower can be sent, and where it stands: what compaction has touched goes to it as
-    /// whole segments (<see cref="LogBase"/>).
+    /// The first entry that can be sent to a follower in an append. Compacted entries are transferred as whole
+    /// segments, with a snapshot (<see cref="LogBase"/>).
     /// </summary>
     public LogIndex SendableIndex => LogIndex.Max(FirstIndex, _cleanedEnd + 1);
 
@@ -73,9 +69,7 @@ internal sealed class LogState(TailCacheBudget budget)
 
     public LogDamage? Damage { get; set; }
 
-    /// <summary>
-    /// Another log may have the directory by now, or nobody: what a read finds there says nothing of this log.
-    /// </summary>
+    /// <summary>Once set, the directory may be deleted or belong to another log, so read errors mean nothing.</summary>
     public bool IsClosed { get; set; }
 
     public ReadHints Hints { get; } = new();
@@ -84,7 +78,7 @@ internal sealed class LogState(TailCacheBudget budget)
 
     public Term LastTerm => Epochs.Last;
 
-    /// <summary>The last segment is cut.</summary>
+    /// <summary>Moves the end of the last segment back after a truncation.</summary>
     public void MoveEndTo(Segment last, in IndexRecord end)
     {
         last.MoveEndTo(end);
@@ -92,7 +86,7 @@ internal sealed class LogState(TailCacheBudget budget)
             NoteCleaned();
     }
 
-    /// <summary>After the segments became other ones.</summary>
+    /// <summary>Recomputes the compacted range. Call after the segments have changed.</summary>
     public void NoteCleaned()
     {
         (Cleaned, _cleanedEnd, _cleanedEndOffset) = (LogIndex.Zero, LogIndex.Zero, Offset.Zero);
@@ -146,7 +140,7 @@ internal sealed class LogState(TailCacheBudget budget)
         }
     }
 
-    /// <summary>A round of writes is flushed; what was truncated since it began does not count.</summary>
+    /// <summary>Records a flushed round, except for entries that were truncated since it began.</summary>
     public void FlushedUpTo(LogIndex index)
     {
         index = LogIndex.Min(index, Floor - 1);
@@ -174,7 +168,7 @@ internal sealed class LogState(TailCacheBudget budget)
         Hints.Clear();
     }
 
-    /// <summary>Lets go of entries that are written and due, or of all that are written.</summary>
+    /// <summary>Releases the written entries whose stamp is at or below the horizon.</summary>
     public void DropFromTail(long horizon)
     {
         while (Tail.Count > 0 && Tail.FirstIndex <= Written && Tail.FirstStamp <= horizon)
@@ -188,14 +182,14 @@ internal sealed class LogState(TailCacheBudget budget)
             budget.Change(-Tail.RemoveFirst());
     }
 
-    /// <summary>What compaction took away is not served from memory either.</summary>
+    /// <summary>Releases compacted entries, so that removed records are not served from memory either.</summary>
     public void DropCleaned()
     {
         while (Tail.Count > 0 && Tail.FirstIndex <= Cleaned)
             budget.Change(-Tail.RemoveFirst());
     }
 
-    /// <summary>Lets go of all entries, written or not: the log is being closed.</summary>
+    /// <summary>Releases all entries, written or not, when the log closes.</summary>
     public void ClearTail()
     {
         while (Tail.Count > 0)
@@ -209,7 +203,7 @@ internal sealed class LogState(TailCacheBudget budget)
         return index < FirstIndex ? Epochs.Before : Epochs.TermOf(index);
     }
 
-    /// <summary>The last entry from one on that surely fits, by the points of the sparse index around.</summary>
+    /// <summary>The last entry up to which a read certainly fits, as estimated from the sparse index.</summary>
     public LogIndex LastIndexInFiles(LogIndex from, LogIndex last, long maxBytes, out long bytes)
     {
         bytes = 0;

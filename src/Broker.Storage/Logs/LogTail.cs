@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// The newest entries of a log, held by reference: all that are not written yet, and before them as many as the budget
-/// allows. A ring, so that both ends move without copying. Guarded by the log's gate.
+/// The newest entries of a log, held by reference: all unwritten ones, and as many written ones as the budget allows. A
+/// ring buffer, so that both ends move without copying. Guarded by the log's gate.
 /// </summary>
 internal sealed class LogTail
 {
@@ -34,8 +34,8 @@ internal sealed class LogTail
         EntryOverhead + (Count > 0 && this[Count - 1].Buffer == entry.Buffer ? 0 : entry.Buffer.Capacity);
 
     /// <summary>
-    /// Takes an entry and a hold on its buffer. Returns by how much the memory held here grew: a buffer counts once,
-    /// with all that it occupies, on the last entry in it.
+    /// Adds an entry and retains its buffer. Returns the bytes of memory that this adds. A buffer is charged once, with
+    /// its whole capacity, to its last entry.
     /// </summary>
     public long Append(in LogEntry entry, long stamp)
     {
@@ -61,7 +61,7 @@ internal sealed class LogTail
         return grown + EntryOverhead;
     }
 
-    /// <summary>Lets go of the last entry. Returns by how much the memory held here shrank.</summary>
+    /// <summary>Removes the last entry. Returns the bytes of memory that this frees.</summary>
     public long RemoveLast()
     {
         ref Slot last = ref SlotAt(Count - 1);
@@ -79,7 +79,7 @@ internal sealed class LogTail
         return shrunk + EntryOverhead;
     }
 
-    /// <summary>Lets go of the first entry. Returns by how much the memory held here shrank.</summary>
+    /// <summary>Removes the first entry. Returns the bytes of memory that this frees.</summary>
     public long RemoveFirst()
     {
         ref Slot first = ref SlotAt(0);
@@ -94,12 +94,10 @@ internal sealed class LogTail
         return shrunk + EntryOverhead;
     }
 
-    /// <summary>When the first entry came, in bytes appended to all logs.</summary>
+    /// <summary>When the first entry was appended, measured in bytes appended to all logs.</summary>
     public long FirstStamp => SlotAt(0).Stamp;
 
-    /// <summary>
-    /// The place of the entry that contains an offset or stands behind it; Count if it is past the end.
-    /// </summary>
+    /// <summary>The position of the first entry that ends after an offset; Count if there is none.</summary>
     public int PlaceOf(Offset offset)
     {
         int low = 0, high = Count;
@@ -115,7 +113,9 @@ internal sealed class LogTail
         return low;
     }
 
-    /// <summary>The last entry so that the frames from <paramref name="from"/> to it fit; at least that one.</summary>
+    /// <summary>
+    /// The last entry of the longest run from <paramref name="from"/> that fits; at least that entry.
+    /// </summary>
     public LogIndex LastIndexWithin(LogIndex from, LogIndex last, long maxBytes, out long bytes)
     {
         int first = PlaceOf(from);
@@ -152,7 +152,9 @@ internal sealed class LogTail
         public long Stamp;
         public int Charge;
 
-        /// <summary>The sum of the lengths up to here, from an arbitrary beginning.</summary>
+        /// <summary>
+        /// The running total of frame lengths up to and including this entry, from an arbitrary origin.
+        /// </summary>
         public long End;
     }
 }

@@ -3,8 +3,9 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// The disk loop's side of a log. A round: cut what was truncated, write what waits, then flush (together with other
-/// logs), then publish. One round at a time. A segment is begun only when the one before is flushed whole.
+/// The disk loop's side of a log. A round applies a pending truncation, writes the waiting entries, flushes them
+/// together with other logs, and publishes the result. One round runs at a time. A new segment is created only after
+/// its predecessor is completely flushed.
 /// </summary>
 internal sealed class LogWriter
 {
@@ -96,14 +97,14 @@ internal sealed class LogWriter
         LetGo();
     }
 
-    /// <summary>Closes the segment that is written to, and begins another.</summary>
+    /// <summary>Closes the active segment and starts a new one.</summary>
     public Segment? Roll()
     {
         if (_state.Active is not { IsEmpty: false } active)
             return _state.Active;
         Hold(active).File.Flush();
 
-        // Its name too: one that went missing before a later one would be taken for damage.
+        // Flush its directory entry too: a segment that is missing before a later one looks like corruption.
         FlushName();
         WriteIndex(active, all: true, flush: true);
         lock (_state.Gate)
@@ -126,7 +127,9 @@ internal sealed class LogWriter
         }
     }
 
-    /// <summary>Before what stands in front of it goes: or a power cut could leave no segment at all.</summary>
+    /// <summary>
+    /// Makes a new active segment durable before the others are deleted, or a power loss could leave none.
+    /// </summary>
     public void SecureBeginning()
     {
         if (_isDirectoryDirty && _state.Active is { } active)
@@ -134,7 +137,7 @@ internal sealed class LogWriter
         FlushName();
     }
 
-    /// <summary>Writes, flushes and publishes all that waits. For an orderly end.</summary>
+    /// <summary>Flushes and publishes everything that was written, for a clean shutdown.</summary>
     public void Close()
     {
         if (_state.Active is { } active)
@@ -160,7 +163,7 @@ internal sealed class LogWriter
         _lease = null;
     }
 
-    /// <summary>Lets go of the file though it is not flushed: the log is given up.</summary>
+    /// <summary>Releases the file without flushing it, when the log is disposed.</summary>
     public void Abandon()
     {
         _isDirty = false;
@@ -259,7 +262,7 @@ internal sealed class LogWriter
         entry is { Kind: EntryKind.LogStart, Payload.Length: LogStartPayload.Size }
         && LogStartPayload.Read(entry) is var (index, offset) && (offset > segment.FirstOffset || index == entry.Index);
 
-    /// <summary>Where an entry goes; null if the log was truncated below it meanwhile.</summary>
+    /// <summary>The segment to write an entry to; null if a new one is needed while a truncation is pending.</summary>
     private Segment? SegmentFor(in LogEntry entry)
     {
         Segment? active = _state.Active;
@@ -314,8 +317,8 @@ internal sealed class LogWriter
     }
 
     /// <summary>
-    /// Begins the segment that follows the last one. Not if the log was truncated since the round began: what memory
-    /// knows of terms is then no longer what the files hold, and a header must say the latter.
+    /// Creates the next segment. Returns null if the log was truncated during this round: the terms in memory then
+    /// differ from those in the files, which the header must describe.
     /// </summary>
     private Segment? Begin(Segment? last)
     {
@@ -340,7 +343,7 @@ internal sealed class LogWriter
         return segment;
     }
 
-    /// <summary>Makes the files end before an entry, durably: nothing of it may come back.</summary>
+    /// <summary>Truncates the files from an index on, durably, so that no removed entry can reappear.</summary>
     private void CutFrom(LogIndex from)
     {
         Journal.Discard();
@@ -371,8 +374,8 @@ internal sealed class LogWriter
     }
 
     /// <summary>
-    /// The index goes first: a point in it witnesses how far the log was flushed, and must not outlive the entries
-    /// that it speaks of.
+    /// Truncates the index before the segment: its records hold flush marks, which must not outlive the entries that
+    /// they cover.
     /// </summary>
     private void CutActive(Segment active, SegmentIndex index, LogIndex from)
     {
@@ -390,7 +393,7 @@ internal sealed class LogWriter
         LogFiles.CutTo(file, active);
     }
 
-    /// <summary>After a write that failed midway: the bytes beyond the last whole round are taken away.</summary>
+    /// <summary>Removes the partial bytes that a failed write left after the segment's end.</summary>
     private void CutUnfinished()
     {
         if (_mustCut && _state.Active is { } active && Hold(active).File is var file && file.Length > active.Length)

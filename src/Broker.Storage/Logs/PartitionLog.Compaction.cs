@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <content>
-/// Compaction, see <see cref="LogCompaction"/>. It touches closed segments only, that are flushed and whose entries a
-/// durable checkpoint covers: so a restart never has to apply what is not there any more.
+/// Compaction, see <see cref="LogCompaction"/>. It changes only closed, flushed segments that a durable checkpoint
+/// covers, so a restart never has to replay a removed entry.
 /// </content>
 public sealed partial class PartitionLog
 {
@@ -22,12 +22,14 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Any thread. What a pass could do.</summary>
+    /// <summary>Any thread. Measures the segments that a pass could compact.</summary>
     /// <param name="notAbove">
-    /// The clean point: committed, and on all replicas that could need it by appends.
+    /// The clean point: the last entry that is committed and on all replicas that could need it in an append.
     /// </param>
-    /// <param name="olderThan">Only segments all of whose records are older (Unix milliseconds).</param>
-    /// <param name="before">Only records below: those behind may be of an open transaction. Null: none are.</param>
+    /// <param name="olderThan">Only segments whose records are all older than this (Unix milliseconds).</param>
+    /// <param name="before">
+    /// Only records below this offset, since later ones may be in an open transaction. Null: no limit.
+    /// </param>
     public CompactionNeed NeedOfCompaction(LogIndex notAbove, long olderThan, Offset? before = null)
     {
         lock (_state.Gate)
@@ -89,9 +91,9 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// DISK. Lets a cleaned file take the place of its sources, durably on return. False: they are not there any more,
-    /// or not as they were, the file is discarded, and the pass has to end: what it would clean behind them may be what
-    /// deletes a record in them.
+    /// DISK. Replaces the source segments with a compacted one; durable on return. Returns false and discards the file
+    /// if the sources were deleted or changed. The pass must then end, or it could drop a later tombstone whose record
+    /// is still in the sources.
     /// </summary>
     public bool Adopt(CompactedSegment ready)
     {
@@ -125,7 +127,7 @@ public sealed partial class PartitionLog
         if (_state.IsClosed || _state.Damage is not null || _state.PendingCut is not null)
             yield break;
 
-        // Something behind them is flushed: the next segment is there for good, and none of them can be the last.
+        // A later entry must be flushed, so that the next segment is durable and none of these can become the last.
         notAbove = LogIndex.Min(notAbove, LogIndex.Min(_state.Flushed - 1, CoveredIndex));
         Segment[] segments = _state.Segments;
         for (int i = 0; i < segments.Length - 1 && segments[i].LastIndex <= notAbove; i++)
@@ -137,8 +139,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Under the gate. Up to where the last pass that ended has mapped: the segment that it ended in says so. One that
-    /// did not end wrote the same into segments before that, in which the place does not lie.
+    /// Under the gate. The last index that a completed pass has mapped, as recorded in the segment where it ended. An
+    /// unfinished pass records its goal only in segments that end before it, and those are ignored.
     /// </summary>
     private LogIndex MappedTo()
     {
@@ -152,7 +154,7 @@ public sealed partial class PartitionLog
         return mapped;
     }
 
-    /// <summary>Under the gate. Where its sources stand, or −1 if it can't stand for them any more.</summary>
+    /// <summary>Under the gate. The position of the sources in the log, or −1 if they cannot be replaced.</summary>
     private int PlaceOf(CompactedSegment ready)
     {
         Segment[] segments = _state.Segments;

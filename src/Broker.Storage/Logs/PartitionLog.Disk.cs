@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <content>What the disk loop does: it makes the files follow the log in memory.</content>
+/// <content>The disk loop's operations, which bring the files up to date with the log in memory.</content>
 public sealed partial class PartitionLog
 {
     private volatile LogOptions? _given;
@@ -26,8 +26,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Any thread. Whether the records that wait may take room that is kept for other entries: those that stand behind
-    /// them can't be written otherwise. Only where no more records are taken on.
+    /// Any thread. Whether the unwritten records may use the disk reserve, because the entries after them cannot be
+    /// written otherwise. Set it only while the group accepts no new records.
     /// </summary>
     public bool MayUseReserve
     {
@@ -46,10 +46,10 @@ public sealed partial class PartitionLog
     public bool HasSegmentBelowStart => Locked(
         static state => state.Segments is [{ IsEmpty: false } first, ..] && first.LastIndex < state.LogStartIndex);
 
-    /// <summary>DISK. Cuts what was truncated, then writes what waits, a bounded amount of it.</summary>
+    /// <summary>DISK. Applies a pending truncation, then writes a bounded amount of the unwritten entries.</summary>
     public WriteOutcome WritePending()
     {
-        // Once for each round, so that a round goes by one and the same.
+        // Read once, so that the whole round uses the same options.
         _writer.Options = _given ?? _writer.Options;
         WriteOutcome outcome = _writer.WritePending();
         if (outcome.Error is LogDamagedException met)
@@ -73,7 +73,7 @@ public sealed partial class PartitionLog
     /// <summary>DISK. Adds the files and directories that the outcome still needs flushed.</summary>
     public void CollectDirty(FlushPlanner planner) => _writer.CollectDirty(planner);
 
-    /// <summary>DISK. The planner has flushed what was collected: publishes it.</summary>
+    /// <summary>DISK. Publishes the flushed index. Call after the planner has flushed the collected files.</summary>
     public void Flushed(in WriteOutcome outcome) => _writer.Flushed(outcome);
 
     /// <summary>
@@ -81,12 +81,12 @@ public sealed partial class PartitionLog
     /// </summary>
     public void RecordProgress(LogIndex stored) => _resources.Journal.Progress.RecordLog(Group, stored);
 
-    /// <summary>Any thread. New settings of the topic: the next round of writes goes by them.</summary>
+    /// <summary>Any thread. Sets new options, which take effect with the next round of writes.</summary>
     public void Configure(LogOptions options) => _given = options;
 
     /// <summary>
-    /// DISK. Deletes whole segments below the log start and closes one that is only kept by being written to, as far as
-    /// a checkpoint tells what came of their entries. Now and then, and after the log start moved.
+    /// DISK. Deletes the segments below the log start, as far as a checkpoint covers their entries. Rolls the active
+    /// segment first if it is one of them. Call it periodically, and after the log start has moved.
     /// </summary>
     public void Maintain()
     {
@@ -113,8 +113,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Any thread. Segments below the log start are kept for want of a checkpoint: one has to be written, and then
-    /// <see cref="Maintain"/> be called.
+    /// Any thread. Whether segments below the log start are kept because no checkpoint covers them. The caller must
+    /// write one, and then call <see cref="Maintain"/>.
     /// </summary>
     public bool AwaitsCheckpoint
     {
@@ -125,7 +125,7 @@ public sealed partial class PartitionLog
     /// <summary>DISK. Replaces the checkpoint, durably on return.</summary>
     public void WriteCheckpoint(LogIndex index, Term term, ReadOnlySpan<byte> state)
     {
-        // Entries up to it are not replayed: of the log starts among them only the journal will tell.
+        // Log-start entries up to the checkpoint are not replayed, so the vote journal must have them durably.
         if (_hasNewStart)
         {
             _hasNewStart = false;
@@ -139,9 +139,7 @@ public sealed partial class PartitionLog
         CoveredIndex = LogIndex.Max(CoveredIndex, index);
     }
 
-    /// <summary>
-    /// DISK. The newest checkpoint, if there is one that can be read, and is one of this log.
-    /// </summary>
+    /// <summary>DISK. The checkpoint, or null if it is missing, corrupt or does not match this log.</summary>
     public LogCheckpoint? ReadCheckpoint()
     {
         LogCheckpoint? checkpoint = _checkpoint.Read(out bool isDamaged);
@@ -153,7 +151,7 @@ public sealed partial class PartitionLog
         return checkpoint;
     }
 
-    /// <summary>DISK. It is damaged, makes room for another one, and is kept.</summary>
+    /// <summary>DISK. Moves a corrupt checkpoint to damaged/, so that a new one can be written.</summary>
     public void SetCheckpointAside()
     {
         _resources.Logger.CheckpointDamaged(Group);
@@ -177,7 +175,7 @@ public sealed partial class PartitionLog
 
         _writer.SecureBeginning();
 
-        // A gap that a half-durable deletion leaves is told from damage by the log start.
+        // Recovery needs the log start to distinguish corruption from the gap that an interrupted deletion leaves.
         _resources.Journal.RecordLogStart(Group, start, Offset.Zero);
         _resources.Journal.Flush();
         lock (_state.Gate)

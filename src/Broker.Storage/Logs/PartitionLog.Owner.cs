@@ -2,10 +2,10 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <content>What the owner does: it changes the log in memory, and the disk follows.</content>
+/// <content>The owner's operations, which change the log in memory. The disk loop writes the changes.</content>
 public sealed partial class PartitionLog
 {
-    /// <summary>OWNER. The first entry that is there.</summary>
+    /// <summary>OWNER. The first entry in the log.</summary>
     public LogIndex FirstIndex => Locked(static state => state.FirstIndex);
 
     /// <summary>OWNER. The entry before the first: its term is still known.</summary>
@@ -23,30 +23,26 @@ public sealed partial class PartitionLog
     /// <summary>Any thread. Nothing below this offset is served from this log.</summary>
     public Offset LogStartOffset => Locked(static state => Offset.Max(state.LogStartOffset, state.FirstOffset));
 
-    /// <summary>
-    /// OWNER. The offset at which the first entry that is there stands: what clients see may begin later.
-    /// </summary>
+    /// <summary>OWNER. The offset of the first entry in the log. The log start offset may be higher.</summary>
     public Offset FirstOffset => Locked(static state => state.FirstOffset);
 
     public LogIndex LogStartIndex => Locked(static state => LogIndex.Max(state.LogStartIndex, state.FirstIndex));
 
-    /// <summary>Any thread. Up to here the log is flushed, as far as the disk loop has said.</summary>
+    /// <summary>Any thread. The last index that the disk loop has reported as flushed.</summary>
     public LogIndex FlushedIndex => Locked(static state => state.Flushed);
 
-    /// <summary>
-    /// Any thread. Up to here the log was compacted: whoever lacks an entry at or below it can't be sent it.
-    /// </summary>
+    /// <summary>Any thread. The last compacted index. Entries up to it cannot be sent to a follower.</summary>
     public LogIndex CleanedIndex => Locked(static state => state.Cleaned);
 
-    /// <summary>Any thread. Up to here the files hold the log, flushed or not.</summary>
+    /// <summary>Any thread. The last index that is written to the files, flushed or not.</summary>
     public LogIndex WrittenIndex => Locked(static state => state.Written);
 
-    /// <summary>OWNER. What an entry that is framed now says of this replica's disk.</summary>
+    /// <summary>OWNER. This replica's tag and flushed index, for the header of a new entry.</summary>
     public WriterMark Mark => new(_writerTag, FlushedIndex);
 
     /// <summary>
-    /// OWNER. How often the log was truncated. Whoever decides now what to read later hands it to
-    /// <see cref="ReadFrames"/>, which then refuses if the log is no longer the same.
+    /// OWNER. The number of truncations. A caller that plans a read for later passes it to <see cref="ReadFrames"/>,
+    /// which fails if the log was truncated meanwhile.
     /// </summary>
     public int Truncations => Locked(static state => state.Truncations);
 
@@ -64,7 +60,7 @@ public sealed partial class PartitionLog
             return _state.Epochs.TermOf(offset);
     }
 
-    /// <summary>OWNER. The first entry of the term of an entry; not below the first that is there.</summary>
+    /// <summary>OWNER. The first entry with the same term as this one; at least <see cref="FirstIndex"/>.</summary>
     public LogIndex FirstIndexOfTermAt(LogIndex index)
     {
         lock (_state.Gate)
@@ -85,8 +81,9 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Any thread. Where a term ends, as OffsetForLeaderEpoch has it: the greatest term at or below the one asked for,
-    /// and the offset at which the next one begins (the log's end for the last). Null for a term that is above all.
+    /// Any thread. The end of a term as OffsetForLeaderEpoch defines it: the greatest term at or below the requested
+    /// one, and the offset at which the next term starts, or the log end offset. Null if the requested term is above
+    /// all terms in the log.
     /// </summary>
     public (Term Term, Offset End)? EndOffsetForTerm(Term term)
     {
@@ -95,9 +92,9 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// OWNER. The last entry so that the frames from <paramref name="from"/> to it, and not beyond
-    /// <paramref name="last"/>, fit into so many bytes; at least one. Beyond memory it goes by the sparse index, so
-    /// that less may fit than does, and the bytes are rather too many.
+    /// OWNER. The last entry of the longest run from <paramref name="from"/> to at most <paramref name="last"/> that
+    /// fits in <paramref name="maxBytes"/>; at least one entry. Outside the tail cache it uses the sparse index, so the
+    /// run may be shorter than possible, and the bytes overestimated.
     /// </summary>
     public LogIndex LastIndexWithin(LogIndex from, LogIndex last, long maxBytes, out long bytes)
     {
@@ -111,8 +108,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// OWNER. An entry at or before the one that holds an offset, as near as memory knows it: nothing from the offset
-    /// on stands before it.
+    /// OWNER. The nearest entry at or before the one with this offset that is known without I/O. All earlier entries
+    /// end at or below the offset.
     /// </summary>
     public LogIndex FloorOf(Offset offset)
     {
@@ -126,13 +123,13 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Any thread. Whether a checkpoint is one of this log: what it tells is committed, so it may lie ahead of a log
-    /// that begins anew, or that lost its tail to a power cut.
+    /// Any thread. Whether a checkpoint matches this log. It covers only committed entries, so it may be ahead of a log
+    /// that has installed a snapshot or lost its tail in a power loss.
     /// </summary>
     public bool Fits(LogCheckpoint checkpoint) =>
         checkpoint.Index > LastIndex || TermOf(checkpoint.Index) == checkpoint.Term;
 
-    /// <summary>OWNER. Appends an entry that follows on. The log retains its buffer.</summary>
+    /// <summary>OWNER. Appends the entry with the next index. The log retains its buffer.</summary>
     public void Append(in LogEntry entry)
     {
         TailCacheBudget budget = _resources.TailCache;
@@ -148,13 +145,13 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// OWNER. Takes away the entries from <paramref name="index"/> on. At once for everybody who asks; the files follow
-    /// with the next disk round, before anything else is written.
+    /// OWNER. Removes the entries from <paramref name="index"/> on. All callers see this at once. The next disk round
+    /// truncates the files before it writes anything.
     /// </summary>
-    /// <param name="index">The first entry that goes.</param>
+    /// <param name="index">The first entry to remove.</param>
     /// <param name="nextOffset">
-    /// The offset at which it stands, and its replacement will: the log need not be in memory to be truncated, and
-    /// whoever sends other entries says where they stand.
+    /// That entry's offset, which its replacement will have too. The caller takes it from the leader's entries, so that
+    /// the truncated part need not be in memory.
     /// </param>
     public void TruncateFrom(LogIndex index, Offset nextOffset)
     {
@@ -163,12 +160,12 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// OWNER. A log-start entry is committed: nothing below is served any more, and whole segments below may be
-    /// deleted. Never goes back.
+    /// OWNER. Applies a committed log-start entry: earlier records are no longer served, and whole segments below it
+    /// may be deleted. The log start never moves back.
     /// </summary>
     /// <param name="index">The first entry that must be kept.</param>
     /// <param name="offset">
-    /// The first offset that is served: it may stand in the midst of a batch, and of what is kept.
+    /// The first offset that is served. It may be inside a batch, and after the first kept entry.
     /// </param>
     public void SetLogStart(LogIndex index, Offset offset)
     {

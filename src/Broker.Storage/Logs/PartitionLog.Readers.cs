@@ -2,13 +2,12 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <content>What readers do. Any thread; only what was committed may be shown to clients, and callers say how
-/// far.</content>
+/// <content>Reads, from any thread. Clients may see only committed records, so callers pass the limit.</content>
 public sealed partial class PartitionLog
 {
     /// <summary>
-    /// Whole frames, for a follower: entries <paramref name="from"/> to <paramref name="last"/> as far as they fit, at
-    /// least one. BelowStart for what was compacted, see <see cref="CleanedIndex"/>.
+    /// Reads whole frames for a follower: as many from <paramref name="from"/> to <paramref name="last"/> as fit, and
+    /// at least one. Returns BelowStart for compacted entries, see <see cref="CleanedIndex"/>.
     /// </summary>
     /// <param name="truncations">
     /// <see cref="Truncations"/> when the range was chosen: if the log was truncated since, nothing is returned.
@@ -16,27 +15,26 @@ public sealed partial class PartitionLog
     public ReadOutcome ReadFrames(LogIndex from, LogIndex last, long maxBytes, int truncations, LogSlices into) =>
         _reader.Read(ReadRequest.Frames(from, last, maxBytes, truncations, memoryOnly: false), into);
 
-    /// <summary>
-    /// The same from memory alone, so that the owner may call it: NotInMemory if it does not hold all.
-    /// </summary>
+    /// <summary>Reads frames without I/O, so the owner may call it. NotInMemory if that needs the files.</summary>
     public ReadOutcome TryReadFramesFromMemory(LogIndex from, LogIndex last, long maxBytes, LogSlices into) =>
         _reader.Read(ReadRequest.Frames(from, last, maxBytes, null, memoryOnly: true), into);
 
     /// <summary>
-    /// Record batches, for a client: from the one that holds <paramref name="from"/>, whole batches that end at or
-    /// below <paramref name="limit"/>, as far as they fit. At the limit or the log's end: nothing.
+    /// Reads record batches for a client, starting with the one that holds <paramref name="from"/>: as many whole
+    /// batches as fit and end at or below <paramref name="limit"/>. Returns nothing at the limit or the log end.
     /// </summary>
     public ReadOutcome ReadBatches(Offset from, Offset limit, long maxBytes, bool atLeastOne, LogSlices into) =>
         _consumerReads.Read(from, limit, maxBytes, atLeastOne, memoryOnly: false, into);
 
-    /// <summary>The same from memory alone: never blocks.</summary>
+    /// <summary>Reads batches from memory only. Never blocks.</summary>
     public ReadOutcome TryReadBatchesFromMemory(
         Offset from, Offset limit, long maxBytes, bool atLeastOne, LogSlices into) =>
         _consumerReads.Read(from, limit, maxBytes, atLeastOne, memoryOnly: true, into);
 
     /// <summary>
-    /// The first batch that ends behind an offset, and below a limit, and holds a record at or after a time. That
-    /// record may stand in front of the offset, where the batch does in part.
+    /// The first batch that ends after <paramref name="from"/> and at or below <paramref name="limit"/>, and has a
+    /// record at or after the timestamp. If the batch starts before <paramref name="from"/>, that record may be before
+    /// it too.
     /// </summary>
     public TimestampHit? FindByTimestamp(long timestamp, Offset from, Offset limit) =>
         _times.FindFirst(timestamp, from, limit);
@@ -45,16 +43,16 @@ public sealed partial class PartitionLog
     public TimestampHit? FindMaxTimestamp(Offset limit) => _times.FindHighest(limit);
 
     /// <summary>
-    /// Reads and checks some of what is flushed, from a place on, about as many bytes as wanted, and moves the place.
-    /// Damage goes the way of all damage (<see cref="DamageFound"/>). Throws <see cref="StorageException"/> if a file
-    /// can't be opened now.
+    /// Verifies about <paramref name="maxBytes"/> of flushed data from <paramref name="place"/> on, and advances it.
+    /// Corruption is reported through <see cref="DamageFound"/>. Throws <see cref="StorageException"/> if a file cannot
+    /// be opened.
     /// </summary>
     public ScrubStep Scrub(ScrubPlace place, long maxBytes) => _scrub.Step(place, maxBytes);
 
     /// <summary>Whether logs hold too many file descriptors. A file cannot be closed until it is flushed.</summary>
     public bool IsShortOfDescriptors => _resources.OpenFiles.IsOverLimit;
 
-    /// <summary>Reads the checkpoint again, if there is one. False: it is damaged.</summary>
+    /// <summary>Verifies the checkpoint on disk, if there is one. False if it is corrupt or unreadable.</summary>
     public bool IsCheckpointWhole()
     {
         try
@@ -86,15 +84,15 @@ public sealed partial class PartitionLog
     /// Where the log could start: after the leading segments that have expired, exceed the size or hold only deleted
     /// records, or inside the next one if that frees a third of the log. Memory only. Null if everything stays.
     /// </summary>
-    /// <param name="olderThan">Segments whose every record is older than this go (Unix milliseconds; −1: none).</param>
-    /// <param name="maxBytes">As many go as must for the rest to fit (−1: any size fits).</param>
-    /// <param name="notAbove">The last entry that may go: every live voter has it, and it is committed.</param>
+    /// <param name="olderThan">Segments with only older records are deleted (Unix milliseconds; −1: none).</param>
+    /// <param name="maxBytes">Segments are deleted until the rest fits this size (−1: no limit).</param>
+    /// <param name="notAbove">The last entry that may be deleted: it is committed, and every live voter has it.</param>
     public Epoch? RetentionCut(long olderThan, long maxBytes, LogIndex notAbove) =>
         _retention.Cut(olderThan, maxBytes, notAbove);
 
     /// <summary>
-    /// DISK. All entries from one on, in order, for applying them again at a start. An entry is good until the next
-    /// one.
+    /// DISK. All entries from an index on, in order, to rebuild the state at startup. Each entry is valid until the
+    /// next.
     /// </summary>
     public IEnumerable<LogEntry> Replay(LogIndex from)
     {

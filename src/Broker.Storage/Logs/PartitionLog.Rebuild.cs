@@ -2,19 +2,19 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <content>How a replica comes to have what another one has: see <see cref="LogBase"/>.</content>
+/// <content>Creating, transferring and installing snapshots, see <see cref="LogBase"/>.</content>
 public sealed partial class PartitionLog
 {
     /// <summary>
-    /// Any thread. The first entry that can be sent to a follower. What lies before was deleted, or compaction has
-    /// touched it: whoever lacks some of that gets a base.
+    /// Any thread. The first entry that can be sent to a follower. Earlier entries were deleted or compacted, so a
+    /// follower that lacks any of them needs a snapshot.
     /// </summary>
     public LogIndex SendableIndex => Locked(static state => state.SendableIndex);
 
-    /// <summary>Any thread. The offset at which it stands.</summary>
+    /// <summary>Any thread. The offset of the entry at <see cref="SendableIndex"/>.</summary>
     public Offset SendableOffset => Locked(static state => state.SendableOffset);
 
-    /// <summary>OWNER. A base for a replica that is to have what this log has.</summary>
+    /// <summary>OWNER. Creates a snapshot from which another replica can catch up with this log.</summary>
     public LogBase BaseWith(LogCheckpoint checkpoint)
     {
         lock (_state.Gate)
@@ -36,28 +36,29 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Any thread, may block. Some of a segment that a base names, from a position on: its header, or whole frames.
-    /// Null if it is not here any more, or can't be read.
+    /// Any thread, may block. Reads part of a snapshot's segment from a position on: its header, or whole frames. Null
+    /// if the segment is gone or unreadable.
     /// </summary>
     public ReadOnlyMemory<byte>? ReadPiece(BaseSegment segment, long position) => _pieces.Read(segment, position);
 
-    /// <summary>DISK. How much of a base's segment has come already.</summary>
+    /// <summary>DISK. How many bytes of a snapshot's segment have been received.</summary>
     public long StagedBytes(BaseSegment segment) => _staged.LengthOf(segment);
 
     /// <summary>
-    /// DISK. Puts a piece behind what has come. False: it is not whole, or not of that segment, and counts for nothing.
+    /// DISK. Appends a received piece to a snapshot's segment. False if the piece is corrupt or belongs to another
+    /// segment; it then does not count as received.
     /// </summary>
-    /// <exception cref="StorageException">There is no room for it, or the disk refuses.</exception>
+    /// <exception cref="StorageException">The disk is full, or the write failed.</exception>
     public bool Stage(BaseSegment segment, long position, ReadOnlyMemory<byte> piece) =>
         _staged.TryAdd(segment, position, piece, IsCoordinator);
 
-    /// <summary>DISK. What has come of a base's segment can't be completed.</summary>
+    /// <summary>DISK. Discards the received part of a snapshot's segment that cannot be completed.</summary>
     public void Unstage(BaseSegment segment) => _staged.Drop(segment);
 
     /// <summary>
-    /// DISK. At its next opening the log is given up and begins with this, durably on return. Its segments have come.
-    /// Whoever calls this has seen to it that nothing which the log takes from now on is counted on, and that all that
-    /// it was ever counted for lies at or before the base.
+    /// DISK. Stores a snapshot, which replaces the log when it is next opened. Durable on return. All its segments must
+    /// be staged. The caller ensures that later appends to this log count towards no majority, and that the snapshot
+    /// covers every entry for which this replica was counted.
     /// </summary>
     public void BeginAnewFrom(LogBase begin)
     {

@@ -4,12 +4,12 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Storage;
 
 /// <summary>
-/// One replica's log. Three kinds of callers: its OWNER (one at a time, memory only, never waits for a disk), its DISK
-/// loop (one at a time, may block) and READERS (any thread, may block unless they ask memory alone).
+/// One replica's log. It has three kinds of callers: its OWNER (one at a time, memory only, never waits for the disk),
+/// its DISK loop (one at a time, may block), and READERS (any thread, may block unless they read from memory only).
 /// </summary>
 /// <remarks>
-/// The owner's log is what the files hold plus what waits to be written. A disk round is WritePending, then
-/// CollectDirty and the planner's flush, then Flushed; rounds of one log do not overlap.
+/// The owner sees the entries in the files plus those that wait to be written. A disk round is WritePending, then
+/// CollectDirty and the planner's flush, then Flushed. Rounds of one log do not overlap.
 /// </remarks>
 public sealed partial class PartitionLog : IDisposable
 {
@@ -35,7 +35,7 @@ public sealed partial class PartitionLog : IDisposable
 
     private long _covered;
 
-    /// <summary>The log start may have moved since the journal was last flushed on its account.</summary>
+    /// <summary>The log start may have moved since a checkpoint last flushed the vote journal.</summary>
     private volatile bool _hasNewStart = true;
 
     private PartitionLog(
@@ -67,9 +67,8 @@ public sealed partial class PartitionLog : IDisposable
     }
 
     /// <summary>
-    /// DISK. Opens the log in a directory, which exists, and recovers it. Damage does not throw: see
-    /// <see cref="Damage"/>. Throws <see cref="StorageException"/> if the disk refuses, or if a newer broker wrote
-    /// here.
+    /// DISK. Opens and recovers the log in an existing directory. Corruption does not throw: see <see cref="Damage"/>.
+    /// Throws <see cref="StorageException"/> on an I/O error, or if a newer broker wrote the files.
     /// </summary>
     public static PartitionLog Open(
         LogResources resources, string directory, PartitionId group, Incarnation incarnation, LogOptions options) =>
@@ -80,7 +79,7 @@ public sealed partial class PartitionLog : IDisposable
     public RecoveryReport Recovery { get; }
 
     /// <summary>
-    /// Any thread. What is lost, or null. A log that lost something abstains until <see cref="Healed"/>.
+    /// Any thread. The log's known corruption, or null. The replica abstains until <see cref="Healed"/>.
     /// </summary>
     public LogDamage? Damage
     {
@@ -92,7 +91,7 @@ public sealed partial class PartitionLog : IDisposable
     }
 
     /// <summary>
-    /// Up to here a durable checkpoint tells what came of the entries. The disk loop moves it, any thread may look.
+    /// The last index that a durable checkpoint covers. The disk loop sets it; any thread may read it.
     /// </summary>
     private LogIndex CoveredIndex
     {
@@ -101,8 +100,9 @@ public sealed partial class PartitionLog : IDisposable
     }
 
     /// <summary>
-    /// Told once, when somebody first meets damage that was not there at the opening: on whatever thread that is, and
-    /// quickly. Such a log is not filled again as it is; it has to be opened anew, which cuts it off before the damage.
+    /// Called once, when corruption is first found after the log was opened. It runs on the thread that found it, and
+    /// must return quickly. The log must be reopened, which truncates it before the corruption, before it can be
+    /// re-replicated.
     /// </summary>
     public Action<LogDamage>? DamageFound { get; set; }
 
@@ -139,7 +139,9 @@ public sealed partial class PartitionLog : IDisposable
         }
     }
 
-    /// <summary>OWNER. The leader has filled the log up to its commit index: what was lost is here again.</summary>
+    /// <summary>
+    /// OWNER. Clears the record of lost entries, once the log has caught up to the leader's commit index.
+    /// </summary>
     public void Healed()
     {
         _resources.Journal.RecordUncertainTail(Group, false);
@@ -154,7 +156,9 @@ public sealed partial class PartitionLog : IDisposable
         _resources.Logger.Healed(Group);
     }
 
-    /// <summary>DISK. Writes, flushes and records all that waits, before the log is disposed in order.</summary>
+    /// <summary>
+    /// DISK. Writes and flushes all pending entries and records the flush mark, for a clean shutdown.
+    /// </summary>
     public void Close()
     {
         UseJournal(null);
@@ -166,8 +170,7 @@ public sealed partial class PartitionLog : IDisposable
     }
 
     /// <summary>
-    /// DISK. Deletes the log for good, durably on return, and disposes it. Only after the committed deletion of its
-    /// topic.
+    /// DISK. Deletes and disposes the log; durable on return. Call only after the deletion of its topic is committed.
     /// </summary>
     public void Delete()
     {
@@ -177,7 +180,7 @@ public sealed partial class PartitionLog : IDisposable
         _resources.Journal.Forget(Group);
     }
 
-    /// <summary>Lets go of memory and files as they are. What was not flushed is not flushed now.</summary>
+    /// <summary>Releases memory and file handles, without flushing.</summary>
     public void Dispose()
     {
         _resources.TailCache.Leave(this);
@@ -203,7 +206,7 @@ public sealed partial class PartitionLog : IDisposable
         bool isFirst;
         lock (_state.Gate)
         {
-            // Of several the first counts: there the log will be cut off.
+            // Keep the lowest corrupt index: recovery will truncate the log there.
             isFirst = _state.Damage is null;
             if (_state.IsClosed || (_state.Damage is { } known && known.At <= damage.At))
                 return;

@@ -51,7 +51,7 @@ internal sealed class RecordRoom(LogResources resources)
     public static StorageFullException Full(string directory) =>
         new($"no disk space for records in {directory}: only the reserve is left; free disk space or lower retention");
 
-    /// <summary>DISK. A write failed: perhaps others have taken what there was.</summary>
+    /// <summary>DISK. Measures the disk again if a write found it full: another process may have filled it.</summary>
     public void Failed(StorageException failure)
     {
         if (failure is StorageFullException)

@@ -1,9 +1,9 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// How much memory the tails of all logs of a broker may hold beyond what is not written yet. The newest bytes of the
-/// whole broker stay, whichever log they belong to: an entry goes when that many bytes were appended after it, or
-/// when it expires. Any thread.
+/// Limits the memory that all logs of a broker use for entries that are already written. The broker's newest bytes stay
+/// cached, whichever log they belong to: an entry is released once the budget's size has been appended after it, or
+/// when it expires. Thread-safe.
 /// </summary>
 public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
 {
@@ -30,7 +30,7 @@ public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
     /// <summary>Bytes held now, unwritten ones included.</summary>
     public long Used => Volatile.Read(ref _used);
 
-    /// <summary>What was appended up to this stamp is due to go.</summary>
+    /// <summary>Written entries with a stamp up to this one are to be released.</summary>
     internal long Horizon => Math.Max(Volatile.Read(ref _appended) - bytes, Volatile.Read(ref _expired));
 
     /// <summary>The horizon of a follower without consumers.</summary>
@@ -70,7 +70,7 @@ public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
     }
 
     /// <summary>
-    /// Lets a few logs drop what is due, so that idle ones give up their memory too. Not under any log's gate.
+    /// Makes a few logs release their old entries, so that idle logs free memory too. Never call it under a log's gate.
     /// </summary>
     internal void Sweep()
     {

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What a round wrote. Once it is flushed, the log is durable up to (LastIndex, LastTerm). Both are needed: what was
-/// truncated meanwhile has the index but not the term.
+/// The result of a round of writes. After its flush, the log is durable up to (LastIndex, LastTerm). The term is needed
+/// because a truncation may have put another entry at that index meanwhile.
 /// </summary>
 public readonly record struct WriteOutcome
 {
@@ -18,7 +18,7 @@ public readonly record struct WriteOutcome
     /// <summary>Bytes written in this round.</summary>
     public required long Bytes { get; init; }
 
-    /// <summary>Whether a flush is due: hand the log to <see cref="PartitionLog.CollectDirty"/>.</summary>
+    /// <summary>Whether the caller must call <see cref="PartitionLog.CollectDirty"/> and flush.</summary>
     public required bool NeedsFlush { get; init; }
 
     /// <summary>Whether that flush goes to the shared journal, which then also records the progress.</summary>
@@ -27,6 +27,6 @@ public readonly record struct WriteOutcome
     /// <summary>Whether entries are left that a further round should write at once.</summary>
     public required bool HasMore { get; init; }
 
-    /// <summary>What went wrong, if something did.</summary>
+    /// <summary>The I/O error, if the round failed.</summary>
     public StorageException? Error { get; init; }
 }

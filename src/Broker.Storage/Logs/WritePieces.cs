@@ -1,9 +1,8 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// The bytes of one vectored write. Frames go as they are; those that stand one behind the other in a buffer, as they
-/// came from a leader, are one piece. Only small ones that stand alone are copied together: that is cheaper than a
-/// piece of its own for each.
+/// The buffers of one vectored write. Frames that are adjacent in a buffer, as received from a leader, form one piece
+/// without a copy. Only small, separate frames are copied together, which is cheaper than a piece for each.
 /// </summary>
 internal sealed class WritePieces
 {

@@ -1,15 +1,13 @@
 namespace Broker.Storage;
 
-/// <summary>How a round of writing a log went.</summary>
+/// <summary>The status of a round of writes.</summary>
 public enum WriteStatus
 {
     Ok,
 
-    /// <summary>
-    /// There is no room: what lies beyond the outcome's last index waits, and the next round tries again.
-    /// </summary>
+    /// <summary>The disk is full. The next round retries the entries after the outcome's last index.</summary>
     Full,
 
-    /// <summary>The disk refused. As with Full, what lies beyond waits.</summary>
+    /// <summary>Another I/O error. The remaining entries are retried, as with Full.</summary>
     Failed,
 }

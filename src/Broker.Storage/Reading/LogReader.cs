@@ -3,9 +3,9 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Reads a log from any thread: from the tail in memory where it is there, otherwise from the files with one read into
-/// one pooled buffer. Every frame from a file is verified. A read that meets a truncation or deletion on its way finds
-/// frames that do not follow on, looks again, and so returns what is right then, or says that it is gone.
+/// Reads a log from any thread: from the tail cache if possible, otherwise from the files, with one read into one
+/// pooled buffer. Every frame from a file is verified. A read that races with a truncation or deletion sees frames out
+/// of sequence and retries, so it returns the current entries or reports that they are gone.
 /// </summary>
 internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage> damaged)
 {
@@ -104,7 +104,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
         long end = segment.Length;
         if (want < end)
         {
-            // To the last known beginning of a frame that fits, or else to the first one behind the start.
+            // End at the last indexed frame boundary that fits, or else at the first one after the start.
             int floor = index.FloorByPosition(want);
             if (index[floor].Position <= start.Position)
                 floor++;
@@ -120,9 +120,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
         return new Plan(segment, start, end, state.Written, state.Truncations);
     }
 
-    /// <summary>
-    /// The nearest known frame at or before what is wanted: where a read ended, or a point of the index.
-    /// </summary>
+    /// <summary>The nearest known frame at or before the requested one: from a read hint or the sparse index.</summary>
     private IndexRecord StartIn(ReadRequest request, Segment segment, SegmentIndex index)
     {
         int floor =
@@ -134,7 +132,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
         return hint is { } known && known.Position > start.Position ? known : start;
     }
 
-    /// <summary>Reads and verifies a piece. False if a frame in it is not what it should be.</summary>
+    /// <summary>Reads and verifies a piece. False if a frame is invalid or the read fails.</summary>
     private bool TryReadPiece(ReadRequest request, LogSlices into, in Plan plan, out string problem)
     {
         try
@@ -166,9 +164,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
         }
     }
 
-    /// <summary>
-    /// Not if the file was cut, written anew or deleted under the read: then the read just begins again.
-    /// </summary>
+    /// <summary>False if the segment was truncated, compacted or deleted during the read, which then retries.</summary>
     private bool IsDamage(in Plan plan)
     {
         lock (state.Gate)

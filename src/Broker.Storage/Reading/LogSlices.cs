@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What a read returned: pieces of shared buffers, which it holds until it is cleared. Made once and used again by one
-/// caller at a time. Pieces that stand one behind the other in a buffer are one piece.
+/// The result of a read: slices of shared buffers, which it retains until it is cleared. Reusable, by one caller at a
+/// time. Slices that are adjacent in a buffer are merged.
 /// </summary>
 public sealed class LogSlices : IDisposable
 {
@@ -35,13 +35,13 @@ public sealed class LogSlices : IDisposable
 
     public long Bytes { get; private set; }
 
-    /// <summary>How many entries were read; those that carry no records count in a read of frames only.</summary>
+    /// <summary>The number of entries returned. A read of batches counts only data entries.</summary>
     public int Entries { get; private set; }
 
-    /// <summary>The last entry that the read passed.</summary>
+    /// <summary>The last entry that the read returned or skipped.</summary>
     public LogIndex LastIndex { get; private set; }
 
-    /// <summary>The offset behind the last entry that the read passed: where the next read goes on.</summary>
+    /// <summary>The offset after that entry, where the next read continues.</summary>
     public Offset NextOffset { get; private set; }
 
     /// <summary>The offset of the first batch.</summary>

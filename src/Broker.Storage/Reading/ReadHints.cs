@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Where the last few reads from files ended: the next one usually goes on from there, and then starts exactly at its
-/// frame instead of searching from the sparse index. Guarded by the log's gate.
+/// The positions at which the last few file reads ended. The next read usually continues at one of them, and so needs
+/// no scan from the sparse index. Guarded by the log's gate.
 /// </summary>
 internal sealed class ReadHints
 {
@@ -31,7 +31,9 @@ internal sealed class ReadHints
         return null;
     }
 
-    /// <summary>The furthest, since entries that take no offset stand at the same one as their successor.</summary>
+    /// <summary>
+    /// The furthest match, since an entry that takes no offsets has the same offset as its successor.
+    /// </summary>
     public IndexRecord? Find(Segment segment, Offset offset)
     {
         IndexRecord? furthest = null;

@@ -1,25 +1,25 @@
 namespace Broker.Storage;
 
-/// <summary>How a read of a log went.</summary>
+/// <summary>The status of a read from a log.</summary>
 public enum ReadOutcome
 {
-    /// <summary>What was there and fitted was returned; it may be nothing.</summary>
+    /// <summary>The available entries that fit were returned; there may be none.</summary>
     Ok,
 
-    /// <summary>It begins below the log's start: deleted.</summary>
+    /// <summary>The read starts below the log start.</summary>
     BelowStart,
 
-    /// <summary>It begins beyond the log's end.</summary>
+    /// <summary>The read starts beyond the log end.</summary>
     AboveEnd,
 
-    /// <summary>Memory alone was asked, and it does not hold all of it.</summary>
+    /// <summary>The read was restricted to memory, and needs the files.</summary>
     NotInMemory,
 
     /// <summary>The log was truncated since the caller decided what to read.</summary>
     Truncated,
 
     /// <summary>
-    /// The bytes on disk are damaged. The log is quarantined now; see <see cref="PartitionLog.Damage"/>.
+    /// The data on disk is corrupt, and the log is quarantined. See <see cref="PartitionLog.Damage"/>.
     /// </summary>
     Damaged,
 }

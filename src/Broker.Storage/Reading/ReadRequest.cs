@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <summary>One read of a log and how far it came: frames by index, or batches by offset.</summary>
+/// <summary>One read of a log and its progress: frames by index, or batches by offset.</summary>
 internal sealed class ReadRequest
 {
     private bool _isFull;
@@ -29,10 +29,10 @@ internal sealed class ReadRequest
 
     public bool MemoryOnly { get; }
 
-    /// <summary>The state of the log that the read is meant for, if it must be that one.</summary>
+    /// <summary>If set, the read fails unless the log's truncation count still has this value.</summary>
     public int? Truncations { get; private init; }
 
-    /// <summary>Whether it may read what compaction left; otherwise that is as good as gone.</summary>
+    /// <summary>Whether the read may return compacted entries. Otherwise they count as below the log start.</summary>
     public bool TakesCleaned { get; private init; }
 
     /// <summary>Whether a read by offset returns the batches' frames instead of their payloads.</summary>
@@ -51,7 +51,7 @@ internal sealed class ReadRequest
     public static ReadRequest Frames(LogIndex from, LogIndex last, long maxBytes, int? truncations, bool memoryOnly) =>
         new(maxBytes, memoryOnly) { NextIndex = from, LastIndex = last, Truncations = truncations };
 
-    /// <summary>For this replica itself: what compaction has left, and nothing of what it took away.</summary>
+    /// <summary>A read for local replay, which returns the entries that compaction kept and skips holes.</summary>
     public static ReadRequest Replay(LogIndex from, LogIndex last, long maxBytes) =>
         new(maxBytes, memoryOnly: false) { NextIndex = from, LastIndex = last, TakesCleaned = true };
 
@@ -63,11 +63,11 @@ internal sealed class ReadRequest
             ? NextOffset >= Offset.Min(Limit, state.NextOffset)
             : NextIndex > LogIndex.Min(LastIndex, state.LastIndex));
 
-    /// <summary>Whether an entry stands before what is to be read.</summary>
+    /// <summary>Whether an entry ends before the read's current position.</summary>
     public bool IsBefore(in LogEntry entry) =>
         IsByOffset ? entry.NextOffset <= NextOffset : entry.LastIndex < NextIndex;
 
-    /// <summary>The place of the next entry in the tail, or −1 if the tail begins behind it.</summary>
+    /// <summary>The position of the next entry in the tail, or −1 if the tail starts after it.</summary>
     public int PlaceIn(LogTail tail)
     {
         if (!IsByOffset)
@@ -75,7 +75,7 @@ internal sealed class ReadRequest
         return tail.Count > 0 && tail[0].Offset <= NextOffset ? tail.PlaceOf(NextOffset) : -1;
     }
 
-    /// <summary>Takes the next entry, or is full.</summary>
+    /// <summary>Adds the next entry to the result. False if it does not fit or is beyond the limit.</summary>
     public bool TryTake(in LogEntry entry, LogSlices into) =>
         IsByOffset ? TryTakeBatch(entry, into) : TryTakeFrame(entry, into);
 
@@ -105,7 +105,7 @@ internal sealed class ReadRequest
 
         if (entry.Kind is not EntryKind.Data)
         {
-            // One that takes no offset leaves it as it is; a hole has none of what is asked for.
+            // A control entry leaves the offset unchanged. A hole advances it, but has no records.
             into.Skip(entry);
             NextOffset = Offset.Max(NextOffset, entry.NextOffset);
             return true;

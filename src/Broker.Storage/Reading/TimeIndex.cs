@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Searches a log by time. It knows batches, not records: who asks opens the batch that it finds. Reads files, from any
-/// thread.
+/// Searches a log by timestamp. It finds batches, and the caller locates the record within the batch. Reads files, from
+/// any thread.
 /// </summary>
 internal sealed class TimeIndex(LogFiles files, LogState state, RecordTimes times, Action<LogDamage> damaged)
 {
@@ -98,7 +98,9 @@ internal sealed class TimeIndex(LogFiles files, LogState state, RecordTimes time
         return null;
     }
 
-    /// <summary>What kept it from looking further: damage, or a change of the files under the search.</summary>
+    /// <summary>
+    /// Searches one segment. Returns what stopped it, if anything: corruption or a concurrent change.
+    /// </summary>
     private LogDamage? FindIn(Segment segment, in Search search, out TimestampHit? hit)
     {
         hit = null;
@@ -157,8 +159,8 @@ internal sealed class TimeIndex(LogFiles files, LogState state, RecordTimes time
     }
 
     /// <summary>
-    /// Of a segment that lies in the range in part. Where it begins in the range, the index knows the highest up to
-    /// near its end; otherwise it is walked from where the range begins.
+    /// The largest timestamp in the part of a segment that is within the range. If the segment starts in the range, the
+    /// index covers all but the last few frames. Otherwise it is scanned from the start of the range.
     /// </summary>
     private long HighestIn(Segment segment, in Search search)
     {
@@ -189,7 +191,7 @@ internal sealed class TimeIndex(LogFiles files, LogState state, RecordTimes time
         }
         catch (StorageException)
         {
-            // Deleted under the search: what is gone does not count.
+            // The segment was deleted during the search, so its records no longer count.
         }
 
         return highest;

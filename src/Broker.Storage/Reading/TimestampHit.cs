@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <summary>A batch that was found by time.</summary>
+/// <summary>The batch that a search by timestamp found.</summary>
 public readonly record struct TimestampHit(Offset Offset, Offset NextOffset, long MaxTimestamp);

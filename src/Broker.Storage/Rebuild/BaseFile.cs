@@ -2,25 +2,25 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-// The steps of a rebuild, each durable before the next. A crash anywhere leads back to where it was, or is gone over
-// once more at the next opening:
-//   the base is written beside the log and renamed into place       from here on the old log is given up
-//   the journal is told that nothing but the base is there          or what is missing would be taken for damage
-//   the old segments go, the last one first                         but for what came with the base and is in place
-//   the checkpoint is replaced
-//   compacted segments that came with the base take their places
-//   an empty segment says where the log goes on
-//   the base goes                                                   the log is an ordinary one
+// The steps of installing a snapshot, each durable before the next. A crash before the first step completes leaves the
+// old log. After a later crash, the next opening repeats the steps.
+//   1. Write the snapshot file and rename it into place. From here on, the old log is abandoned.
+//   2. Reset the marks in the vote journal to the snapshot, or the missing entries would look like corruption.
+//   3. Delete the old segments, last first, except those of the snapshot that are already in place.
+//   4. Replace the checkpoint.
+//   5. Rename the snapshot's compacted segments into place.
+//   6. Create an empty segment that starts after the snapshot.
+//   7. Delete the snapshot file, which leaves an ordinary log.
 
-/// <summary>A base that lies beside a log: at the next opening the log is given up and begins behind it.</summary>
+/// <summary>A snapshot stored in a log's directory. The next opening replaces the log with it.</summary>
 internal sealed class BaseFile(LogResources resources, LogFiles files, StagedSegments staged)
 {
     private readonly IFileSystem _fileSystem = resources.FileSystem;
     private readonly string _path = Path.Combine(files.Directory, "base");
 
     /// <summary>
-    /// Durable on return. The log must not be counted on any more from before this call on: what it took since would
-    /// be given up with it.
+    /// Durable on return. The replica must stop counting towards a majority before this call, because entries that it
+    /// appends later are discarded with the log.
     /// </summary>
     public void Write(LogBase begin)
     {
@@ -36,7 +36,7 @@ internal sealed class BaseFile(LogResources resources, LogFiles files, StagedSeg
         files.FlushDirectory();
     }
 
-    /// <summary>Before the log is recovered: makes of it what the base says, if there is one.</summary>
+    /// <summary>Installs the stored snapshot, if there is one. Call before the log is recovered.</summary>
     public void CarryOut(PartitionId group, Incarnation incarnation, CheckpointFile checkpoint)
     {
         if (!_fileSystem.FileExists(_path))
@@ -68,10 +68,10 @@ internal sealed class BaseFile(LogResources resources, LogFiles files, StagedSeg
         return file.Read(bytes, 0) == bytes.Length && LogBase.TryRead(bytes, out LogBase? found) ? found : null;
     }
 
-    /// <param name="inPlace">Came with the base: this was begun before.</param>
+    /// <param name="inPlace">The snapshot's segments that an interrupted installation has already renamed.</param>
     private void DeleteSegments(IReadOnlySet<string> inPlace)
     {
-        // Backwards: what is left after a crash is a log that ends earlier, never one with a hole.
+        // Delete backwards, so that a crash leaves a shorter log and never one with a gap.
         foreach (string name in _fileSystem.ListFiles(files.Directory).Reverse())
         {
             bool isSegment = name.EndsWith(Segment.LogSuffix, StringComparison.Ordinal)

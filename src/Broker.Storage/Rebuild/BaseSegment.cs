@@ -5,11 +5,11 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// One segment that stands before a base. What is under these four values never changes: a pass of compaction gives
-/// what it writes another generation, and a file that is cut another header.
+/// Identifies a compacted segment that is part of a snapshot. The four values determine its content: compaction changes
+/// the generation, and a truncation changes the header.
 /// </summary>
-/// <param name="Length">Of the file.</param>
-/// <param name="Checksum">Of its header.</param>
+/// <param name="Length">The length of the file.</param>
+/// <param name="Checksum">The checksum of its header.</param>
 public readonly record struct BaseSegment(LogIndex FirstIndex, int Generation, long Length, uint Checksum)
 {
     private const int Size = 24;
@@ -20,7 +20,7 @@ public readonly record struct BaseSegment(LogIndex FirstIndex, int Generation, l
     internal static BaseSegment Of(Segment segment) =>
         new(segment.FirstIndex, segment.Header.Generation, segment.Length, segment.Header.Checksum);
 
-    /// <summary>Both counts, the segments, the terms.</summary>
+    /// <summary>Encodes the two counts, then the segments, then the epochs.</summary>
     internal static byte[] ToBytes(ImmutableArray<BaseSegment> segments, ImmutableArray<Epoch> epochs)
     {
         byte[] bytes = new byte[(2 * sizeof(int)) + (segments.Length * Size) + (epochs.Length * EpochSize)];
@@ -47,7 +47,7 @@ public readonly record struct BaseSegment(LogIndex FirstIndex, int Generation, l
         return bytes;
     }
 
-    /// <summary>What was verified before; moves the position behind it.</summary>
+    /// <summary>Decodes bytes whose checksum is already verified, and advances the position past them.</summary>
     internal static (ImmutableArray<BaseSegment> Segments, ImmutableArray<Epoch> Epochs) Read(
         ReadOnlySpan<byte> bytes, ref int position)
     {

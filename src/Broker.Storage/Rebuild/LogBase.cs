@@ -6,14 +6,14 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Where a log that is built anew begins: behind an entry that is committed and that the leader's own log begins
-/// behind, and with what was applied up to the checkpoint, which may lie further on. The same bytes travel and are
-/// stored: magic, version, CRC-32C of what follows, the numbers below in their order, the checkpoint's state. Where the
-/// leader's log was compacted, it begins behind that, and version 2 names the segments that go before.
+/// A partition's Raft snapshot: the committed entry after which the leader's log starts, and a checkpoint of the state,
+/// which may be at a later index. The wire and disk formats are the same: magic, version, CRC-32C of the rest, the
+/// indexes, offsets and terms, and the checkpoint's state. If the leader's log is compacted, the snapshot ends after
+/// the compacted segments, and version 2 lists them.
 /// </summary>
-/// <param name="Index">The entry before the first.</param>
-/// <param name="NextOffset">The offset at which the first entry stands.</param>
-/// <param name="Checkpoint">At or behind <paramref name="Index"/>, and committed.</param>
+/// <param name="Index">The last included index. The log continues with the next entry.</param>
+/// <param name="NextOffset">The offset of that next entry.</param>
+/// <param name="Checkpoint">Committed state, at or after <paramref name="Index"/>.</param>
 public sealed record LogBase(
     LogIndex Index,
     Term Term,
@@ -27,10 +27,10 @@ public sealed record LogBase(
     private const int HeaderSize = 12;
     private const int FixedSize = HeaderSize + (5 * sizeof(long)) + (2 * sizeof(int));
 
-    /// <summary>Compacted: they are fetched as they are, and put before <see cref="Index"/>. Mostly none.</summary>
+    /// <summary>The compacted segments up to <see cref="Index"/>, which are copied as files. Usually empty.</summary>
     public ImmutableArray<BaseSegment> Segments { get; init; } = [];
 
-    /// <summary>Where the terms in them begin.</summary>
+    /// <summary>Where each term in those segments starts.</summary>
     public ImmutableArray<Epoch> Epochs { get; init; } = [];
 
     public byte[] ToBytes()
@@ -57,7 +57,7 @@ public sealed record LogBase(
         return bytes;
     }
 
-    /// <summary>False: it is cut short, damaged, or of a version that this broker does not know.</summary>
+    /// <summary>False if the bytes are truncated, corrupt or of an unknown version.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out LogBase? found)
     {
         found = null;

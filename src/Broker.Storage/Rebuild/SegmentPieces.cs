@@ -4,12 +4,14 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Reads compacted segments for replicas that are built anew, and verifies what it reads: damage that stands here must
-/// not be handed on, and is met like any other.
+/// Reads compacted segments for replicas that install a snapshot. It verifies every frame, so that corruption is
+/// reported like any other and never copied to a peer.
 /// </summary>
 internal sealed class SegmentPieces(LogFiles files, LogState state, Action<LogDamage> damaged)
 {
-    /// <summary>So much at once, or one frame: little enough for heartbeats to pass on the same connection.</summary>
+    /// <summary>
+    /// The size of a piece, rounded up to a frame. Small, so that heartbeats on the connection get through.
+    /// </summary>
     private const int PieceBytes = 256 << 10;
 
     public ReadOnlyMemory<byte>? Read(BaseSegment wanted, long position)
@@ -30,7 +32,7 @@ internal sealed class SegmentPieces(LogFiles files, LogState state, Action<LogDa
         {
         }
 
-        // Whoever asks has half a frame: what follows would not fit to that.
+        // The position is inside a frame, so the requester's partial copy cannot be continued.
         if (cursor.Position > position)
             return null;
 
@@ -40,7 +42,7 @@ internal sealed class SegmentPieces(LogFiles files, LogState state, Action<LogDa
         if (cursor.Problem.Length == 0)
             return piece.WrittenMemory;
 
-        // Deleted meanwhile, it is no damage.
+        // A segment that was deleted meanwhile is not corrupt.
         if (Find(wanted) is not null)
             damaged(new LogDamage(cursor.NextIndex, segment.Path, cursor.Position, cursor.Problem));
         return null;

@@ -4,9 +4,9 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Segments of another replica that come for a base. They lie beside the log under names that do not count, and take
-/// their places when the base is carried out. What has come is kept while the process lives, so that one that was
-/// interrupted goes on where it was.
+/// The segments that are being received from another replica for a snapshot. They have temporary names in the log's
+/// directory until the snapshot is installed. Received bytes are kept while the process runs, so that an interrupted
+/// transfer resumes.
 /// </summary>
 internal sealed class StagedSegments(LogResources resources, LogFiles files)
 {
@@ -41,8 +41,8 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
         }
         catch (StorageException)
         {
-            // What is left of it must not be taken for whole. Where not even that can be done, the source refuses to go
-            // on from there, and it is dropped.
+            // Remove the partial piece, so that it does not count as received. If that fails too, the source refuses to
+            // continue from inside a frame, and the segment is dropped.
             file.SetLength(position);
             throw;
         }
@@ -54,14 +54,17 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
         return true;
     }
 
-    /// <summary>It can't be completed: its source has it no longer, or it is not what the source has.</summary>
+    /// <summary>Deletes a segment that cannot be completed, because the source's copy is gone or differs.</summary>
     public void Drop(BaseSegment segment)
     {
         if (Has(segment))
             _fileSystem.DeleteFile(PathOf(segment));
     }
 
-    /// <summary>Only these are left, and durable on return: before the base is, which names them.</summary>
+    /// <summary>
+    /// Checks that these segments are complete and deletes other staged ones. Durable on return; call it before writing
+    /// the snapshot that lists them.
+    /// </summary>
     public void Complete(ImmutableArray<BaseSegment> segments)
     {
         foreach (BaseSegment segment in segments)
@@ -82,7 +85,8 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
     public bool Has(BaseSegment segment) => _fileSystem.FileExists(PathOf(segment));
 
     /// <summary>
-    /// They are this replica's from now on, and count. Durable on return; what was put in its place before stays.
+    /// Gives the segments this replica's incarnation and their final names. Durable on return. Skips those that an
+    /// earlier attempt has renamed.
     /// </summary>
     public void PutInPlace(ImmutableArray<BaseSegment> segments, Incarnation incarnation)
     {

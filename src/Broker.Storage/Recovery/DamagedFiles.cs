@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>Sets files aside, in damaged/ beside them: they are evidence, and are never deleted.</summary>
+/// <summary>Moves or copies corrupt files to the log's damaged/ directory, where they are kept as evidence.</summary>
 internal sealed class DamagedFiles(IFileSystem fileSystem, OpenFiles open, string directory)
 {
     public const string DirectoryName = "damaged";

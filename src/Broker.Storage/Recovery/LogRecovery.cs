@@ -3,9 +3,10 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Opens what is on disk. Segments but the last are believed by what their successor's header says of them; the last is
-/// walked from the last point that is known to be durable. What is missing at or below the highest mark was promised
-/// and is damage; a bad tail beyond it is cut off, and <see cref="TailCheck"/> decides whether that may be a loss.
+/// Recovers a log from its files. Each closed segment is trusted as its successor's header describes it, and the last
+/// segment is scanned from the last position that is known to be durable. Entries missing at or below the highest flush
+/// mark are corruption. A bad tail beyond the mark is truncated, and <see cref="TailCheck"/> decides whether it may
+/// have been acknowledged.
 /// </summary>
 internal sealed class LogRecovery
 {
@@ -65,7 +66,7 @@ internal sealed class LogRecovery
         damage ??= LossBelowMark(segments);
         Finish(segments);
 
-        // Names of segments and of the checkpoint that were there for the process before, but not for a power cut.
+        // The previous process may not have flushed the directory entries of segments and of the checkpoint.
         if (!_isDurable || segments.Count == 0)
             _files.FlushDirectory();
         if (damage is not null)
@@ -91,8 +92,8 @@ internal sealed class LogRecovery
     }
 
     /// <summary>
-    /// What a compaction left that did not end (what it was writing, or what it had replaced), and what came for a base
-    /// that never lay beside the log.
+    /// Deletes the files of an interrupted compaction (its unfinished output, or the segments that it replaced), and
+    /// the staged segments of a snapshot that was never stored.
     /// </summary>
     private void DropLeftovers()
     {
@@ -147,8 +148,8 @@ internal sealed class LogRecovery
     }
 
     /// <summary>
-    /// A reader has met damage here before: the segment is walked as a whole. If it is damaged indeed, the log ends
-    /// before the damage, and what follows is set aside.
+    /// Scans the whole segment in which a reader has reported corruption. If that is confirmed, the log ends before the
+    /// corruption, and later segments are set aside.
     /// </summary>
     private LogDamage? CheckSuspect(List<Segment> segments, ref string? broken)
     {
@@ -176,7 +177,7 @@ internal sealed class LogRecovery
         return null;
     }
 
-    /// <summary>What the log is before its last segment is looked at.</summary>
+    /// <summary>Initializes the log's state from the segment headers, before the last segment is scanned.</summary>
     private void Begin(List<Segment> segments)
     {
         if (segments.Count == 0)
@@ -227,8 +228,8 @@ internal sealed class LogRecovery
     }
 
     /// <summary>
-    /// What a process wrote that then died is there, but perhaps in the page cache only; and if it died of a failed
-    /// flush, a second flush would succeed and do nothing. So what was not known to be durable is written once more.
+    /// Rewrites and flushes the bytes that are not known to be durable. After a crash they may be only in the page
+    /// cache, and if the cause was a failed flush, another flush alone would succeed without writing them.
     /// </summary>
     private void Rewrite(Segment last, IFile file, long from)
     {
@@ -276,8 +277,8 @@ internal sealed class LogRecovery
     }
 
     /// <summary>
-    /// The points of the index that can be trusted: not beyond what was flushed when one of them was made, or when the
-    /// journal was last told. The entry behind the last of them is the first to be verified.
+    /// The trusted records of the sparse index: those within the highest flush mark in the index or the vote journal.
+    /// The scan starts at the last of them.
     /// </summary>
     private SegmentIndex KnownPoints(Segment last, long length, bool trustAll)
     {
@@ -329,14 +330,14 @@ internal sealed class LogRecovery
             _state.NextOffset = last.NextOffset;
         }
 
-        // A header may have told of a log start that the journal has not heard of, and be truncated with its segment.
+        // A header may hold a log start that the vote journal lacks, and a truncation could delete that header.
         if (segments.Count > 0 && segments[^1].Header is var header)
             _resources.Journal.RecordLogStart(_group, header.LogStartIndex, header.LogStartOffset);
 
         _state.Written = _state.Flushed = _state.LastIndex;
         _state.NoteCleaned();
 
-        // A log that the votes know nothing of, because they were lost: from here on it is known to be there.
+        // If the vote journal was lost, it has no mark for this log. Record one, so that a later loss is detected.
         if (_known.Mark == LogIndex.Zero && _state.LastIndex > LogIndex.Zero)
             _resources.Journal.RecordMark(_group, _state.LastIndex);
         _state.LogStartIndex = LogIndex.Max(_state.LogStartIndex, _known.LogStartIndex);

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Looks behind a broken spot for whole frames that this replica framed itself: they say how far it had flushed, and so
-/// whether the spot is a torn write or a loss.
+/// Searches the bytes after a bad frame for intact frames that this replica created as the leader. Their flush marks
+/// show whether the bad frame is a torn write or a loss of flushed data.
 /// </summary>
 internal static class MarkSearch
 {

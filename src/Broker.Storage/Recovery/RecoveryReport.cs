@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <summary>What opening a log found.</summary>
+/// <summary>The result of recovering a log.</summary>
 public sealed record RecoveryReport
 {
     public required LogIndex FirstIndex { get; init; }
@@ -28,11 +28,11 @@ public sealed record RecoveryReport
     public required LogDamage? Damage { get; init; }
 
     /// <summary>
-    /// Nothing was damaged: the replica was moved away and has come back, and abstains for what it had promised.
+    /// No corruption: the replica was reassigned away and back, and abstains because its log was deleted.
     /// </summary>
     public required bool ComesBack { get; init; }
 
-    /// <summary>The damage was reported before, and a snapshot has replaced that part of the log since.</summary>
+    /// <summary>The corruption was reported before, and a snapshot has replaced that part of the log since.</summary>
     internal bool IsDamageReplaced { get; init; }
 
     /// <summary>Files that were moved or copied to damaged/, by name.</summary>

@@ -2,12 +2,12 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <summary>Reads the headers of a log's segments and finds the ones that hang together.</summary>
+/// <summary>Reads the headers of a log's segments, and finds the contiguous sequence among them.</summary>
 internal sealed class SegmentChain(
     LogResources resources, string directory, PartitionId group, Incarnation incarnation)
 {
     /// <summary>
-    /// The names of files that the last reading passed over, because a cleaned one stands for them: they can go.
+    /// The files that the last read skipped because a compacted segment replaces them. They can be deleted.
     /// </summary>
     public IReadOnlyList<string> Superseded { get; private set; } = [];
 
@@ -18,11 +18,13 @@ internal sealed class SegmentChain(
     public IReadOnlyList<string> FileNames { get; private set; } = [];
 
     /// <summary>
-    /// The segments from the log's beginning on that follow on each other. What a later header says of a segment is put
-    /// into it; the last one's end is unknown yet.
+    /// The contiguous segments from the log start on. Each segment's end is set from its successor's header, or from
+    /// its own if it is compacted. The end of the last segment is still unknown.
     /// </summary>
-    /// <param name="logStart">What lies below need not be there.</param>
-    /// <param name="broken">Why the chain ends before the last file, if it does: something durable is lost.</param>
+    /// <param name="logStart">Segments below this index may be missing.</param>
+    /// <param name="broken">
+    /// Why the chain ends before the last file, which means that durable data is lost; else null.
+    /// </param>
     /// <param name="beyond">The names of the files that are not part of the chain.</param>
     public List<Segment> Read(LogIndex logStart, out string? broken, out IReadOnlyList<string> beyond)
     {
@@ -40,7 +42,7 @@ internal sealed class SegmentChain(
         int start = 0;
         for (int i = 1; i < links.Count; i++)
         {
-            // Deleted from the front, but the deletion of these did not become durable in that order.
+            // A gap below the log start: retention deleted these segments, but only some deletions became durable.
             if (Gap(links[i - 1], links[i]) is not null && links[i].Header is not null && links[i].First <= logStart)
                 start = i;
         }
@@ -53,7 +55,7 @@ internal sealed class SegmentChain(
             Link link = links[at];
             if (link.Header is null)
             {
-                // A last file without a header was just being begun, unless marks say that it held something.
+                // A last file without a header was just being created, unless flush marks show that it had entries.
                 broken = at < links.Count - 1 ? link.Problem : null;
                 break;
             }
@@ -115,7 +117,7 @@ internal sealed class SegmentChain(
             : null;
     }
 
-    // The one that follows was begun behind a source of the cleaned one, and speaks of that.
+    // The successor's header describes a source of the compacted segment, so the compacted header gives the end.
     private static string? GapBehind(in Link before, CleanedRange cleaned, in Link link)
     {
         if (link.First != cleaned.LastIndex + 1 || link.Header!.FirstOffset != cleaned.NextOffset

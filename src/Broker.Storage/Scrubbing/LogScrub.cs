@@ -3,14 +3,14 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Reads again what a log has flushed, a piece at a time, to meet damage before somebody needs what is lost: the header
-/// of each segment and every frame up to the flushed mark. Any thread, beside everybody else; nothing is kept in
-/// memory or open between two steps.
+/// Verifies a log's flushed data in steps, to find corruption before the data is needed: each segment's header, and
+/// every frame up to the flushed index. Any thread, concurrently with the log's other users. It keeps no buffer or open
+/// file between steps.
 /// </summary>
 /// <remarks>
-/// The handle is its own, so that a pass over all logs does not close the files that are in use, and flushes nothing.
-/// Bytes of closed segments leave the page cache before they are read, or the memory would be checked and not the disk;
-/// and afterwards, because nobody else has asked for them.
+/// It uses a private handle, so that a pass over all logs does not evict the open files that are in use, and it flushes
+/// nothing. Bytes of closed segments are dropped from the page cache before the read, so that the disk is checked and
+/// not memory, and again afterwards, because no reader needs them.
 /// </remarks>
 internal sealed class LogScrub(LogFiles files, LogState state, Action<LogDamage> damaged)
 {
@@ -35,8 +35,8 @@ internal sealed class LogScrub(LogFiles files, LogState state, Action<LogDamage>
     }
 
     /// <summary>
-    /// Goes on behind what was read; at the beginning of the segment if the log was truncated since, and with the next
-    /// one if it is gone. What is quarantined is left to its repair.
+    /// Continues after the previous step. Restarts the segment if the log was truncated since, and moves to the next
+    /// one if it was deleted. Skips a quarantined log, which is repaired anyway.
     /// </summary>
     private bool TryPlan(ScrubPlace place, out Plan plan)
     {
@@ -68,7 +68,7 @@ internal sealed class LogScrub(LogFiles files, LogState state, Action<LogDamage>
         place.Truncations = state.Truncations;
     }
 
-    // A file that can't be opened though it is there says nothing of what is in it: that is no damage, and is thrown.
+    // A failure to open an existing file does not show corruption, so it is thrown and not reported.
     private LogDamage? Read(in Plan plan, long maxBytes, ref IndexRecord end)
     {
         using IFile? file = files.OpenApart(plan.Segment.Path);
@@ -113,7 +113,7 @@ internal sealed class LogScrub(LogFiles files, LogState state, Action<LogDamage>
     }
 
     /// <summary>
-    /// Not if the file was cut, written anew, closed or deleted meanwhile: then the next step looks again.
+    /// False if the segment was truncated, compacted, closed or deleted meanwhile. The next step retries.
     /// </summary>
     private bool IsGenuine(in Plan plan)
     {
@@ -131,7 +131,7 @@ internal sealed class LogScrub(LogFiles files, LogState state, Action<LogDamage>
         return new ScrubStep(bytes, damage);
     }
 
-    /// <param name="End">How long the file is, as far as it is written.</param>
+    /// <param name="End">The written length of the segment.</param>
     /// <param name="Last">The last entry that is flushed.</param>
     private readonly record struct Plan(
         Segment Segment, IndexRecord Start, long End, LogIndex Last, bool IsActive, int Truncations);

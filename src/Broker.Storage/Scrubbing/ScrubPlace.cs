@@ -1,20 +1,17 @@
 namespace Broker.Storage;
 
-/// <summary>
-/// How far a scrub of one log has come. Made once for every pass over it, and used by one caller at a time; holds no
-/// file open.
-/// </summary>
+/// <summary>The progress of one scrub pass over one log. One caller at a time; it holds no open file.</summary>
 public sealed class ScrubPlace
 {
     /// <summary>Nothing is left to be read in this pass.</summary>
     public bool IsAtEnd { get; internal set; }
 
-    /// <summary>What is being read; null before the first step.</summary>
+    /// <summary>The current segment; null before the first step.</summary>
     internal Segment? Segment { get; set; }
 
-    /// <summary>The first frame of it that was not checked yet.</summary>
+    /// <summary>Its first frame that is not verified yet.</summary>
     internal IndexRecord At { get; set; }
 
-    /// <summary>How often the log had been truncated then: frames may begin elsewhere since.</summary>
+    /// <summary>The log's truncation count for this position. A later truncation may move frame boundaries.</summary>
     internal int Truncations { get; set; }
 }

@@ -1,6 +1,6 @@
 namespace Broker.Storage;
 
-/// <summary>What one step of a scrub did.</summary>
-/// <param name="Bytes">Read and checked.</param>
-/// <param name="Damage">What it met; the log knows of it by then.</param>
+/// <summary>The result of one scrub step.</summary>
+/// <param name="Bytes">The bytes that were read and verified.</param>
+/// <param name="Damage">The corruption that was found, if any. It is already reported to the log.</param>
 public readonly record struct ScrubStep(long Bytes, LogDamage? Damage);

@@ -4,19 +4,20 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What the header of a cleaned segment says of it: its successor was begun behind another file, and so can't.
+/// The extent of a compacted segment, stored in its own header. Its successor's header cannot provide it, because that
+/// describes the file from before the compaction.
 /// </summary>
-/// <param name="Generation">How often what it holds was cleaned; part of the file's name.</param>
-/// <param name="LastIndex">The last index that it covers, be it in a hole.</param>
-/// <param name="NextOffset">The offset behind it.</param>
+/// <param name="Generation">How often its entries were compacted; part of the file's name.</param>
+/// <param name="LastIndex">The last index that an entry or a hole in it covers.</param>
+/// <param name="NextOffset">The offset after its last frame.</param>
 /// <param name="Length">Where its last frame ends.</param>
 /// <param name="MaxTimestamp">The highest timestamp in it, or −1.</param>
 /// <param name="CleanTo">
-/// Records here were held against all keys up to this index, which may lie behind this segment, or within it.
+/// Its records were compacted against all keys up to this index, which may be within or after the segment.
 /// </param>
 /// <param name="Touched">
-/// What stands above is as it was. Not below <paramref name="CleanTo"/>, but for what lies behind the segment; it may
-/// be higher, where a pass came further that did not end.
+/// Entries above this index are unchanged. It is at least <paramref name="CleanTo"/>, and higher if an earlier,
+/// unfinished pass got further.
 /// </param>
 internal sealed record CleanedRange(
     int Generation,
@@ -29,7 +30,7 @@ internal sealed record CleanedRange(
 {
     public const int Size = 56;
 
-    /// <summary>The last index here that is not as it was.</summary>
+    /// <summary>The last index in this segment that compaction may have changed.</summary>
     public LogIndex LastCleaned => LogIndex.Min(Touched, LastIndex);
 
     public void Write(Span<byte> into)

@@ -3,16 +3,16 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Walks the frames of a segment file in order and verifies each: checksum, index and offset follow on, terms do not go
-/// back. Reads ahead in large pieces; the entry that it shows is good until the next step, or as long as its buffer is
-/// retained.
+/// Iterates over the frames of a segment file and verifies each: the checksum matches, index and offset are
+/// consecutive, and the term does not decrease. It reads ahead in large pieces. The current entry is valid until the
+/// next step, or as long as its buffer is retained.
 /// </summary>
 internal sealed class FrameCursor : IDisposable
 {
-    /// <summary>For a walk over much: reads ahead this far.</summary>
+    /// <summary>The read size for a long scan.</summary>
     public const int LongPiece = 1 << 20;
 
-    /// <summary>For a search that ends soon.</summary>
+    /// <summary>The read size for a short search.</summary>
     public const int ShortPiece = 64 << 10;
 
     private readonly IFile? _file;
@@ -23,8 +23,8 @@ internal sealed class FrameCursor : IDisposable
     private int _pieceLength;
 
     /// <param name="file">The segment.</param>
-    /// <param name="at">Where the next frame begins, and what stands there.</param>
-    /// <param name="end">Where to stop reading: a length of the file.</param>
+    /// <param name="at">The position, index and offset of the first frame to read.</param>
+    /// <param name="end">The file position at which to stop.</param>
     /// <param name="piece">How much to read at once.</param>
     public FrameCursor(IFile file, in IndexRecord at, long end, int piece = LongPiece)
         : this(at, end) => (_file, _pieceSize) = (file, piece);
@@ -60,20 +60,20 @@ internal sealed class FrameCursor : IDisposable
     /// <summary>The highest timestamp so far, counted from the beginning of the segment.</summary>
     public long MaxTimestamp { get; private set; }
 
-    /// <summary>The frame that the last step passed, and where it stands.</summary>
+    /// <summary>The entry that the last step read.</summary>
     public LogEntry Entry { get; private set; }
 
     public long EntryPosition { get; private set; }
 
     public long EntryMaxTimestampBefore { get; private set; }
 
-    /// <summary>The point behind the last frame that was passed.</summary>
+    /// <summary>The position, index and offset after that entry.</summary>
     public IndexRecord Here => new(NextIndex, NextOffset, LastTerm, Position, MaxTimestamp, LogIndex.Zero);
 
     /// <summary>What stopped the walk, or "" at a clean end.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>Steps over the next frame. False at the end, or at what is not the next frame (see Problem).</summary>
+    /// <summary>Reads the next frame. False at the end, or at an invalid frame (see <see cref="Problem"/>).</summary>
     public bool TryStep()
     {
         long left = _end - Position;
@@ -135,14 +135,14 @@ internal sealed class FrameCursor : IDisposable
     }
 
     /// <summary>
-    /// Makes at least so many bytes from the position on available; they are known to be in the file.
+    /// Buffers at least this many bytes from the position on. The caller has checked that they exist.
     /// </summary>
     private ReadOnlySpan<byte> Ensure(int length)
     {
         int start = (int)(Position - _pieceStart);
         if (_pieceLength - start < length)
         {
-            // Another buffer each time: somebody may have kept entries of the one before.
+            // Rent a new buffer each time, because callers may have retained entries of the previous one.
             _piece?.Release();
             int want = (int)Math.Min(Math.Max(_pieceSize, length), _end - Position);
             _piece = SharedBuffer.Rent(want);

@@ -4,8 +4,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// One point of a segment's sparse index: where an entry's frame begins, and what is known there. The mark makes
-/// it also a witness of durability: when the record was made, everything up to it had been flushed by this replica.
+/// One record, or point, of a segment's sparse index: the position of an entry's frame, with its index, offset and
+/// term. It also holds a flush mark: this replica had flushed the log up to Mark when the record was created.
 /// </summary>
 /// <param name="MaxTimestampBefore">The highest timestamp in the segment before this entry, or −1.</param>
 internal readonly record struct IndexRecord(

@@ -4,8 +4,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// One file of a log and its sparse index. What changes while it is written to is guarded by the log's gate; the disk
-/// loop alone changes it.
+/// One file of a log and its sparse index. Its mutable state is guarded by the log's gate, and only the disk loop
+/// changes it.
 /// </summary>
 internal sealed class Segment
 {
@@ -54,7 +54,7 @@ internal sealed class Segment
     /// <summary>The point at the first frame, which every index begins with.</summary>
     public IndexRecord Beginning => new(FirstIndex, FirstOffset, Header.PreviousTerm, Header.Size, -1, LogIndex.Zero);
 
-    /// <summary>The point behind the last frame.</summary>
+    /// <summary>The point after the last frame.</summary>
     public IndexRecord End => new(LastIndex + 1, NextOffset, Term.Zero, Length, MaxTimestamp, LogIndex.Zero);
 
     public void MoveEndTo(in IndexRecord end)
@@ -66,8 +66,8 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// A cleaned segment that ends elsewhere than its header says, because it was cut: the header has to be written
-    /// anew before anything is begun behind it. False: it is right as it is.
+    /// Updates a compacted segment's header if its end has moved, as after a truncation. If it returns true, the caller
+    /// must write the header before it creates the next segment.
     /// </summary>
     public bool RestateEnd()
     {
@@ -108,7 +108,7 @@ internal sealed class Segment
         return true;
     }
 
-    /// <summary>Without its suffix.</summary>
+    /// <summary>The file name without its suffix.</summary>
     public static string NameOf(LogIndex firstIndex, int generation) => generation == 0
         ? string.Create(CultureInfo.InvariantCulture, $"{firstIndex.Value:D20}")
         : string.Create(CultureInfo.InvariantCulture, $"{firstIndex.Value:D20}-{generation:D10}");

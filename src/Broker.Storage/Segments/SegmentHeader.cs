@@ -4,8 +4,9 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// The beginning of a segment file. It says all that recovery needs to know of what stands before the segment, so older
-/// segments are not read at a restart: a segment is begun only after its predecessor was flushed whole.
+/// The start of a segment file. It holds all that recovery needs to know about the preceding log, so older segments are
+/// not scanned at a restart. This is safe because a segment is created only after its predecessor is completely
+/// flushed.
 /// </summary>
 internal sealed record SegmentHeader
 {
@@ -15,7 +16,9 @@ internal sealed record SegmentHeader
     private const int MaxSize = 64 << 20;
     private const int CrcAt = 12;
 
-    /// <summary>The version that says what a cleaned segment covers, behind the terms.</summary>
+    /// <summary>
+    /// The format version of compacted segments, which adds a <see cref="CleanedRange"/> after the epochs.
+    /// </summary>
     private const int CleanedVersion = 2;
 
     public required PartitionId Group { get; init; }
@@ -42,22 +45,22 @@ internal sealed record SegmentHeader
 
     public Offset LogStartOffset { get; init; }
 
-    /// <summary>When the segment was begun, in Unix milliseconds.</summary>
+    /// <summary>When the segment was created, in Unix milliseconds.</summary>
     public long CreatedAt { get; init; }
 
     /// <summary>All terms of the retained log below the segment, in order.</summary>
     public IReadOnlyList<Epoch> Epochs { get; init; } = [];
 
-    /// <summary>Of a segment that compaction wrote; null for one that was written as the log grew.</summary>
+    /// <summary>The extent of a segment that compaction wrote; null for other segments.</summary>
     public CleanedRange? Cleaned { get; init; }
 
-    /// <summary>Of two segments that hold the same entry, the higher one counts.</summary>
+    /// <summary>If two segments cover the same entry, the one with the higher generation is valid.</summary>
     public int Generation => Cleaned?.Generation ?? 0;
 
-    /// <summary>Tells this segment from another one of the same name.</summary>
+    /// <summary>Distinguishes this segment from another one of the same name.</summary>
     public uint Checksum => BinaryPrimitives.ReadUInt32LittleEndian(ToBytes().AsSpan(CrcAt));
 
-    /// <summary>How many bytes the header takes; the first frame stands behind them.</summary>
+    /// <summary>The header's length in bytes, which is also the position of the first frame.</summary>
     public int Size => FixedSize + (Epochs.Count * EpochSize) + (Cleaned is null ? 0 : CleanedRange.Size);
 
     public byte[] ToBytes()
@@ -96,7 +99,7 @@ internal sealed record SegmentHeader
         return bytes;
     }
 
-    /// <summary>Reads a header, or returns null with what is wrong with it.</summary>
+    /// <summary>Reads a header, or returns null and describes the problem.</summary>
     public static SegmentHeader? Read(IFile file, out string problem)
     {
         byte[] bytes = new byte[FixedSize];

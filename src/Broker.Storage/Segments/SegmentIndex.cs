@@ -3,12 +3,12 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// A segment's sparse index in memory. One structure serves the searches by index, offset, time and position. Guarded
-/// by its log's gate while the segment is written to; unchanging afterwards.
+/// A segment's sparse index in memory, for searches by index, offset, timestamp and position. Guarded by the log's gate
+/// while the segment is active, and immutable afterwards.
 /// </summary>
 internal sealed class SegmentIndex
 {
-    /// <summary>A point every so many bytes, so that a search reads at most this much that it does not need.</summary>
+    /// <summary>The bytes between two points, which bounds how much a search has to scan.</summary>
     public const int Spacing = 32 << 10;
 
     private IndexRecord[] _records = [];
@@ -42,9 +42,7 @@ internal sealed class SegmentIndex
     /// <summary>The last point at or below a position, or −1.</summary>
     public int FloorByPosition(long position) => LastWhere(static (record, key) => record.Position <= key, position);
 
-    /// <summary>
-    /// The last point before which everything is older than a time: where a search for it begins. Or −1.
-    /// </summary>
+    /// <summary>The last point before which all timestamps are lower, where a search by time starts; or −1.</summary>
     public int FloorByTimestamp(long timestamp) =>
         LastWhere(static (record, key) => record.MaxTimestampBefore < key, timestamp);
 

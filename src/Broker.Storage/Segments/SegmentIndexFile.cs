@@ -4,9 +4,9 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// A segment's sparse index on disk: a head of one record's size (magic, version, which segment), then the records,
-/// each with its own checksum. Only help: what is missing or damaged is found again by walking the segment. Flushed
-/// when the segment is closed, and before that only by accident.
+/// A segment's sparse index on disk: a header of one record's size (magic, version, the segment's checksum), then the
+/// records, each with its own checksum. Missing or corrupt records are rebuilt by scanning the segment. The file is
+/// flushed when the segment rolls, and need not be durable before that.
 /// </summary>
 internal static class SegmentIndexFile
 {
@@ -14,7 +14,7 @@ internal static class SegmentIndexFile
     private const int Version = 1;
 
     /// <summary>
-    /// Writes the records from <paramref name="from"/> to <paramref name="count"/>, and the head if it is new.
+    /// Writes the records from <paramref name="from"/> to <paramref name="count"/>, and the header of a new file.
     /// </summary>
     public static void Append(IFile file, Segment segment, SegmentIndex index, int from, int count)
     {
@@ -33,8 +33,8 @@ internal static class SegmentIndexFile
     }
 
     /// <summary>
-    /// Reads what is there and holds together: from the segment's beginning, rising, up to the first record that does
-    /// not. May be empty.
+    /// Reads the records up to the first one that is corrupt, out of order or beyond the segment's length. The result
+    /// may be empty.
     /// </summary>
     public static SegmentIndex Read(IFile file, Segment segment, long length)
     {
@@ -64,9 +64,7 @@ internal static class SegmentIndexFile
         return index;
     }
 
-    /// <summary>
-    /// Whether a point belongs into the index: at the beginning, every so often, and where a term begins.
-    /// </summary>
+    /// <summary>Whether an entry gets a point: the first one, one per spacing, and the first of each term.</summary>
     public static bool Wants(SegmentIndex index, long position, Term term)
     {
         if (index.Count == 0)
@@ -76,7 +74,7 @@ internal static class SegmentIndexFile
     }
 
     /// <summary>
-    /// Adds the points that are missing at the end, by walking the segment from the last one. Stops at damage.
+    /// Adds the missing points at the end, by scanning the segment from the last one. Stops at corruption.
     /// </summary>
     public static void Complete(SegmentIndex index, IFile file, Segment segment)
     {
@@ -89,8 +87,10 @@ internal static class SegmentIndexFile
         }
     }
 
-    /// <param name="cursor">Has just passed the entry.</param>
-    /// <param name="mark">How far the log is flushed. A point never speaks of itself or what follows it.</param>
+    /// <param name="cursor">A cursor whose current entry is the one to index.</param>
+    /// <param name="mark">
+    /// The log's flushed index. It is capped, so that a point vouches only for earlier entries.
+    /// </param>
     public static IndexRecord RecordOf(FrameCursor cursor, LogIndex mark) => new(
         cursor.Entry.Index, cursor.Entry.Offset, cursor.Entry.Term, cursor.EntryPosition,
         cursor.EntryMaxTimestampBefore, LogIndex.Min(mark, cursor.Entry.Index - 1));

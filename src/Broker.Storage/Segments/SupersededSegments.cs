@@ -3,12 +3,12 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Of the files of a log: those that a cleaned one stands for. They are left where the power failed between the rename
-/// that made the cleaned one count and their deletion.
+/// Finds the segments that a compacted segment has replaced. They remain after a crash between the rename of the
+/// compacted segment and their deletion.
 /// </summary>
 internal static class SupersededSegments
 {
-    /// <param name="headers">Null: it can't be read, and says nothing of others.</param>
+    /// <param name="headers">Each file's header. An unreadable one is null, and replaces no other segment.</param>
     public static HashSet<string> Among(IReadOnlyList<(string Name, SegmentHeader? Header)> headers)
     {
         HashSet<string> found = new(StringComparer.Ordinal);

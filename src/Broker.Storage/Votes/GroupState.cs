@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What a broker remembers of one partition group beside the log. Term and vote must be durable before they are
-/// answered; the rest rides along with flushes that happen anyway and may be old.
+/// A broker's persistent state for one partition group, besides its log. Term and vote must be durable before a
+/// response reveals them. The other fields are written with flushes that happen anyway, and may be stale.
 /// </summary>
 public readonly record struct GroupState
 {
@@ -14,32 +14,32 @@ public readonly record struct GroupState
 
     public BrokerId VotedFor { get; init; }
 
-    /// <summary>The log was flushed at least up to here: what is missing at or below it was lost, not torn.</summary>
+    /// <summary>The flush mark. Entries that are missing at or below it were lost, not torn.</summary>
     public LogIndex Mark { get; init; }
 
-    /// <summary>A commit index that was known.</summary>
+    /// <summary>A lower bound of the commit index.</summary>
     public LogIndex Commit { get; init; }
 
-    /// <summary>The first index that need not be kept: the committed log start.</summary>
+    /// <summary>The committed log start: the first index that must be kept.</summary>
     public LogIndex LogStartIndex { get; init; }
 
     public Offset LogStartOffset { get; init; }
 
-    /// <summary>The first entry found damaged, until a leader has filled the log again; 0 for none.</summary>
+    /// <summary>The first entry that was found corrupt, until a leader has re-replicated the log; 0 for none.</summary>
     public LogIndex DamagedAt { get; init; }
 
     /// <summary>The replica was moved away, and its log deleted: see <see cref="VoteJournal.RecordLogLoss"/>.</summary>
     public bool IsLogForgotten => DamagedAt == LogIndex.Zero + 1 && Mark == LogIndex.Zero;
 
     /// <summary>
-    /// Its group has taken this replica in since this life of the data directory began: whatever an earlier life had
-    /// promised is made up for, and what this one promised is known.
+    /// The group has readmitted this replica in the directory's current incarnation. The lost votes and
+    /// acknowledgements of earlier incarnations no longer matter, and those of this one are recorded.
     /// </summary>
     public bool IsTakenIn { get; init; }
 
     /// <summary>
-    /// The power failed, or a flush did, since the replica was filled last: what it wrote and did not flush is gone.
-    /// A relaxed group may have lost records; for any group, the <see cref="ProgressFile"/> may be stale.
+    /// A power loss or a failed flush has discarded unflushed writes, and the replica has not caught up since. A
+    /// relaxed group may have lost records; for any group, the <see cref="ProgressFile"/> may be stale.
     /// </summary>
     public bool LostPower { get; init; }
 

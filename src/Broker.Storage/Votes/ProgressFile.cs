@@ -73,7 +73,7 @@ internal sealed class ProgressFile(IFileSystem fileSystem, string directory, Inc
         }
     }
 
-    /// <summary>Records an index, unless a higher one is recorded.</summary>
+    /// <summary>Raises a log's recorded index. Does nothing if the log has no record.</summary>
     public void RaiseLog(PartitionId group, LogIndex index)
     {
         lock (_gate)

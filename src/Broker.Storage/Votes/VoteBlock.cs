@@ -4,9 +4,9 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What one flush of the vote journal writes: a header and the states of some groups, padded to whole sectors.
-/// Little-endian: magic, crc32c of all that follows, length, count, generation, sequence within it (0: a snapshot of
-/// all groups), the data directory's incarnation; then 72 bytes per group.
+/// The unit that one flush of the vote journal writes: a header and the states of some groups, padded to whole sectors.
+/// Little-endian: magic, CRC-32C of the rest, length, count, generation, sequence within the generation (block 0 is a
+/// snapshot of all groups), the data directory's incarnation; then 72 bytes per group.
 /// </summary>
 internal static class VoteBlock
 {
@@ -16,7 +16,7 @@ internal static class VoteBlock
     private const int RecordSize = 72;
     private const int Forgotten = 1;
 
-    // A version that does not know it takes the group for one that has not been taken in, which is safe.
+    // A version that ignores this flag treats the replica as not yet readmitted, which is safe.
     private const int TakenIn = 2;
     private const int LostPower = 4;
     private const int UncertainTail = 8;

@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Storage;
 
-/// <content>What a replica has lost of its log, and that it was made up for.</content>
+/// <content>Records losses in a replica's log, and their repair.</content>
 public sealed partial class VoteJournal
 {
     /// <summary>Sets or clears <see cref="GroupState.HasUncertainTail"/>.</summary>
@@ -19,7 +19,7 @@ public sealed partial class VoteJournal
             Put(group, StateOf(group) with { Commit = LogIndex.Min(StateOf(group).Commit, last) });
     }
 
-    /// <summary>The first damaged entry, or 0 once the log was filled again.</summary>
+    /// <summary>Records the first corrupt entry, or 0 once the log is re-replicated.</summary>
     public void RecordDamage(PartitionId group, LogIndex at)
     {
         lock (_gate)
@@ -27,8 +27,8 @@ public sealed partial class VoteJournal
     }
 
     /// <summary>
-    /// The group counts this replica again, which an earlier life of the data directory was part of. To be recorded
-    /// once term and vote are durable.
+    /// Records that the group has readmitted this replica after a change of incarnation. Call it once term and vote are
+    /// durable.
     /// </summary>
     public void RecordTakenIn(PartitionId group)
     {
@@ -37,7 +37,7 @@ public sealed partial class VoteJournal
     }
 
     /// <summary>
-    /// What was written and not flushed is gone: every group that was ever in a term may lack the end of its log.
+    /// Records that unflushed writes were lost. Every group that has had a term may lack the tail of its log.
     /// </summary>
     public void RecordPowerLoss()
     {
@@ -48,7 +48,7 @@ public sealed partial class VoteJournal
         }
     }
 
-    /// <summary>A leader has filled the log since the power failed, or nothing was lost by that.</summary>
+    /// <summary>Clears <see cref="GroupState.LostPower"/>: the replica has caught up, or it had lost nothing.</summary>
     public void RecordFilled(PartitionId group)
     {
         lock (_gate)
@@ -59,8 +59,8 @@ public sealed partial class VoteJournal
     }
 
     /// <summary>
-    /// The log is deleted and the group is not: term and vote still bind, and whatever log there will be is taken for
-    /// damaged from its first entry on, until a leader has filled it.
+    /// Records that the log is deleted while the group still exists. Term and vote still bind, and a future log counts
+    /// as corrupt from its first entry until a leader has re-replicated it.
     /// </summary>
     public void RecordLogLoss(PartitionId group)
     {

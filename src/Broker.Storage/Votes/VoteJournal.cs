@@ -3,15 +3,14 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// Terms, votes, flushed marks and log starts of all partition groups of a broker: one small journal, so that an
-/// election storm of thousands of groups costs few flushes. Any thread may call; only <see cref="Flush"/> blocks.
+/// Terms, votes, flush marks and log starts of all partition groups of a broker, in one small journal, so that an
+/// election storm of thousands of groups costs few flushes. Thread-safe; only flushing blocks.
 /// </summary>
 /// <remarks>
-/// Two files of a fixed, written size stand for a reserve: votes stay writable on a full disk. One is appended to; when
-/// it is full, a snapshot of all groups goes into the other under the next generation, and that one is appended to.
-/// Each block is written twice, one copy behind the other: a bad sector costs nothing. A block is flushed before the
-/// next is written, so a block that is missing before a later one was lost, and that is reported. The loss of the
-/// last blocks is detected through the <see cref="ProgressFile"/>.
+/// It uses two preallocated files, so that votes stay writable on a full disk. Blocks are appended to one file. When
+/// that is full, a snapshot of all groups starts the next generation in the other. Each block is written twice in a
+/// row, so that one bad sector loses nothing. A block is flushed before the next is written, so a gap before a later
+/// block is a loss, and is reported. The loss of the last blocks is detected through the <see cref="ProgressFile"/>.
 /// </remarks>
 public sealed partial class VoteJournal : IDisposable
 {
@@ -56,10 +55,9 @@ public sealed partial class VoteJournal : IDisposable
     }
 
     /// <summary>
-    /// Takes a journal over. A process may have died between a write and its flush, or of a flush that failed: then the
-    /// last block stands in the page cache alone, and flushing it again would change nothing. So all that was read is
-    /// written anew, and durable on return. Throws <see cref="VoteJournalDamagedException"/> if it is missing or
-    /// incomplete.
+    /// Opens a journal for writing, and rewrites its whole state durably. After a crash or a failed flush, the last
+    /// block may be only in the page cache, and flushing it again might write nothing. Throws
+    /// <see cref="VoteJournalDamagedException"/> if the journal is missing or incomplete.
     /// </summary>
     public static VoteJournal Open(IFileSystem fileSystem, string directory, Incarnation incarnation)
     {
@@ -76,7 +74,7 @@ public sealed partial class VoteJournal : IDisposable
         }
     }
 
-    /// <summary>Reads a journal to look at it, and writes nothing. Throws as <see cref="Open"/> does.</summary>
+    /// <summary>Opens a journal for inspection, and writes nothing. Throws as <see cref="Open"/> does.</summary>
     internal static VoteJournal Read(IFileSystem fileSystem, string directory, Incarnation incarnation)
     {
         if (!fileSystem.FileExists(PathOf(directory, 0)) || !fileSystem.FileExists(PathOf(directory, 1)))
@@ -127,14 +125,14 @@ public sealed partial class VoteJournal : IDisposable
             return [.. _states.Keys.Order()];
     }
 
-    /// <summary>A new term or vote. It may be answered only after a <see cref="Flush"/>.</summary>
+    /// <summary>Records a new term or vote. A response may reveal it only after a <see cref="Flush"/>.</summary>
     public void RecordVote(PartitionId group, Term term, BrokerId votedFor)
     {
         lock (_gate)
             Put(group, StateOf(group) with { Term = term, VotedFor = votedFor });
     }
 
-    /// <summary>How far the log is flushed, which goes back when the log is truncated.</summary>
+    /// <summary>Records a log's flush mark. A truncation can lower it.</summary>
     public void RecordMark(PartitionId group, LogIndex flushed)
     {
         lock (_gate)
@@ -151,7 +149,7 @@ public sealed partial class VoteJournal : IDisposable
         }
     }
 
-    /// <summary>Where a log begins: first entry and first offset each go up alone, and never back.</summary>
+    /// <summary>Raises a log's start index and start offset, each independently. Neither moves back.</summary>
     public void RecordLogStart(PartitionId group, LogIndex index, Offset offset)
     {
         lock (_gate)
@@ -165,7 +163,7 @@ public sealed partial class VoteJournal : IDisposable
         }
     }
 
-    /// <summary>Nothing but a base is there: what was known of the log before says nothing of what comes.</summary>
+    /// <summary>Resets a log's flush mark, commit index and progress to the snapshot that replaces it.</summary>
     public void RecordBase(PartitionId group, LogIndex index)
     {
         lock (_gate)
@@ -187,9 +185,7 @@ public sealed partial class VoteJournal : IDisposable
         }
     }
 
-    /// <summary>
-    /// DISK. On return, all that was recorded before the call is durable. Callers at the same time share flushes.
-    /// </summary>
+    /// <summary>DISK. Makes everything recorded before the call durable. Concurrent callers share flushes.</summary>
     public void Flush()
     {
         long wanted;
@@ -215,7 +211,7 @@ public sealed partial class VoteJournal : IDisposable
     }
 
     /// <summary>
-    /// DISK. Writes all of it anew: bits that have decayed in it since the last time can't add up to a loss.
+    /// DISK. Rewrites the whole state, so that bit rot cannot accumulate until both copies of a block are bad.
     /// </summary>
     public void Renew()
     {
@@ -314,9 +310,7 @@ public sealed partial class VoteJournal : IDisposable
         _sequence++;
     }
 
-    /// <summary>
-    /// Writes all groups into the other file. Until its flush returns, the present file is the one that counts.
-    /// </summary>
+    /// <summary>Writes all groups to the other file. The current file stays valid until that flush completes.</summary>
     private void StartGeneration()
     {
         List<(PartitionId Group, GroupState? State)> all = [];
@@ -368,11 +362,13 @@ public sealed partial class VoteJournal : IDisposable
         }
         catch (StorageFullException) when (slot.Length >= atLeast)
         {
-            // Tight, but it fits: it grows when there is room again.
+            // The block still fits. A later generation grows the file when there is disk space.
         }
     }
 
-    /// <summary>Written zeros, not a hole: what is written later needs no new blocks.</summary>
+    /// <summary>
+    /// Extends the file with written zeros, not a sparse hole, so that later writes need no free space.
+    /// </summary>
     private static void Fill(IFile slot, long length)
     {
         byte[] zeros = new byte[64 << 10];

@@ -1,7 +1,7 @@
 namespace Broker.Storage;
 
 /// <summary>
-/// The votes of this data directory are missing or damaged. The broker may have voted for anybody: it must not vote or
+/// The vote journal is missing or corrupt. The broker may have voted for any candidate, so it must not vote or
 /// acknowledge again under its old incarnation.
 /// </summary>
 public sealed class VoteJournalDamagedException(string message) : StorageException(message);

@@ -3,8 +3,8 @@ using Broker.Model;
 namespace Broker.Storage;
 
 /// <summary>
-/// What one of the vote journal's two files holds: the blocks of its newest generation, and where they end. Found by
-/// looking at every sector, because a damaged block's length cannot be believed.
+/// The content of one of the vote journal's two files: the blocks of its newest generation, and where they end. Every
+/// sector is checked for a block, because the length of a corrupt block cannot be trusted.
 /// </summary>
 internal sealed class VoteSlot
 {
@@ -52,7 +52,7 @@ internal sealed class VoteSlot
             VoteBlock.Apply(_bytes.AsSpan(at, length), states);
     }
 
-    /// <summary>Takes in the block that begins here, if any. Returns by how much to go on.</summary>
+    /// <summary>Collects the block at this position, if there is one. Returns the number of bytes to advance.</summary>
     private int Look(int at, Incarnation incarnation)
     {
         if (!VoteBlock.TryRead(_bytes.AsSpan(at), out Incarnation owner, out long generation, out long sequence,
