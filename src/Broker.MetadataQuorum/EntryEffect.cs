@@ -1,13 +1,13 @@
 namespace Broker.MetadataQuorum;
 
-/// <summary>What a committed entry did to the image.</summary>
+/// <summary>The effect of a committed entry on the image.</summary>
 internal enum EntryEffect
 {
     Applied = 0,
 
-    /// <summary>It contradicts an entry before it, and changed nothing.</summary>
+    /// <summary>The entry conflicts with an earlier one, and changed nothing.</summary>
     Contradicts = 1,
 
-    /// <summary>It was known before; what it did then is not.</summary>
+    /// <summary>The image already includes this index, so the entry's original effect is unknown.</summary>
     Known = 2,
 }

@@ -1,4 +1,4 @@
 namespace Broker.MetadataQuorum;
 
-/// <summary>A committed entry of the metadata log as followers get it.</summary>
+/// <summary>A committed entry of the metadata log, as observers fetch it.</summary>
 internal readonly record struct FollowedEntry(long Index, ReadOnlyMemory<byte> Bytes);

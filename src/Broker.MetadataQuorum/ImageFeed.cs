@@ -4,8 +4,9 @@ using Broker.Model;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// The image of this broker and everybody who waits for it: tells subscribers in order, one call at a time, keeps the
-/// tail of the log for followers, and wakes who waits for an index. Its lock is held while subscribers are told.
+/// Holds this broker's metadata image and publishes its changes. It notifies subscribers in order and one call at a
+/// time, keeps the tail of the log for observers, and wakes callers that wait for an index. Subscribers are called
+/// under its lock.
 /// </summary>
 internal sealed class ImageFeed(int keptBytes)
 {
@@ -53,7 +54,7 @@ internal sealed class ImageFeed(int keptBytes)
         }
     }
 
-    /// <summary>Takes an image that is newer than what is known.</summary>
+    /// <summary>Replaces the image, if the given one is newer.</summary>
     public void Load(ClusterImage image)
     {
         lock (_gate)
@@ -72,9 +73,9 @@ internal sealed class ImageFeed(int keptBytes)
     }
 
     /// <summary>
-    /// What the entry says may contradict an entry before it, and changes nothing then, here as on every other broker.
-    /// That happens where the two were in the log side by side, as when a proposer gave up on the first.
-    /// A broker that becomes a voter hears of entries twice, from its own log and from others: once is enough.
+    /// Applies a committed entry. An entry that conflicts with an earlier one changes nothing, on every broker alike.
+    /// That happens if both were in flight together, as when a proposer timed out on the first. An index that is
+    /// already applied is ignored: a broker that becomes a voter gets entries both from fetches and from its own log.
     /// </summary>
     public EntryEffect Apply(IReadOnlyList<MetadataRecord> records, ReadOnlyMemory<byte> bytes, long index)
     {
@@ -95,7 +96,7 @@ internal sealed class ImageFeed(int keptBytes)
         }
     }
 
-    /// <summary>Tells of the leadership unless <paramref name="overtaken"/> says that it ended meanwhile.</summary>
+    /// <summary>Publishes a leadership, unless <paramref name="overtaken"/> shows that it has already ended.</summary>
     public void Lead(MetadataLeadership leadership, CancellationToken overtaken = default)
     {
         lock (_gate)

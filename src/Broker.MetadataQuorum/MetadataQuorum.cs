@@ -6,8 +6,8 @@ using MessagePack;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// The metadata group as one broker has it: a voter on DotNext's engine, or a follower of the voters. Any thread may
-/// call. Made by <see cref="OpenAsync"/>; disposing leaves the group without resigning first.
+/// One broker's part in the metadata quorum: a voter on DotNext's Raft engine, or an observer. Thread-safe. Created by
+/// <see cref="OpenAsync"/>. Disposing it stops it without resigning first.
 /// </summary>
 public sealed class MetadataQuorum
     : IMetadataLog, IMetadataVoters, IMetadataPeerService, IRejoiningVoter, IAsyncDisposable
@@ -66,14 +66,14 @@ public sealed class MetadataQuorum
 
     public IReadOnlyCollection<BrokerId> Voters => _seat.Roll.Voters;
 
-    /// <summary>Completes with the reason when the log can't go on, as after a failed flush: stop then.</summary>
+    /// <summary>Completes with the cause of a fatal error, such as a failed flush. The broker must then stop.</summary>
     public Task<Exception> Failed => _environment.Failed;
 
     /// <summary>
-    /// Finds out whether this broker votes, which at the very first start takes until all configured voters were
-    /// heard, and starts. Peers are answered from the beginning.
+    /// Determines whether this broker is a voter, and starts it. At the first start, this waits until all configured
+    /// voters have responded. Peer requests are served meanwhile.
     /// </summary>
-    /// <exception cref="StorageException">What is on the disk is damaged or can't be read.</exception>
+    /// <exception cref="StorageException">The files on disk are corrupt or unreadable.</exception>
     public static async Task<MetadataQuorum> OpenAsync(
         QuorumOptions options, QuorumEnvironment environment, CancellationToken cancellation)
     {
@@ -262,7 +262,7 @@ public sealed class MetadataQuorum
         return answer is { IsEmpty: false } bytes ? PeerCodec.ReadBarrier(bytes) : -1;
     }
 
-    // Waits for news up to the time that was asked for; then says who leads, which is news enough.
+    // A long poll for new entries or a leader change. If it times out, the response still reports the leader.
     private async ValueTask<byte[]> NewsAsync(BrokerId observer, FollowedPoint known, CancellationToken cancellation)
     {
         _announcements.Fetched(observer);

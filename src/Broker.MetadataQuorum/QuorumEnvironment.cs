@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>What the metadata group takes from outside. <see cref="Random"/> is for this room alone.</summary>
+/// <summary>The metadata quorum's injected dependencies. <see cref="Random"/> must not be shared.</summary>
 public sealed record QuorumEnvironment(
     IMetadataPeerChannel Channel, IFileSystem Files, TimeProvider Time, Random Random, ILoggerFactory Loggers)
 {

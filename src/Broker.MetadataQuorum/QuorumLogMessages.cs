@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>What an operator hears of the metadata group.</summary>
+/// <summary>Log messages of the metadata quorum.</summary>
 internal static partial class QuorumLogMessages
 {
     [LoggerMessage(1, LogLevel.Information, "Elected metadata leader in term {Term}")]

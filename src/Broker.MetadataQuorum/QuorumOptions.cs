@@ -5,17 +5,17 @@ using Broker.Storage;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>How a broker takes part in the metadata group.</summary>
-/// <param name="Directory">Where log, snapshots, term and vote are kept; made if missing, its parent exists.</param>
+/// <summary>A broker's settings for the metadata quorum.</summary>
+/// <param name="Directory">Holds the log, snapshots, term and vote. Created if missing; its parent must exist.</param>
 /// <param name="Self">This broker.</param>
-/// <param name="Incarnation">The life of this broker's data directory, from its first start on.</param>
-/// <param name="Voters">The voters as configured: for the first start only; the log knows them from then on.</param>
+/// <param name="Incarnation">The data directory's first incarnation.</param>
+/// <param name="Voters">
+/// The configured voters. They apply only to the first start; then the log defines the voters.
+/// </param>
 public sealed record QuorumOptions(
     string Directory, BrokerId Self, Incarnation Incarnation, ImmutableArray<BrokerId> Voters)
 {
-    /// <summary>
-    /// A follower that hears nothing for a time between these two, each for its own, stands for election.
-    /// </summary>
+    /// <summary>A bound of the election timeout. Each voter uses its own part of the range between the two.</summary>
     public TimeSpan ShortestElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(300);
 
     /// <inheritdoc cref="ShortestElectionTimeout"/>
@@ -24,35 +24,36 @@ public sealed record QuorumOptions(
     /// <summary>How long a voter waits for another one that is unreachable, before it reconnects.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>After so many entries a snapshot of the image replaces them.</summary>
+    /// <summary>The number of entries after which a snapshot of the image replaces them.</summary>
     public int EntriesPerSnapshot { get; init; } = 10_000;
 
-    /// <summary>After so much time the image is written once more: what lies before it on the disk may decay.</summary>
+    /// <summary>How often the snapshot is rewritten, so that bit rot in older files does no harm.</summary>
     public TimeSpan RenewalInterval { get; init; } = TimeSpan.FromDays(1);
 
-    /// <summary>How much of the log's tail is kept in memory for followers; who is behind it gets the image.</summary>
+    /// <summary>
+    /// The bytes of recent entries kept in memory for observers. One that lags further gets the image.
+    /// </summary>
     public int FollowedBytes { get; init; } = 4 << 20;
 
-    /// <summary>Room on the disk that is kept for this log, among others.</summary>
+    /// <summary>The disk reserve, which keeps this log writable on a full disk.</summary>
     public DiskReserve Reserve { get; init; } = DiskReserve.None;
 
     /// <summary>Receives the log's disk operations, including the flushes that DotNext performs itself.</summary>
     public DiskActivity? DiskActivity { get; init; }
 
-    /// <summary>The incarnation with which this broker is registered: another one where it lost partitions' votes.
-    /// </summary>
+    /// <summary>The incarnation with which this broker registers. It changes when the vote journal is lost.</summary>
     public Incarnation Registered { get; init; } = Incarnation;
 
     /// <summary>The cluster that the data directory has joined, if any. A member never bootstraps again.</summary>
     public ClusterId Cluster { get; init; }
 
-    /// <summary>At which feature level a cluster begins, if this broker founds it.</summary>
+    /// <summary>The initial feature level, if this broker bootstraps the cluster.</summary>
     public int FoundingLevel { get; init; } = FeatureLevel.Newest;
 
-    /// <summary>How long a follower's question waits for news before it is answered without any.</summary>
+    /// <summary>The longest that an observer's fetch waits for a change before it returns without entries.</summary>
     public TimeSpan LongestPoll { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a change of the voters may take, catching up included.</summary>
+    /// <summary>The timeout of a voter change, including the new voter's catch-up.</summary>
     public TimeSpan ChangePatience { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The pause after a peer could not be reached.</summary>

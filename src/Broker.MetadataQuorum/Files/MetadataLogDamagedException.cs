@@ -2,6 +2,6 @@ using Broker.Storage;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>What this broker keeps of the metadata group can't be read any more.</summary>
+/// <summary>This broker's copy of the metadata log is corrupt or incomplete.</summary>
 internal sealed class MetadataLogDamagedException(string message, Exception? inner = null)
     : StorageException(message, inner);

@@ -5,8 +5,8 @@ using Broker.Storage;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// A small file that is replaced as a whole: magic, format version, CRC-32C over the content, length, content. After a
-/// crash either the old or the new content is there.
+/// A small file that is replaced atomically: magic, format version, CRC-32C of the content, length, content. A crash
+/// leaves either the old or the new content.
 /// </summary>
 internal static class SealedFile
 {
@@ -35,7 +35,7 @@ internal static class SealedFile
     }
 
     /// <summary>Null if there is no such file.</summary>
-    /// <exception cref="MetadataLogDamagedException">The file is damaged.</exception>
+    /// <exception cref="MetadataLogDamagedException">The file is corrupt.</exception>
     /// <exception cref="StorageException">A newer broker wrote it.</exception>
     public static byte[]? Read(IFileSystem files, string path)
     {

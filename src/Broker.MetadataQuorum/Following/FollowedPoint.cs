@@ -2,5 +2,7 @@ using Broker.Metadata;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>What a follower knows when it asks for news, and how long it will wait for some.</summary>
+/// <summary>
+/// The position of a metadata fetch: the leader and index that the caller knows, and its maximum wait.
+/// </summary>
 internal readonly record struct FollowedPoint(MetadataLeadership Leadership, long Index, TimeSpan Patience);

@@ -3,7 +3,7 @@ using Broker.Metadata;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>What a follower is told: who leads, and the entries after its own; if too far behind, the image.</summary>
+/// <summary>A metadata fetch response: the leader, and the next entries or, for a lagging caller, the image.</summary>
 /// <param name="Relays">How many fetches separate the sender from a voter that hears the leader.</param>
 internal sealed record News(
     MetadataLeadership Leadership, ClusterImage? Image, ImmutableArray<FollowedEntry> Entries, int Relays);

@@ -5,16 +5,18 @@ using MessagePack;
 
 namespace Broker.MetadataQuorum;
 
-// A cluster is founded once, by all of its configured voters together. Each asks all others where they stand:
-//   all are empty                              -> it founds, with exactly the incarnations that answered
-//   some founded, and all of them with it      -> it founds with them (they were only faster)
-//   some founded without this incarnation, or  -> it has no vote: its predecessor may have voted, and what it voted is
-//   follow a cluster that exists                  gone
-//   the voters have changed since              -> the same; the configured voters may all be gone
-//   somebody does not answer                   -> it asks again
-// Before the first vote the founders are noted down, beside the log and not in it.
+// A cluster is bootstrapped once, by all of its configured voters together. Each requests the state of all others:
+//   all are empty                               -> it bootstraps with exactly the incarnations that responded
+//   some have bootstrapped, all including it    -> it adopts their list of founders (they were only faster)
+//   one has bootstrapped without this           -> it becomes an observer: an earlier incarnation may have voted, and
+//   incarnation, or observes a cluster             that vote is lost
+//   the voter set has changed since bootstrap   -> the same; the configured voters may all be gone
+//   a voter does not respond                    -> it retries
+// The founders are recorded before the first vote, in a file outside the log's directory.
 
-/// <summary>Decides, once for a data directory, whether this broker votes, and makes the log's first files.</summary>
+/// <summary>
+/// Decides once per data directory whether this broker is a voter, and creates the log's first files.
+/// </summary>
 internal sealed class Foundation
 {
     private readonly QuorumOptions _options;
@@ -91,7 +93,7 @@ internal sealed class Foundation
             return false;
         }
 
-        // Who was offered a place knows that there is a cluster.
+        // A record without founders means that a leader offered this broker membership, so the cluster exists.
         if (!_options.Voters.Contains(_options.Self) || note is { Founders.IsEmpty: true })
         {
             return false;
@@ -103,7 +105,7 @@ internal sealed class Foundation
             return false;
         }
 
-        // A founding that was noted and not begun is carried on: nobody was told of another one.
+        // Resume a bootstrap that was recorded but not finished. No peer has seen a different list of founders.
         ImmutableArray<Founder>? founders = note is not null && note.Incarnation == _options.Incarnation
             ? note.Founders
             : await AgreeAsync(cancellation);
@@ -117,8 +119,8 @@ internal sealed class Foundation
     }
 
     /// <summary>
-    /// The log can't be read, and the others have all that was in it: it is kept for who wants to look, and this
-    /// broker has no vote any more, just as if it had lost it.
+    /// Moves a corrupt log to damaged/ for inspection; the other voters have its content. This broker loses its vote,
+    /// as if the log were missing.
     /// </summary>
     public void GiveUp(string damage)
     {
@@ -130,7 +132,9 @@ internal sealed class Foundation
     /// <summary>Makes an empty log for a broker that is going to be added to these voters.</summary>
     public void Join(VoterRoll roll) => Begin([], roll);
 
-    /// <summary>Gives the vote up for good, with the log; a place among the voters begins with another one.</summary>
+    /// <summary>
+    /// Gives up the vote and deletes the log. If this broker is added again, it starts with a new log.
+    /// </summary>
     public void Leave()
     {
         _file.Write(new FounderNote(NoteStage.Left, _options.Incarnation, []));
@@ -216,7 +220,7 @@ internal sealed class Foundation
         _file.Write(new FounderNote(NoteStage.Noted, _options.Incarnation, founders));
         if (files.DirectoryExists(_options.Directory))
         {
-            // From a founding that did not get as far as a vote, or from a vote that is over.
+            // Left by a bootstrap that never reached a vote, or by an earlier membership.
             DirectoryContents.Delete(files, _options.Directory);
         }
 

@@ -6,8 +6,8 @@ using Broker.Storage;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// The note that this data directory has a vote, beside the log's own directory, so that it outlives that one's loss:
-/// who had lost its votes and came back as if new could vote twice in a term.
+/// Records that this data directory is a voter. It is stored outside the log's directory, so that it survives the loss
+/// of the log: a voter that lost its votes and restarted as a new one could vote twice in a term.
 /// </summary>
 internal sealed class FounderFile(IFileSystem files, QuorumOptions options)
 {

@@ -3,8 +3,8 @@ using Broker.Model;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>What <see cref="FounderFile"/> holds.</summary>
-/// <param name="Stage">How far this data directory's vote has come.</param>
-/// <param name="Incarnation">The life of the data directory that took part.</param>
-/// <param name="Founders">All voters of the founding; empty if this one joined later, or left.</param>
+/// <summary>The bootstrap record: the content of <see cref="FounderFile"/>.</summary>
+/// <param name="Stage">The state of this data directory's membership.</param>
+/// <param name="Incarnation">The incarnation that wrote the record.</param>
+/// <param name="Founders">The initial voters; empty if this broker joined later, or was removed.</param>
 internal sealed record FounderNote(NoteStage Stage, Incarnation Incarnation, ImmutableArray<Founder> Founders);

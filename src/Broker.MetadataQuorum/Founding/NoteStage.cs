@@ -1,14 +1,16 @@
 namespace Broker.MetadataQuorum;
 
-/// <summary>How far a data directory's vote has come. The values are on the disk.</summary>
+/// <summary>The state of a data directory's voter membership. The values are stored on disk.</summary>
 internal enum NoteStage
 {
-    /// <summary>Agreed with the others, or offered a place; the log's files may be missing.</summary>
+    /// <summary>
+    /// The bootstrap is agreed, or a leader has offered membership. The log's files may not exist yet.
+    /// </summary>
     Noted = 0,
 
-    /// <summary>The log's files were made; from here on they must be there.</summary>
+    /// <summary>The log's files were created, and must exist from now on.</summary>
     Begun = 1,
 
-    /// <summary>It was removed from the voters: it never founds again, whatever the configuration file says.</summary>
+    /// <summary>Removed from the voters. It never bootstraps again, whatever its configuration says.</summary>
     Left = 2,
 }

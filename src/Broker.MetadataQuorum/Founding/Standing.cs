@@ -3,6 +3,8 @@ using Broker.Model;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>What a broker says of itself when another one asks whether it may found the cluster.</summary>
+/// <summary>
+/// A broker's bootstrap state, as reported to a peer that is deciding whether to bootstrap the cluster.
+/// </summary>
 internal sealed record Standing(
     StandingKind Kind, Incarnation Incarnation, ClusterId Cluster, ImmutableArray<Founder> Founders);

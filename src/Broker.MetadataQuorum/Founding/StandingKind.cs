@@ -1,14 +1,14 @@
 namespace Broker.MetadataQuorum;
 
-/// <summary>Where a broker stands towards the metadata group.</summary>
+/// <summary>A broker's role in the metadata quorum, as far as the bootstrap is concerned.</summary>
 internal enum StandingKind
 {
-    /// <summary>No metadata here, and no decision yet.</summary>
+    /// <summary>It has no metadata, and has not decided its role yet.</summary>
     Empty = 0,
 
-    /// <summary>A voter since the founding; it knows who founded with it.</summary>
+    /// <summary>It has a voter's log, and reports the founders if it was one of them.</summary>
     Founder = 1,
 
-    /// <summary>It follows the log and has no vote.</summary>
+    /// <summary>An observer: it fetches the log and has no vote.</summary>
     Follower = 2,
 }

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>Hands connections that came in over the peer channel to DotNext; refuses them beyond a bound.</summary>
+/// <summary>Passes connections from the peer channel to DotNext, and refuses them beyond a limit.</summary>
 internal sealed class VoterListener : IConnectionListenerFactory, IConnectionListener
 {
     private const int Waiting = 64;
@@ -25,7 +25,9 @@ internal sealed class VoterListener : IConnectionListenerFactory, IConnectionLis
         return new ValueTask<IConnectionListener>(this);
     }
 
-    /// <summary>Takes the connection over; closes it if there is no room or no listener any more.</summary>
+    /// <summary>
+    /// Takes ownership of the connection. Closes it if the backlog is full or the listener has stopped.
+    /// </summary>
     public void Offer(VoterConnection connection, InboundStream stream)
     {
         VoterConnection? excess = connection;

@@ -2,13 +2,16 @@ using Broker.Model;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>The metadata group's end of the <see cref="IMetadataPeerChannel"/>. Any thread; nothing blocks.</summary>
+/// <summary>The metadata quorum's end of the <see cref="IMetadataPeerChannel"/>. Thread-safe; never blocks.</summary>
 public interface IMetadataPeerService
 {
-    /// <summary>A voter opened a connection. The stream is the service's from here on, to close if unwanted.</summary>
+    /// <summary>Accepts a voter's connection. The service owns the stream, and closes it if it is not needed.</summary>
     void Accept(BrokerId peer, Stream stream);
 
-    /// <summary>Answers a question; may take as long as a poll. Empty: not understood, or not here.</summary>
+    /// <summary>
+    /// Handles a request, which may be a long poll. The response is empty if the request is unknown or malformed, or
+    /// this broker cannot serve it.
+    /// </summary>
     ValueTask<ReadOnlyMemory<byte>> AnswerAsync(
         BrokerId peer, ReadOnlyMemory<byte> request, CancellationToken cancellation);
 }

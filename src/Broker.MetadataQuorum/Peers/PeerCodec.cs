@@ -6,12 +6,12 @@ using MessagePack;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>Questions and answers as MessagePack arrays. Values after the known ones are passed over.</summary>
+/// <summary>Encodes requests and responses as MessagePack arrays. Readers ignore extra values at the end.</summary>
 internal static class PeerCodec
 {
     private const int IdentitySize = 16;
 
-    /// <summary>The first value of every question.</summary>
+    /// <summary>The request type, which is the first value of every request.</summary>
     public static PeerQuestion KindOf(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);

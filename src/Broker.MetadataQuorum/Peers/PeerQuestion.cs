@@ -1,24 +1,26 @@
 namespace Broker.MetadataQuorum;
 
-/// <summary>What one broker's metadata room asks another's; the first value of every request.</summary>
+/// <summary>
+/// The request types between the brokers' metadata quorum services; the first value of every request.
+/// </summary>
 internal enum PeerQuestion
 {
-    /// <summary>Are you empty, or a founder, and who are the founders?</summary>
+    /// <summary>Requests the peer's bootstrap state, and the founders if it knows them.</summary>
     Standing = 1,
 
-    /// <summary>What was committed after this index?</summary>
+    /// <summary>Fetches the committed entries after an index.</summary>
     Follow = 2,
 
-    /// <summary>Up to which index must I have read, to have read everything that is committed now?</summary>
+    /// <summary>Requests a read index from the leader: one that covers every entry committed so far.</summary>
     Barrier = 3,
 
-    /// <summary>Where do you stand, and do you know newer voters than I do?</summary>
+    /// <summary>Requests the peer's status in the quorum, and exchanges the newest known voter sets.</summary>
     Seat = 4,
 
-    /// <summary>As leader: get ready to become a voter.</summary>
+    /// <summary>From the leader: asks an observer to prepare to become a voter.</summary>
     Offer = 5,
 
-    /// <summary>To the leader: change the voters.</summary>
+    /// <summary>To the leader: adds or removes a voter.</summary>
     Change = 6,
 
     /// <summary>Requests the hash of the image at an index. Older versions return an empty response.</summary>

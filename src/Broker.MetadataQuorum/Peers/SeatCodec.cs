@@ -5,7 +5,7 @@ using MessagePack;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>What brokers ask and tell each other about voters. Values after the known ones are passed over.</summary>
+/// <summary>Encodes the messages about voter membership. Readers ignore extra values at the end.</summary>
 internal static class SeatCodec
 {
     public static byte[] Question(VoterRoll known) => PeerCodec.Write(2, (ref MessagePackWriter writer) =>
@@ -75,7 +75,7 @@ internal static class SeatCodec
             ReadRoll(ref reader));
     }
 
-    /// <summary>The answer to an offer: null if it is taken.</summary>
+    /// <summary>The response to an offer: the reason for a refusal, or null if it is accepted.</summary>
     public static byte[] Taken(string? refusal) =>
         PeerCodec.Write(1, (ref MessagePackWriter writer) => writer.Write(refusal));
 

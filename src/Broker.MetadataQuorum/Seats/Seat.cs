@@ -4,15 +4,15 @@ using Broker.Storage;
 
 namespace Broker.MetadataQuorum;
 
-// What a broker is in the group changes while it runs:
-//   follower -> prepared   the leader offers a place: an empty log is made and DotNext's node started on it, which
-//                          takes entries, stands for nothing and is counted by nobody
-//   prepared -> voter      a committed configuration lists it
-//   voter -> follower      a committed configuration does not list it any more: the node is stopped, its log deleted
-// A committed configuration counts whoever tells of it, so brokers that ask each other tell each other the newest that
-// they know: who missed it finds out that way.
+// A broker's role in the quorum changes while it runs:
+//   observer -> prepared   The leader offers membership. The broker creates an empty log and starts DotNext's node,
+//                          which accepts entries, but neither campaigns nor counts towards a majority.
+//   prepared -> voter      A committed configuration lists the broker.
+//   voter -> observer      A committed configuration no longer lists it. The node stops, and its log is deleted.
+// A committed configuration is valid whichever broker reports it. Status requests therefore exchange the newest known
+// voter set, so that a broker that missed a change learns of it.
 
-/// <summary>This broker's own place among the voters, if it has one, and the voters as far as they are known.</summary>
+/// <summary>This broker's voter membership, if it has one, and the newest known voter set.</summary>
 internal sealed class Seat : IAsyncDisposable
 {
     private readonly QuorumOptions _options;
@@ -40,7 +40,7 @@ internal sealed class Seat : IAsyncDisposable
 
     public Succession Succession { get; }
 
-    /// <summary>DotNext's node here; without a vote while it is prepared for one.</summary>
+    /// <summary>The local Raft node; null on an observer. It has no vote while it is only prepared.</summary>
     public Voter? Voter => _voter;
 
     public bool HasVote => _voter is { HasVote: true };
@@ -53,8 +53,8 @@ internal sealed class Seat : IAsyncDisposable
 
     public VoterRoll Roll => _roll;
 
-    /// <summary>Starts on the log that is here; without a vote where it is damaged and others have it, too.</summary>
-    /// <exception cref="StorageException">It is, and nobody else votes.</exception>
+    /// <summary>Starts the voter on its existing log. If the log is corrupt, the broker becomes an observer.</summary>
+    /// <exception cref="StorageException">The log is corrupt, and this broker is the only voter.</exception>
     public async ValueTask OpenAsync(CancellationToken cancellation)
     {
         await _gate.WaitAsync(cancellation);
@@ -95,7 +95,7 @@ internal sealed class Seat : IAsyncDisposable
         await LearnAsync(_roll, cancellation);
     }
 
-    /// <summary>Gets ready for a place among the voters. Null if it is, else why not.</summary>
+    /// <summary>Prepares to become a voter. Returns null on success, or the reason for the refusal.</summary>
     public async ValueTask<string?> PrepareAsync(SeatOffer offer, CancellationToken cancellation)
     {
         ClusterId known = _feed.Image.ClusterId;
@@ -217,7 +217,7 @@ internal sealed class Seat : IAsyncDisposable
 
     private Voter Create() => new(_options, _environment, _feed, OnVotersSaved);
 
-    // Called by the log, which waits for it.
+    // Called while the log waits, so it must not block.
     private void OnVotersSaved(VoterRoll before, VoterRoll roll)
     {
         Note(roll);

@@ -4,12 +4,12 @@ using Broker.Model;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>Where a broker stands in the group, in its own words.</summary>
-/// <param name="Votes">It has the log and the vote of a voter.</param>
+/// <summary>A broker's own report of its status in the metadata quorum.</summary>
+/// <param name="Votes">Whether it is a voter and has its log.</param>
 /// <param name="LogEnd">The last entry in its log, or in its image where it has no log.</param>
-/// <param name="Incarnation">The life of its data directory.</param>
-/// <param name="Leadership">Who leads, as far as it knows.</param>
-/// <param name="Roll">The newest voters that it knows of.</param>
+/// <param name="Incarnation">The incarnation with which it registers.</param>
+/// <param name="Leadership">The leader that it knows.</param>
+/// <param name="Roll">The newest voter set that it knows.</param>
 internal sealed record SeatReport(
     bool Votes, long LogEnd, Incarnation Incarnation, MetadataLeadership Leadership, VoterRoll Roll)
 {

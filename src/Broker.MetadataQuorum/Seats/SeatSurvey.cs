@@ -3,10 +3,12 @@ using MessagePack;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>Asks brokers where they stand. Each side tells the other the newest voters that it knows.</summary>
+/// <summary>
+/// Requests brokers' status in the quorum. Request and response both carry the newest known voter set.
+/// </summary>
 internal sealed class SeatSurvey(QuorumEnvironment environment, Seat seat)
 {
-    /// <summary>What one broker says; null if it does not answer, or not in a way that is understood.</summary>
+    /// <summary>Requests one broker's status. Null if there is no response, or it is malformed.</summary>
     public async ValueTask<SeatReport?> AskAsync(BrokerId broker, TimeSpan patience, CancellationToken cancellation)
     {
         ReadOnlyMemory<byte>? answer = await environment.Channel.CallAsync(
@@ -22,7 +24,7 @@ internal sealed class SeatSurvey(QuorumEnvironment environment, Seat seat)
         }
     }
 
-    /// <summary>What all of them say, asked at the same time; who does not answer is missing.</summary>
+    /// <summary>Requests several brokers' status concurrently. Those that do not respond are left out.</summary>
     public async ValueTask<SortedDictionary<BrokerId, SeatReport>> AskAsync(
         IEnumerable<BrokerId> brokers, TimeSpan patience, CancellationToken cancellation)
     {

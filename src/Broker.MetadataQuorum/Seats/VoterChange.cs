@@ -2,5 +2,5 @@ using Broker.Model;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>One change of the voters, as it is asked for.</summary>
+/// <summary>A request to add or remove one voter.</summary>
 internal readonly record struct VoterChange(bool Adds, BrokerId Broker);

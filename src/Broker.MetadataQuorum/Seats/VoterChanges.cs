@@ -6,17 +6,16 @@ using DotNext.Net.Cluster.Consensus.Raft;
 
 namespace Broker.MetadataQuorum;
 
-// DotNext changes one voter at a time and puts a configuration in force where it is applied. What it leaves to its
-// caller is done here:
-//   - a change begins when everything in the leader's log is applied and DotNext itself goes by the newest voters: it
-//     would otherwise build on the ones before, and undo a change that was about to be committed;
-//   - every voter that answers has heard of the newest voters before and after a change, so that no election rests on
-//     voters of two changes ago, and no removed voter has to be asked;
-//   - a change after which too few voters would answer is refused: nothing could be committed any more, not even the
-//     way back;
-//   - a leader does not remove itself: it hands over, and the next one does it.
+// DotNext changes one voter at a time, and activates a configuration when it is applied. This class adds the
+// safeguards that it leaves to its caller:
+//   - A change starts only when the leader's whole log is applied and DotNext uses the newest voter set. Otherwise it
+//     would build on the previous set, and undo a change that was about to be committed.
+//   - Every responsive voter gets the newest voter set before and after a change, so that no election uses a set that
+//     is two changes old or depends on a removed voter.
+//   - A change is refused if it would leave no responsive majority, since not even its reversal could be committed.
+//   - A leader does not remove itself. It transfers leadership, and its successor makes the change.
 
-/// <summary>The metadata leader's part of changing the voters: one change at a time.</summary>
+/// <summary>Performs voter changes on the metadata leader, one at a time.</summary>
 internal sealed class VoterChanges(
     QuorumOptions options, QuorumEnvironment environment, ImageFeed feed, Seat seat, SeatSurvey survey)
 {
@@ -128,7 +127,7 @@ internal sealed class VoterChanges(
             : Refused("the metadata quorum did not accept the change: try again");
     }
 
-    // Of the voters that would be, a majority has to answer and be able to vote.
+    // A majority of the resulting voters must respond and be able to vote. Returns the obstacle, or null.
     private async ValueTask<string?> ConsentAsync(
         ImmutableSortedSet<BrokerId> voters, BrokerId newcomer, CancellationToken cancellation)
     {

@@ -4,7 +4,7 @@ using MessagePack;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>Where any broker asks for the voters and for changes of them; the leader is found and asked.</summary>
+/// <summary>Describes the quorum on any broker, and forwards voter changes to the leader with retries.</summary>
 internal sealed class VoterDesk(
     QuorumOptions options,
     QuorumEnvironment environment,
@@ -44,7 +44,7 @@ internal sealed class VoterDesk(
                 : new QuorumMember(broker, roll.Voters.Contains(broker), false, -1, default))]);
     }
 
-    /// <summary>Where this broker stands.</summary>
+    /// <summary>This broker's status in the quorum.</summary>
     public SeatReport Report() => new(
         seat.HasVote,
         Math.Max(seat.Voter?.LogEnd ?? 0, feed.Image.Index),

@@ -3,9 +3,9 @@ using DotNext.Net.Cluster.Consensus.Raft;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Tells the other voters at once what the leader has committed. They hear of a commit with the leader's next message
-/// only; left to heartbeats, every decision would take effect elsewhere a good part of an election timeout later. What
-/// is committed while a round is under way goes with the next one, so that there is never more than one.
+/// Sends the leader's commit index to the other voters at once. They learn it only from the leader's next message, so
+/// waiting for a heartbeat would delay every change on them by a large part of an election timeout. At most one round
+/// is in flight; commits during a round are sent with the next.
 /// </summary>
 internal sealed class CommitNews(RaftCluster cluster)
 {
@@ -22,7 +22,7 @@ internal sealed class CommitNews(RaftCluster cluster)
                 await _committed.WaitAsync(stopping);
                 while (_committed.Wait(TimeSpan.Zero, CancellationToken.None))
                 {
-                    // One round tells of all.
+                    // One round covers all pending commits.
                 }
 
                 await TellAsync(stopping);
@@ -42,7 +42,7 @@ internal sealed class CommitNews(RaftCluster cluster)
         }
         catch (Exception e) when (e is NotLeaderException or ObjectDisposedException or OperationCanceledException)
         {
-            // The next leader tells; or nobody, where this one stops, which the loop sees.
+            // The next leader sends the commit index. If this voter is stopping, the loop notices that.
         }
     }
 }

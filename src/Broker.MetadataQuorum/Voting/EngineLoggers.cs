@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// What DotNext logs, less what it says at every heartbeat or entry: a voter that can't be reached is told, once when
-/// it goes and once when it comes back, by the connections with it, and how far each has come is shown when somebody
-/// asks. The factory stays its maker's.
+/// Filters out the messages that DotNext repeats at every heartbeat or entry. The peer connections already log once
+/// when a voter becomes unreachable and once when it returns, and describing the quorum shows each voter's progress.
+/// The caller still owns the wrapped factory.
 /// </summary>
 /// <param name="stopping">
 /// Cancelled when the voter stops. DotNext does not wait for its request handlers, replication loops and pre-votes, so

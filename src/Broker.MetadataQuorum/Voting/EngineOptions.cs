@@ -39,7 +39,7 @@ internal static class EngineOptions
             LowerElectionTimeout = (int)shortest.TotalMilliseconds,
             UpperElectionTimeout = (int)longest.TotalMilliseconds,
 
-            // Of this voter's own time; it is the same period for all.
+            // A fraction of this voter's own timeout, scaled so that all voters have the same heartbeat interval.
             HeartbeatThreshold = HeartbeatShare * (options.ShortestElectionTimeout / shortest),
 
             // For a voter that waits for its disk. VoterLinks gives up on an unreachable one much earlier.

@@ -3,9 +3,9 @@ using System.Threading.Channels;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// The scrub of a voter's log: nothing is read, but the image is written anew from memory, and what lies before it is
-/// not needed any more. Else bits that decay in the logs of several voters would be found only when these start again,
-/// maybe all at once.
+/// Takes the place of a scrub for a voter's log: it periodically writes a snapshot of the image from memory, which
+/// makes the older files unnecessary. Otherwise bit rot in several voters' logs would be found only when they restart,
+/// possibly all at once.
 /// </summary>
 internal sealed class ImageRenewal(ImageStateMachine machine, QuorumOptions options, QuorumEnvironment environment)
 {

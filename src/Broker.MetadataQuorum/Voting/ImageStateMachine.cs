@@ -6,8 +6,8 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Applies what the group committed to the image, in order, and bounds the log by snapshots of it. DotNext calls from
-/// one task at a time; <see cref="Snapshot"/> is read, and <see cref="Renew"/> called, beside it.
+/// Applies committed entries to the image in order, and bounds the log with snapshots of the image. DotNext calls it
+/// from one task at a time. <see cref="Snapshot"/> and <see cref="Renew"/> may be used concurrently with that.
 /// </summary>
 internal sealed class ImageStateMachine : IStateMachine
 {
@@ -37,7 +37,7 @@ internal sealed class ImageStateMachine : IStateMachine
 
     public ISnapshot? Snapshot => _snapshot;
 
-    /// <summary>The log was checked. Until then nothing of it is applied: the image could not be taken back.</summary>
+    /// <summary>Allows entries to be applied once the log is verified, since the image cannot be rolled back.</summary>
     public void Trust() => _trusted.TrySetResult();
 
     public async ValueTask<long> ApplyAsync(LogEntry entry, CancellationToken token)
@@ -49,8 +49,8 @@ internal sealed class ImageStateMachine : IStateMachine
         }
         else if (entry.IsConfiguration)
         {
-            // DotNext saves configurations by itself, but for those that it applies while it opens the log: a process
-            // may have ended between a commit and its application.
+            // DotNext saves configurations itself, except those that it applies while opening the log. These occur if
+            // the process ended between committing and applying one.
             await _voters.SaveConfigurationAsync(entry, entry.Index, token);
         }
         else if (entry.TryGetPayload(out ReadOnlySequence<byte> payload) && !payload.IsEmpty)
@@ -71,7 +71,7 @@ internal sealed class ImageStateMachine : IStateMachine
     }
 
     /// <summary>
-    /// Writes the image once more: what lies before it on the disk, and may have decayed there, is not needed any more.
+    /// Writes a new snapshot, so that older files, which may have become corrupt, are no longer needed.
     /// </summary>
     public void Renew()
     {
@@ -103,7 +103,7 @@ internal sealed class ImageStateMachine : IStateMachine
         }
     }
 
-    // The image is further where this broker followed others before it had a log; it will not stay so.
+    // Skipped while the image is ahead of the log, as on a new voter that fetched it as an observer.
     private void SaveIfLevel()
     {
         ClusterImage image = _feed.Image;

@@ -3,8 +3,8 @@ using Broker.Storage;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// What DotNext does not do for its log's files: flush the directories that name them, and cut the log before entries
-/// are overwritten. The checkpoint's layout (version 1: version, commit index, last index) is DotNext 6.12's.
+/// The file operations that DotNext's log omits: flushing its directories, and truncating the log before entries are
+/// overwritten. The checkpoint's layout (version 1: version, commit index, last index) is that of DotNext 6.12.
 /// </summary>
 internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider time, DiskActivity? activity = null)
 {
@@ -24,10 +24,10 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
 
     private string Checkpoint => Path.Combine(directory, LogBounds.FileName);
 
-    /// <summary>True if a log was begun here: the files are there that DotNext keeps from the start.</summary>
+    /// <summary>Whether a log was created here: its checkpoint and state files exist.</summary>
     public bool Exist => files.FileExists(Checkpoint) && files.FileExists(State);
 
-    /// <summary>Makes the files with which DotNext begins an empty log, durably.</summary>
+    /// <summary>Creates the files of an empty DotNext log, durably.</summary>
     public void Create()
     {
         foreach (string made in _directories.Skip(1))
@@ -41,9 +41,9 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
     }
 
     /// <summary>
-    /// Before the log is opened: writes once more, and flushes, what says how far it goes and for whom this broker
-    /// voted. After a failed flush, which ended the process, the page cache may show what the disk never got; DotNext
-    /// takes what it reads for durable. The entries themselves it flushes before it says that they are there.
+    /// Rewrites and flushes the log bounds, term and vote; call before the log is opened. After a failed flush, the
+    /// page cache may hold data that never reached the disk, and DotNext treats what it reads as durable. Entries need
+    /// no rewrite, because DotNext flushes them before it writes the bounds that include them.
     /// </summary>
     public void WriteAgain()
     {
@@ -63,7 +63,7 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
     /// <summary>Reports a flush by DotNext, which bypasses the file system, until the result is disposed.</summary>
     public IDisposable? TrackFlush() => activity?.Begin(DiskOperationKind.Flush, directory);
 
-    /// <summary>Makes the names of new files durable. Deleted ones may come back: they do no harm.</summary>
+    /// <summary>Makes the names of new files durable. A deleted file may reappear, which is harmless.</summary>
     public void FlushNames()
     {
         for (int i = 0; i < _directories.Length; i++)
@@ -77,11 +77,11 @@ internal sealed class LogFiles(IFileSystem files, string directory, TimeProvider
         }
     }
 
-    /// <summary>Ends the log on the disk before <paramref name="index"/>. All of it was flushed before.</summary>
+    /// <summary>Truncates the log on disk from <paramref name="index"/> on. The whole log must be flushed.</summary>
     public async ValueTask CutAsync(long index, long last, long committed, CancellationToken token)
     {
-        // DotNext notes a commit a moment later; its write must not come after ours. Nothing comes where it has not
-        // written since the last cut, because the append that this was for was cancelled.
+        // DotNext writes the checkpoint shortly after a commit, and that write must not follow ours. No write is
+        // pending if the file is as the last truncation left it, because the append after that was cancelled.
         long since = time.GetTimestamp();
         while (ReadCheckpoint() is var now && now != (committed, last) && (now != _cut || now.Committed != committed))
         {

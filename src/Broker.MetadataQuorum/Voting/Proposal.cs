@@ -1,8 +1,8 @@
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Rides along with an entry from proposal to apply. DotNext hands it on by index alone, so the term says whether the
-/// entry that was applied there is still the one that was proposed.
+/// Tracks an entry from its proposal until it is applied. DotNext attaches it to the index only, so the term shows
+/// whether the applied entry is still the proposed one.
 /// </summary>
 internal sealed class Proposal(long term)
 {
@@ -10,13 +10,13 @@ internal sealed class Proposal(long term)
 
     public long Term => term;
 
-    /// <summary>True as soon as the entry may stand in the log.</summary>
+    /// <summary>True as soon as the entry may be in the log.</summary>
     public bool Written { get; set; }
 
     /// <summary>The entry's index once it was applied here, else 0.</summary>
     public long AppliedAt => Volatile.Read(ref _appliedAt);
 
-    /// <summary>Applied, and it changed nothing: an entry before it contradicts it.</summary>
+    /// <summary>The entry was applied without effect, because it conflicts with an earlier one.</summary>
     public bool Contradicts { get; private set; }
 
     public void Applied(long index, long entryTerm, EntryEffect effect)

@@ -7,26 +7,24 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace Broker.MetadataQuorum;
 
-// DotNext's log flushes when it commits, but lets a follower answer, and a leader count itself, before. Votes and
-// terms it writes through. This class takes the interface that DotNext calls and closes what is open there:
-//   - an append returns when its entries are on the disk, the files that hold them are known to their directory, and
-//     the checkpoint that makes them part of the log is written; LastEntryIndex, as DotNext sees it, ends there too;
-//   - what is here already is not appended again: an old request that arrives late would cut off what came after it;
-//   - before entries of an older leader are overwritten, the log is cut in front of them on the disk, so that a crash
-//     in between never leaves the head of one history with the tail of another;
-//   - an entry of a term that is over is refused: DotNext checks that it leads, and appends afterwards;
-//   - an entry is refused before anything is done with it when the disk has no room for it: DotNext's log never gets
-//     over a write that failed;
-//   - a configuration is appended only where the one before it is in force: DotNext puts one in force when it is
-//     applied, and who holds the second and goes by the one before the first could win by a majority that the second's
-//     does not meet;
-//   - what is on the disk is checked before any of it is applied: DotNext does both at the same time;
-//   - term, vote and last index also go to the promises file before a peer sees them, for LogVerifier;
-//   - entries after a snapshot are dropped if they belong to another history: DotNext keeps them;
-//   - replication goes through LogSender.
-// One append at a time; the gate also keeps DotNext's flusher to one waiter, which is all that it can have.
+// DotNext's log flushes on commit, but lets a follower acknowledge, and a leader count itself, before that. It writes
+// terms and votes through. This class reimplements the interface that DotNext calls, and closes these gaps:
+//   - An append returns only when its entries, their files' directory entries, and the checkpoint that includes them
+//     are durable. The LastEntryIndex that DotNext sees is the last durable one.
+//   - Entries that the log already has are not appended again: a delayed request would truncate the later ones.
+//   - Before an older leader's entries are overwritten, the log is truncated on disk, so that a crash never leaves
+//     the head of one history with the tail of another.
+//   - An entry of a past term is refused, because DotNext's leadership check and its append are not atomic.
+//   - An entry is refused up front if the disk has no space for it: DotNext's log never recovers from a failed write.
+//   - A configuration is appended only once the previous one is active. DotNext activates one when it is applied, so
+//     a voter could otherwise be two changes behind its log, and win with a majority that misses the newest one's.
+//   - The files are verified before any entry is applied. DotNext does both at the same time.
+//   - Term, vote and last index also go to the promises file before a peer sees them, for LogVerifier.
+//   - Entries after a snapshot are dropped if they belong to another history. DotNext keeps them.
+//   - Replication goes through LogSender.
+// One append runs at a time. The gate also limits DotNext's flusher to one waiter, which is all that it supports.
 
-/// <summary>The metadata group's log: DotNext's, with every answer behind a flush.</summary>
+/// <summary>The metadata log: DotNext's write-ahead log, extended to flush before every acknowledgement.</summary>
 internal sealed class QuorumLog : WriteAheadLog, IPersistentState
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
@@ -54,7 +52,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         _lastDurable = LastEntryIndex;
     }
 
-    /// <summary>Called when no entry on the disk was found damaged; what is applied has to wait for it.</summary>
+    /// <summary>Called once all entries on disk are verified. No entry may be applied before that.</summary>
     public Action Checked { get; init; } = () => { };
 
     /// <summary>Called when this voter is about to become a candidate.</summary>
@@ -72,7 +70,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     /// </summary>
     public long FailedToLeadIn => Volatile.Read(ref _failedToLeadIn);
 
-    /// <summary>The term of the last entry with which this voter began to lead; −1 before.</summary>
+    /// <summary>The last term in which this voter began to lead; −1 if it never has.</summary>
     public long LeadsIn => Volatile.Read(ref _leadsIn);
 
     public long Term => _promises.State.Term;
@@ -82,7 +80,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     /// <summary>Checks every entry, and applies those that are committed.</summary>
     public override Task InitializeAsync(CancellationToken token = default)
     {
-        // It checks before it waits for anything.
+        // The base method verifies the entries synchronously, before its first await.
         Task applied = base.InitializeAsync(token);
         if (!applied.IsFaulted && !applied.IsCanceled)
         {
@@ -99,14 +97,14 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         return !_isFull;
     }
 
-    /// <summary>A group of one has no election: its voter begins a new term by itself.</summary>
+    /// <summary>A sole voter holds no election, and starts a new term by itself.</summary>
     public async ValueTask BeginTermAloneAsync(CancellationToken token)
     {
         await ((IPersistentState)this).UpdateTermAsync(Term + 1, resetLastVote: true, token);
         Volatile.Write(ref _leadsIn, Term);
     }
 
-    /// <summary>Votes in this term for its leader: what this broker voted in an earlier life is forgotten.</summary>
+    /// <summary>Enters a term with a vote for its leader, since any vote from an earlier membership is lost.</summary>
     public async ValueTask FollowAsync(long term, BrokerId leader, CancellationToken token)
     {
         await ((IPersistentState)this).UpdateTermAsync(term, resetLastVote: true, token);
@@ -179,7 +177,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         }
     }
 
-    /// <summary>A snapshot from the leader, or one entry at a place.</summary>
+    /// <summary>Appends a snapshot from the leader, or one entry at a given index.</summary>
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
         TEntry entry, long startIndex, CancellationToken token)
     {
@@ -204,7 +202,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         }
     }
 
-    /// <summary>A leader's entries.</summary>
+    /// <summary>Appends the leader's entries on a follower, skipping those that it already has.</summary>
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
         ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
     {
@@ -228,7 +226,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         }
     }
 
-    /// <summary>What a leader sends.</summary>
+    /// <summary>Reads entries. Reads for replication go through <see cref="LogSender"/>.</summary>
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
         reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> follower
@@ -272,7 +270,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         }
     }
 
-    // A leader appends a configuration when the one before it is committed, so that one may come into force here.
+    // A leader appends a configuration only after the previous one is committed, so that one can be activated.
     private async ValueTask EnforceBeforeAsync(long index, CancellationToken token)
     {
         for (long before = index - 1; before > LastAppliedIndex; before--)
@@ -302,7 +300,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
             return true;
         }
 
-        // What an append left behind that was cancelled may be in memory only: it is written again.
+        // The entries of a cancelled append may be only in memory, so they are written again.
         if (index > Math.Min(LastEntryIndex, _lastDurable))
         {
             return false;
@@ -318,7 +316,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         {
             if (LastEntryIndex > _lastDurable)
             {
-                // A cancelled append's: without a flush the checkpoint never gets there, and can't be cut back.
+                // Flush a cancelled append's entries: the truncation waits for the checkpoint to include them.
                 await FlushAsync(CancellationToken.None);
             }
 
@@ -328,7 +326,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
         }
     }
 
-    // Not to be cancelled: what was appended must not stay in memory only.
+    // Not cancellable, because appended entries must not stay only in memory.
     private async ValueTask MakeDurableAsync()
     {
         using (_files.TrackFlush())

@@ -4,21 +4,21 @@ using DotNext.Net.Cluster.Consensus.Raft;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// A leader's entries from the one on that was reached (moved to and not read), in sections: each ends before the next
-/// configuration, so that something can be done before that one is appended.
+/// The rest of a leader's entries, starting with the producer's current, unread one. They come in sections that each
+/// end before the next configuration, so that the caller can act before that is appended.
 /// </summary>
 internal sealed class RemainingEntries<TEntry>(ILogEntryProducer<TEntry> entries) : ILogEntryProducer<TEntry>
     where TEntry : IRaftLogEntry
 {
     private bool _reached = true;
 
-    /// <summary>How many were given out.</summary>
+    /// <summary>The number of entries returned so far.</summary>
     public long Given { get; private set; }
 
-    /// <summary>All were given out.</summary>
+    /// <summary>Whether all entries were returned.</summary>
     public bool Ended { get; private set; }
 
-    /// <summary>The section that comes begins with a configuration.</summary>
+    /// <summary>Whether the next section starts with a configuration.</summary>
     public bool AtConfiguration => _reached && entries.Current.IsConfiguration;
 
     public long RemainingCount => entries.RemainingCount + (_reached ? 1 : 0);
@@ -47,6 +47,6 @@ internal sealed class RemainingEntries<TEntry>(ILogEntryProducer<TEntry> entries
         return true;
     }
 
-    // The entries are their maker's to dispose.
+    // The creator of the wrapped producer disposes it.
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

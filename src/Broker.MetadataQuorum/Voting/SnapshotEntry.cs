@@ -3,7 +3,7 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>The image at an index, as DotNext hands it to a voter that is too far behind.</summary>
+/// <summary>A snapshot of the image at an index, which DotNext sends to a lagging voter.</summary>
 internal sealed class SnapshotEntry(long index, long term, byte[] image) : ISnapshot
 {
     public long Index => index;

@@ -4,7 +4,7 @@ using Broker.Storage;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>Snapshots of the image, one file each, named by index; the newest counts.</summary>
+/// <summary>Snapshots of the image, one file each, named by index. Only the newest is loaded.</summary>
 internal sealed class SnapshotStore(IFileSystem files, string directory)
 {
     private const string Prefix = "snapshot-";
@@ -29,7 +29,7 @@ internal sealed class SnapshotStore(IFileSystem files, string directory)
     }
 
     /// <exception cref="MetadataLogDamagedException">
-    /// The newest is damaged; an older one would not fit the log.
+    /// The newest snapshot is corrupt. An older one is no substitute, since the log may not reach back to it.
     /// </exception>
     public SnapshotEntry? LoadNewest()
     {
@@ -64,7 +64,7 @@ internal sealed class SnapshotStore(IFileSystem files, string directory)
         }
     }
 
-    // A process that ends while it writes one leaves it; nothing refers to it.
+    // A crash during a save leaves a temporary file, which nothing refers to.
     private void DeleteDrafts()
     {
         foreach (string name in files.ListFiles(directory).Where(name =>
@@ -75,7 +75,7 @@ internal sealed class SnapshotStore(IFileSystem files, string directory)
         }
     }
 
-    // Names have all digits, so their ordinal order is the order of indexes.
+    // Indexes in names are zero-padded, so ordinal order is index order.
     private IEnumerable<string> Names() => files.ListFiles(directory).Where(name =>
         name.StartsWith(Prefix, StringComparison.Ordinal)
         && name.AsSpan(Prefix.Length).IndexOfAnyExceptInRange('0', '9') < 0);

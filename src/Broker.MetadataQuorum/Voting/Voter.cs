@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// This broker's vote in the metadata group: DotNext's node with our log, transport and image. Without a vote while the
-/// voters do not list it: it then takes entries, and does not tell who leads.
+/// This broker's Raft node in the metadata quorum: DotNext's node with our log, transport and state machine. While the
+/// voter set does not list this broker, it accepts entries, but has no vote and does not publish the leader.
 /// </summary>
 internal sealed class Voter : IAsyncDisposable
 {
@@ -93,7 +93,7 @@ internal sealed class Voter : IAsyncDisposable
     /// <inheritdoc cref="QuorumLog.IsFull"/>
     public bool IsDiskFull => _log.IsFull;
 
-    /// <summary>The voters by which this one goes.</summary>
+    /// <summary>The voter set that this voter has stored.</summary>
     public VoterRoll Roll => _voters.Roll;
 
     public bool HasVote => Roll.Voters.Contains(_options.Self);
@@ -102,7 +102,7 @@ internal sealed class Voter : IAsyncDisposable
     public long LogEnd => ((IAuditTrail)_log).LastEntryIndex;
 
     /// <summary>
-    /// DotNext goes by the same voters as the file: it gets there a moment after a configuration was applied.
+    /// Whether DotNext uses the stored voter set. It switches shortly after a configuration is applied.
     /// </summary>
     public bool RollIsInForce =>
         Roll.Voters.SetEquals(_cluster.Members.Select(member => VoterAddress.Read(member.EndPoint)));
@@ -110,8 +110,8 @@ internal sealed class Voter : IAsyncDisposable
     public static string VotersPath(QuorumOptions options) => Path.Combine(options.Directory, "voters");
 
     /// <summary>
-    /// Starts on a log that was just made, for a place that is offered. In the offer's term its vote is the leader's:
-    /// in an earlier life this broker may have voted in it.
+    /// Starts on a new, empty log after a membership offer. It records a vote for the leader in the offer's term,
+    /// because this broker may have voted in that term before it lost or deleted its log.
     /// </summary>
     public async Task StartAsync(SeatOffer offer, CancellationToken cancellation)
     {
@@ -206,8 +206,8 @@ internal sealed class Voter : IAsyncDisposable
 
     private async ValueTask<long> ConfirmLeadershipAsync(CancellationToken cancellation)
     {
-        // Not ApplyReadBarrierAsync: should leadership move during the call it turns into a follower's barrier, which
-        // takes the other's word for being the leader without asking a quorum.
+        // Not ApplyReadBarrierAsync: if leadership moves during that call, it becomes a follower's barrier, which
+        // trusts the other node's claim to lead without confirming it with a quorum.
         try
         {
             long last = ((IAuditTrail)_log).LastEntryIndex;
@@ -228,8 +228,8 @@ internal sealed class Voter : IAsyncDisposable
             return;
         }
 
-        // In standby it does not stand for election, so that somebody else does. But not for ever: if the others lack
-        // an entry that this one has, nobody but this one can be elected.
+        // In standby this voter does not campaign, so that another one is elected. Standby is limited in time: if the
+        // others lack one of this voter's entries, only this voter can win.
         long term = _feed.Leadership.Term;
         await StandByAsync(cancellation);
         using var patience = new CancellationTokenSource(2 * Links.LongestElectionTimeout, _environment.Time);
@@ -240,7 +240,7 @@ internal sealed class Voter : IAsyncDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // It may lead again.
+            // No successor was elected in time, so this voter may campaign again.
         }
         finally
         {
@@ -267,19 +267,21 @@ internal sealed class Voter : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    /// <summary>As leader: brings the broker's log up to this one's, then commits it as a voter.</summary>
+    /// <summary>As leader: replicates the log to the broker, then commits a configuration that includes it.</summary>
     /// <returns>False if its log did not catch up; nothing was changed.</returns>
     public Task<bool> AddAsync(BrokerId broker, CancellationToken cancellation) =>
         Links.JoinAsync(broker, () => _cluster.AddMemberAsync(VoterAddress.Of(broker), cancellation), cancellation);
 
-    /// <summary>As leader: commits the voters without it.</summary>
+    /// <summary>As leader: commits a configuration without the broker.</summary>
     public Task<bool> RemoveAsync(BrokerId broker, CancellationToken cancellation) =>
         _cluster.RemoveMemberAsync(VoterAddress.Of(broker), cancellation);
 
     public ValueTask<bool> AdoptAsync(VoterRoll roll, CancellationToken cancellation) =>
         _voters.AdoptAsync(roll, cancellation);
 
-    /// <summary>Tells who leads, when this broker has got its vote and followed others before.</summary>
+    /// <summary>
+    /// Publishes the leader that DotNext knows, when this broker turns from an observer into a voter.
+    /// </summary>
     public void TellLeader()
     {
         if (LeaderElsewhere() is var leader && leader != BrokerId.None)
@@ -427,7 +429,7 @@ internal sealed class Voter : IAsyncDisposable
         _ = Interlocked.Exchange(ref _nextCampaign, new CancellationTokenSource()).CancelAsync();
     }
 
-    // The first leader of all mints the cluster's id; nothing else can be committed before.
+    // The cluster's first leader creates the cluster id. Nothing else can be committed before that.
     private async ValueTask<bool> FoundAsync(long term, CancellationToken leading)
     {
         while (_feed.Image.ClusterId.IsEmpty && !leading.IsCancellationRequested)
@@ -461,7 +463,7 @@ internal sealed class Voter : IAsyncDisposable
     private static MetadataLogDamagedException Damaged(QuorumOptions options, Exception e) =>
         new($"the metadata log in {options.Directory} can't be read: {e.Message}", e);
 
-    // DotNext stops working after an error in its background, such as a failed flush, and says so to who waits.
+    // A background error, such as a failed flush, stops DotNext's log, which reports it only to waiting callers.
     private async Task WatchAsync()
     {
         try
@@ -478,13 +480,13 @@ internal sealed class Voter : IAsyncDisposable
         }
     }
 
-    // Called in the order of changes. That this voter leads is told by LeadAsync, once its image is complete.
+    // Called in the order of the changes. LeadAsync publishes this voter's own leadership, once its image is current.
     private void OnLeaderChanged(RaftCluster<RaftClusterMember> cluster, RaftClusterMember? leader)
     {
         if (leader is { IsRemote: false })
         {
-            // DotNext's new leader offers its followers what comes after its first entry, which they refuse. It would
-            // come back to it a heartbeat later, and nobody is told of the leader before that entry is committed.
+            // A new DotNext leader first sends what follows its first entry, which the followers reject. It would retry
+            // only a heartbeat later, and the leadership is not published before that entry is committed.
             _hastening = ReplicateAsync(_stopping.Token);
         }
         else if (HasVote)
@@ -515,7 +517,7 @@ internal sealed class Voter : IAsyncDisposable
         }
         catch (Exception e) when (e is NotLeaderException or OperationCanceledException or ObjectDisposedException)
         {
-            // It leads no more.
+            // This voter no longer leads.
         }
         catch (Exception e)
         {

@@ -5,8 +5,8 @@ using Broker.Model;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// DotNext knows a member by its end point alone. Ours is the broker's id in that form: connections are opened by id,
-/// so a broker that moves to another address stays the same voter.
+/// DotNext identifies a member only by its endpoint, so this encodes the broker id as one. Connections are opened by
+/// id, and a broker that moves to another address stays the same voter.
 /// </summary>
 internal static class VoterAddress
 {

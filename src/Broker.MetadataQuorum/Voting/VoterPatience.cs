@@ -3,13 +3,13 @@ using Broker.Model;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// For how long a voter bears the leader's silence. Each has a part of the range to itself, by its place among the
-/// voters: two that stand at the same moment split the votes, which costs DotNext a whole timeout more.
+/// A voter's range of election timeouts. Each voter gets its own part of the configured range, by the rank of its id,
+/// because two simultaneous candidates split the vote, which costs DotNext another whole timeout.
 /// </summary>
 internal static class VoterPatience
 {
-    // Of a voter's part; the rest keeps it apart from the next one's. Not less: when the voters have changed, two may
-    // share a part until one of them starts again.
+    // The randomized share of a voter's part; the rest separates it from the next part. It must not be smaller: after a
+    // voter change, two voters may share a part until one of them restarts.
     private const double LeftToChance = 0.5;
 
     public static (TimeSpan Shortest, TimeSpan Longest) Of(

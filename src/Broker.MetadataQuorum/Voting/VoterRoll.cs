@@ -4,8 +4,8 @@ using Broker.Model;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// The voters as the log says at an index. Only what was committed becomes a roll, so of two the later is the truth for
-/// everybody, whoever tells of it.
+/// The voter set as of a log index, which is its version. Only committed configurations are represented, so the higher
+/// version is authoritative, whichever broker reports it.
 /// </summary>
 internal sealed record VoterRoll(long Version, ImmutableSortedSet<BrokerId> Voters)
 {

@@ -7,7 +7,7 @@ using DotNext.Net.Cluster.Consensus.Raft.Membership;
 
 namespace Broker.MetadataQuorum;
 
-/// <summary>The voters, as DotNext wants a configuration: a set of addresses that writes itself. Immutable.</summary>
+/// <summary>The voters as a DotNext configuration: a serializable set of endpoints. Immutable.</summary>
 internal sealed class VoterSet(ImmutableSortedSet<BrokerId> voters) : IClusterConfiguration<EndPoint>
 {
     private readonly byte[] _bytes = Encode(voters);

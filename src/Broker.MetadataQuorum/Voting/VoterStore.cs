@@ -7,8 +7,8 @@ using DotNext.Net.Cluster.Consensus.Raft.Membership;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// The file that holds the voters and the log index at which they came into force. DotNext's own store flushes in a
-/// way that hides a failed flush; this one goes through Storage. One save at a time, and never back.
+/// The file that holds the voter set and the log index of its configuration. DotNext's own store hides a failed flush,
+/// so this one writes through Storage. Saves run one at a time, and the version never decreases.
 /// </summary>
 internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfigurationStorage<EndPoint>
 {
@@ -18,10 +18,10 @@ internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfi
 
     public event Func<IClusterConfiguration<EndPoint>, CancellationToken, ValueTask>? ConfigurationChanged;
 
-    /// <summary>Called after each save with what was before and what is now; does not block.</summary>
+    /// <summary>Called after each save with the previous and the new voter set. Must not block.</summary>
     public Action<VoterRoll, VoterRoll>? Saved { get; init; }
 
-    /// <summary>What is in force here. <see cref="Load"/> was called before.</summary>
+    /// <summary>The active voter set. Call <see cref="Load"/> first.</summary>
     public VoterRoll Roll => _roll ?? throw new InvalidOperationException("The voter set is not loaded.");
 
     public VoterSet Load()
@@ -47,7 +47,7 @@ internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfi
         _roll = new VoterRoll(version, voters.Voters);
     }
 
-    /// <summary>Takes what another broker knows to be committed. False if this one knows as much.</summary>
+    /// <summary>Saves a committed voter set that another broker reported. False if it is not newer.</summary>
     public ValueTask<bool> AdoptAsync(VoterRoll roll, CancellationToken token) =>
         SaveAsync(new VoterSet(roll.Voters), roll.Version, token);
 
