@@ -38,7 +38,7 @@ internal sealed class Follower : IAsyncDisposable
     /// <summary>A leader that is missing for this long is not just being elected.</summary>
     private TimeSpan ElectionTime => 2 * (_seat.Voter?.Links.LongestElectionTimeout ?? _options.LongestElectionTimeout);
 
-    /// <summary>The <see cref="News.Relays"/> to report to a peer; null if it must not rely on this broker.</summary>
+    /// <summary>The <see cref="News.Relays"/> to report to a peer; null if it must fetch elsewhere.</summary>
     public int? RelaysFor(BrokerId peer) =>
         _upstream is { Relays: <= MaxRelays } upstream && upstream.Source != peer ? upstream.Relays : null;
 
