@@ -25,8 +25,10 @@ internal sealed class SoakReport(
         List<string> anomalies = [];
         foreach (SoakWorkload each in workloads.All)
         {
+            // The effects of faults are checked once, for the whole run.
+            RunFacts part = facts with { RequiresEffects = false };
             Report own = Report.Of(
-                facts with { Workload = each.Name, Client = each.Stage.Library.Name, Keys = each.Stage.Keys.Names },
+                part with { Workload = each.Name, Client = each.Stage.Library.Name, Keys = each.Stage.Keys.Names },
                 each.Recorder.ToHistory());
             ReportFolder.Write(ReportFolder.Prepare(Path.Combine(folder, each.Name), each.Name), own);
             anomalies.AddRange(own.Verdict.Failures.Select(

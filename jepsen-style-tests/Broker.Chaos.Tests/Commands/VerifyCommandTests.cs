@@ -48,7 +48,7 @@ public sealed class VerifyCommandTests : IAsyncDisposable
 
         await chaos.ExpectAsync(130);
         Assert.Equal("1\n", File.ReadAllText(chaos.PathOf("healed")));
-        Assert.Equal(signal == "INT", chaos.Printed.Contains("No anomaly", StringComparison.Ordinal));
+        Assert.Equal(signal == "INT", chaos.Printed.Contains("report.html", StringComparison.Ordinal));
         await AssertCleanAsync();
     }
 
@@ -69,6 +69,30 @@ public sealed class VerifyCommandTests : IAsyncDisposable
         Assert.Matches("(?s)exited with code 3.*no access", chaos.Failures["fault-failed"]);
         Assert.Equal("once\n", File.ReadAllText(chaos.PathOf("healed")));
         await AssertCleanAsync();
+    }
+
+    [Theory]
+    [InlineData("true", "true", 2)]
+    [InlineData("kill -STOP $(cat $PIDS/$CHAOS_BROKER_ID)", "kill -CONT $(cat $PIDS/$CHAOS_BROKER_ID)", 0)]
+    [Trait("Tier", "Full")]
+    public async Task A_scenario_passes_only_if_its_fault_took_effect(string inject, string heal, int code)
+    {
+        string verify = await StartAsync(3);
+        foreach (Node node in _cluster!.Nodes)
+            File.WriteAllText(Path.Combine(_folder, $"{node.Id}"), $"{node.ProcessId}");
+        using ChaosProcess chaos = new($"{verify} --rate 30 --require-failover", $"""
+            faults:
+              stop:
+                inject: 'PIDS={_folder}; {inject}'
+                heal: 'PIDS={_folder}; {heal}'
+            steps:
+              - wait: 3s
+              - fault: stop
+            """);
+
+        await chaos.ExpectAsync(code);
+
+        Assert.Equal(code == 0 ? [] : ["fault-without-effect", "no-failover"], chaos.Failures.Keys.Order());
     }
 
     [Fact]

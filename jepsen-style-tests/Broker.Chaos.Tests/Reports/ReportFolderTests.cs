@@ -157,7 +157,7 @@ public sealed class ReportFolderTests : IDisposable
 
         Assert.Equal(code, again.ExitCode);
         XElement result = XDocument.Load(Path.Combine(_folder, ReportFolder.JUnitName))
-            .Descendants("testcase").Elements().Single();
+            .Descendants("testcase").Elements().Single(each => each.Name != "skipped");
         Assert.Equal(("mine", element), (result.Parent!.Attribute("name")!.Value, result.Name.LocalName));
         Assert.EndsWith("<[31mred", result.Value, StringComparison.Ordinal);
     }

@@ -8,10 +8,7 @@ using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Checkers;
 
-/// <summary>
-/// Has every checker look at a history. A checker that a workload gives nothing to look at finds nothing, so all are
-/// asked.
-/// </summary>
+/// <summary>Runs every checker on a history. One that had nothing to examine is skipped, not passed.</summary>
 internal static class Judge
 {
     /// <summary>Where a checker's anomalies are no longer counted.</summary>
@@ -45,9 +42,19 @@ internal static class Judge
             .Select(checker => Find(checker, history, promises))
             .Where(finding => finding.Count > 0)
             .ToList();
+        Evidence evidence = new(history, promises);
+        ImmutableArray<(string Name, string Reason)> skipped =
+        [
+            .. from checker in checkers
+               where !findings.Exists(finding => finding.Name == checker.Name)
+               let missing = evidence.MissingFor(checker.Name)
+               where missing is not null
+               select (checker.Name, missing),
+        ];
         return new Verdict(
-            [.. checkers.Select(checker => checker.Name)],
-            [.. findings.OrderBy(finding => finding.Allowed is null ? 0 : 1)]);
+            [.. checkers.Select(checker => checker.Name).Except(skipped.Select(each => each.Name))],
+            [.. findings.OrderBy(finding => finding.Allowed is null ? 0 : 1)],
+            skipped);
     }
 
     private static Finding Find(IChecker checker, History history, Promises promises)

@@ -49,6 +49,9 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
     /// <summary>The command that runs <c>broker</c> at the next start.</summary>
     public IReadOnlyList<string> Executable { get; set; } = executable;
 
+    /// <summary>Called after the running process has exited on a signal that this object sent.</summary>
+    public Action? OnStopped { get; set; }
+
     public bool IsRunning => _process is { IsRunning: true };
 
     /// <summary>Null while the broker is down.</summary>
@@ -90,6 +93,7 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
         {
             _isEndedByUs = true;
             await _process!.KillAsync();
+            OnStopped?.Invoke();
         }
 
         await whileDown();
@@ -109,6 +113,8 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
         {
             throw new ClusterException($"broker {id} did not exit within {StopLimit.TotalSeconds} s of SIGTERM");
         }
+
+        OnStopped?.Invoke();
     });
 
     /// <summary>From the next start on the broker is told another run of the kernel than other processes are.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Broker.Chaos.Network;
 using Broker.Client;
@@ -132,6 +133,24 @@ internal sealed class NodeCluster : IAsyncDisposable
 
         _requests.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>The sum of a metric over all its labels; null if the broker does not respond.</summary>
+    public async Task<double?> ReadMetricAsync(Node node, string metric)
+    {
+        try
+        {
+            string text = await _requests.GetStringAsync($"http://{node.Addresses.Http}/metrics");
+
+            // A line has the name, possibly labels, the value, and possibly a timestamp.
+            return text.Split('\n').Where(line => line.Split('{', ' ')[0] == metric)
+                .Select(line => line[(line.LastIndexOf('}') + 1)..].Split(' ')[1])
+                .Sum(value => double.Parse(value, CultureInfo.InvariantCulture));
+        }
+        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
+        {
+            return null;
+        }
     }
 
     public async Task<bool> IsReadyAsync(Node node)

@@ -13,9 +13,14 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(1.5);
 
     /// <summary>The brokers at the start. All of them must be back after each fault.</summary>
     public IReadOnlyList<int> Brokers { get; private set; } = [];
+
+    /// <summary>The smallest replication factor of the run's partitions, at the last health check.</summary>
+    public int Replicas { get; private set; }
 
     private ClientOptions Connection => stage.Library.Connection with
     {
@@ -45,6 +50,30 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
         }
 
         return null;
+    }
+
+    /// <summary>Connects to a broker again and again, until it fails to respond or the token is cancelled.</summary>
+    /// <returns>What was observed, or null if the broker always responded.</returns>
+    public async Task<string?> WatchAsync(BrokerDescription broker, CancellationToken until)
+    {
+        // Without a second attempt, so that even a quick restart is noticed.
+        ClientOptions once = Connection with
+        {
+            BootstrapServers = [broker.Address],
+            OperationTimeout = WatchTimeout,
+            RetryBackoff = 4 * WatchTimeout,
+            RetryBackoffMax = 4 * WatchTimeout,
+        };
+        try
+        {
+            while (await Deadline.SleepAsync(WatchInterval, until))
+                await (await BrokerClient.ConnectAsync(once, CancellationToken.None)).DisposeAsync();
+            return null;
+        }
+        catch (Exception failure) when (failure is RequestException or IOException)
+        {
+            return $"broker {broker.Id.Value} did not respond";
+        }
     }
 
     /// <summary>The brokers that a step targets now, and their description.</summary>
@@ -118,6 +147,7 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
 
             missing = "the state of the partitions";
             var partitions = await stage.Keys.DescribeAsync(client, token);
+            Replicas = partitions.Select(each => each.State.Replicas.Count).DefaultIfEmpty().Min();
             return partitions.Count == 0 ? "the run's topics" : partitions.Select(each =>
                 each.State.Leader == BrokerId.None ? $"the leader of {each.Name}"
                 : each.State.InSync.Count < each.State.Replicas.Count ? $"an in-sync replica of {each.Name}"

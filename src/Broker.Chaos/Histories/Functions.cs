@@ -61,6 +61,9 @@ internal static class Functions
     /// </summary>
     public const string Stop = "stop-";
 
+    /// <summary>The text of a <see cref="Stop"/> when a fault was healed before it had lasted its time.</summary>
+    public const string CutShort = "cut short";
+
     /// <summary>
     /// <see cref="Told"/> by the nemesis, before the name of an active fault: an observation that proves its effect.
     /// </summary>
@@ -68,6 +71,18 @@ internal static class Functions
 
     /// <summary><see cref="Histories.Leaders"/>, told by the nemesis whenever they have changed.</summary>
     public const string Leaders = "leaders";
+
+    /// <summary>
+    /// <see cref="Told"/> by the nemesis: the id of a broker that lost the leadership of a partition, other than by
+    /// returning it to the preferred replica.
+    /// </summary>
+    public const string Failover = "failover";
+
+    /// <summary><see cref="Told"/> by the nemesis: the id of a broker that left the ISR of a partition.</summary>
+    public const string LeftIsr = "left-isr";
+
+    /// <summary><see cref="Told"/> by the nemesis: the id of a local broker whose process a fault has ended.</summary>
+    public const string Stopped = "stopped";
 
     /// <summary>
     /// <see cref="Told"/> by the nemesis after all is healed: what a comparison of the replicas said. Where they

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Broker.Chaos.Reports;
 
 /// <summary>From when to when a fault was on.</summary>
@@ -8,4 +10,13 @@ namespace Broker.Chaos.Reports;
 /// The longest time in it without an acknowledgement to a key that somebody sent to.
 /// </param>
 internal sealed record FaultWindow(
-    string Name, string Victims, string Deeds, long From, long To, TimeSpan LongestOutage);
+    string Name, string Victims, string Deeds, long From, long To, TimeSpan LongestOutage)
+{
+    /// <summary>The observations that prove that the fault took effect. Empty if there are none.</summary>
+    public ImmutableArray<string> Effects { get; init; } = [];
+
+    /// <summary>The ids of the targeted brokers. Empty if the fault had another target.</summary>
+    public IEnumerable<string> Brokers =>
+        Victims.Split(" (")[0].Split([' ', ','], StringSplitOptions.RemoveEmptyEntries) is
+        ["broker" or "brokers", .. var ids] ? ids : [];
+}

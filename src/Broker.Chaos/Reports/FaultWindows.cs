@@ -24,6 +24,10 @@ internal static class FaultWindows
             {
                 found.Add(With(window, told) with { To = operation.Time });
             }
+            else if (NameOf(operation, Functions.Effect) is { } name && open.TryGetValue(name, out FaultWindow? active))
+            {
+                open[name] = active with { Effects = active.Effects.Add(told) };
+            }
             else if (open.TryGetValue(operation.Function, out FaultWindow? still))
             {
                 open[operation.Function] = With(still, told);

@@ -10,7 +10,12 @@ internal static class JUnit
     public static void Write(Report report, string file)
     {
         string name = Clean($"chaos.{report.Facts.Workload}");
-        XElement[] cases = [.. report.Verdict.Checked.Select(checker => CaseOf(report, name, checker))];
+        XElement[] cases =
+        [
+            .. report.Verdict.Checked.Select(checker => CaseOf(report, name, checker)),
+            .. report.Verdict.Skipped.Select(each => NewCase(
+                name, each.Name, new XElement("skipped", new XAttribute("message", Clean(each.Reason))))),
+        ];
         using StringWriter summary = new();
         Summary.Write(summary, report);
         double seconds = report.History.Operations.IsEmpty ? 0 : report.History.Operations[^1].At.TotalSeconds;
@@ -22,26 +27,34 @@ internal static class JUnit
             new XAttribute("errors", cases.Elements("error").Count()),
             new XAttribute("skipped", cases.Elements("skipped").Count()),
             new XAttribute("time", Math.Round(seconds, 3)),
+            new XElement("properties", new XElement(
+                "property",
+                new XAttribute("name", "verdict"),
+                new XAttribute("value", Text.Of(report.Verdict.Outcome)))),
             cases,
             new XElement("system-out", Clean(summary.ToString())));
         using FileStream output = File.Create(file);
         new XDocument(new XElement("testsuites", suite)).Save(output);
     }
 
+    private static XElement NewCase(string suite, string checker, XElement? result) =>
+        new("testcase", new XAttribute("classname", suite), new XAttribute("name", checker), result);
+
     private static XElement CaseOf(Report report, string suite, string checker)
     {
-        XElement test = new("testcase", new XAttribute("classname", suite), new XAttribute("name", checker));
+        XElement test = NewCase(suite, checker, result: null);
         if (report.Verdict.Findings.FirstOrDefault(each => each.Name == checker) is not { } finding)
             return test;
 
         string details = Clean(string.Join('\n', finding.Examples.Select(anomaly => anomaly.What)));
-        XAttribute message = new("message", $"{report.MeaningOf(checker)} ({Text.Count(finding)})");
+        string prefix = finding.IsError ? "Inconclusive: " : "";
+        XAttribute message = new("message", $"{prefix}{report.MeaningOf(checker)} ({Text.Count(finding)})");
         test.Add(finding switch
         {
             { Name: Functions.FaultNotFired } => new XElement("skipped", message, details),
             { Allowed: { } why } => new XElement("system-out", $"Allowed: {why}\n{details}"),
             _ => new XElement(
-                report.IsError(checker) ? "error" : "failure", new XAttribute("type", checker), message, details),
+                finding.IsError ? "error" : "failure", new XAttribute("type", checker), message, details),
         });
         return test;
     }

@@ -29,6 +29,7 @@ internal static class Page
         <body>
         {Heading.Write(report)}
         {Anomalies.Write(report)}
+        {CoverageTable.Write(report)}
         <section>
         <h2>Timeline</h2>
         <div class="chart">{Timeline.Draw(report)}</div>

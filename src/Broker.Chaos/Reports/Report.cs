@@ -7,14 +7,25 @@ namespace Broker.Chaos.Reports;
 /// <summary>A run, its verdict, and the figures derived from its history.</summary>
 internal sealed class Report
 {
-    private readonly Lazy<ImmutableArray<FaultWindow>> _faults;
+    private readonly IReadOnlyList<RunCheck> _checks;
     private readonly Lazy<ImmutableArray<FailoverRow>> _failovers;
+    private readonly Lazy<ImmutableArray<Exercise>> _exercises;
 
-    private Report(RunFacts facts, History history, Verdict verdict)
+    private Report(RunFacts facts, History history)
     {
-        (Facts, History, Verdict) = (facts, history, verdict);
-        _faults = new(() => FaultWindows.Of(history));
+        Verdict judged = Judge.Check(history, facts.Promises);
+        (Facts, History, Faults) = (facts, history, FaultEffects.Of(history));
+        _checks = [.. facts.Checks ?? [], .. FaultChecks.Of(facts, history, Faults)];
         _failovers = new(() => FailoverRow.Of(history, Faults, facts.Delays));
+        _exercises = new(() => Coverage.Of(this));
+
+        RunCheck[] skipped = [.. _checks.Where(check => check is { Count: 0, NoEvidence: not null })];
+        IEnumerable<Finding> findings = _checks.Where(check => check.Count > 0).Select(check => check.ToFinding())
+            .Concat(judged.Findings).OrderBy(finding => (finding.Allowed is not null, finding.IsError));
+        Verdict = new Verdict(
+            [.. _checks.Except(skipped).Select(check => check.Name), .. judged.Checked],
+            [.. findings],
+            [.. skipped.Select(check => (check.Name, check.NoEvidence!)), .. judged.Skipped]);
     }
 
     public RunFacts Facts { get; }
@@ -23,28 +34,24 @@ internal sealed class Report
 
     public Verdict Verdict { get; }
 
-    public ImmutableArray<FaultWindow> Faults => _faults.Value;
+    public ImmutableArray<FaultWindow> Faults { get; }
 
     public ImmutableArray<FailoverRow> Failovers => _failovers.Value;
 
-    /// <summary>0 for no anomaly, 1 for an anomaly, and 2 if the test was not carried out.</summary>
-    public int ExitCode => Verdict.IsValid ? 0 : Verdict.Failures.All(finding => IsError(finding.Name)) ? 2 : 1;
+    /// <summary>What the run exercised, and what it did not.</summary>
+    public ImmutableArray<Exercise> Exercises => _exercises.Value;
+
+    public int ExitCode => Verdict.Outcome switch
+    {
+        Outcome.Passed => 0,
+        Outcome.Failed => 1,
+        _ => 2,
+    };
 
     /// <summary>Checks the history, and adds the results of the run's own checks.</summary>
     /// <exception cref="InvalidDataException">The history is malformed.</exception>
-    public static Report Of(RunFacts facts, History history)
-    {
-        Verdict verdict = Judge.Check(history, facts.Promises);
-        IReadOnlyList<RunCheck> checks = facts.Checks ?? [];
-        IEnumerable<Finding> findings = checks.Where(check => check.Count > 0).Select(check => check.ToFinding())
-            .Concat(verdict.Findings).OrderBy(finding => finding.Allowed is not null);
-        return new Report(
-            facts, history, new Verdict([.. checks.Select(check => check.Name), .. verdict.Checked], [.. findings]));
-    }
+    public static Report Of(RunFacts facts, History history) => new(facts, history);
 
-    public string MeaningOf(string checker) => CheckNamed(checker)?.Meaning ?? Glossary.MeaningOf(checker);
-
-    public bool IsError(string checker) => CheckNamed(checker) is { IsError: true };
-
-    private RunCheck? CheckNamed(string name) => Facts.Checks?.FirstOrDefault(check => check.Name == name);
+    public string MeaningOf(string checker) =>
+        _checks.FirstOrDefault(check => check.Name == checker)?.Meaning ?? Glossary.MeaningOf(checker);
 }

@@ -15,5 +15,6 @@ internal sealed record RunCheck(string Name, string Meaning, int Count, IReadOnl
     /// <summary>Why the run gave the check nothing to examine, so that it does not count as passed; or null.</summary>
     public string? NoEvidence { get; init; }
 
-    public Finding ToFinding() => new(Name, Count, [.. Details.Select(text => new Anomaly(Name, text, []))], Allowed);
+    public Finding ToFinding() =>
+        new(Name, Count, [.. Details.Select(text => new Anomaly(Name, text, []))], Allowed) { IsError = IsError };
 }

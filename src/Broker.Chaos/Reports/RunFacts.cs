@@ -24,6 +24,20 @@ internal sealed record RunFacts
 
     public Promises Promises { get; init; } = Promises.Default;
 
+    /// <summary>Those of <see cref="Faults"/> that are a scenario's commands.</summary>
+    public IReadOnlyList<string>? CommandFaults { get; init; }
+
+    /// <summary>Whether faults must prove their effect. The histories of 1.0.0 do not record it.</summary>
+    public bool RequiresEffects { get; init; }
+
+    public bool RequiresFailover { get; init; }
+
+    /// <summary>Whether the run used a cluster that it did not start.</summary>
+    public bool IsDeployed { get; init; }
+
+    /// <summary>The file name of the program under test, if there is one.</summary>
+    public string? Program { get; init; }
+
     /// <summary>The partition that each key of the history stands for.</summary>
     public IReadOnlyList<string>? Keys { get; init; }
 

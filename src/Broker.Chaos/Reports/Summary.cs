@@ -24,6 +24,7 @@ internal static class Summary
         }
 
         WriteFailovers(to, withFailovers ? report.Failovers : []);
+        WriteCoverage(to, report);
         if (report.Facts.Fed is { } fed)
         {
             to.WriteLine($"records fed to the program: {Text.Of(fed)}");
@@ -31,11 +32,34 @@ internal static class Summary
 
         to.WriteLine(
             $"{Text.Verdict(report.Verdict)}: {Text.Of(report.History.Completions.Count())} operations, " +
-            $"{report.Verdict.Checked.Length} checkers");
+            $"{report.Verdict.Checked.Length} checkers ({report.Verdict.Skipped.Length} had nothing to check)");
+        if (Coverage.CaveatOf(report) is { } caveat)
+        {
+            to.WriteLine(caveat);
+        }
+
         if (!report.Verdict.IsValid && report.Facts.Command is { } command)
         {
             to.WriteLine($"again: {command}");
         }
+    }
+
+    private static void WriteCoverage(TextWriter to, Report report)
+    {
+        ILookup<bool, Exercise> exercises = report.Exercises.ToLookup(each => each.Times > 0);
+        if (exercises.Contains(true))
+        {
+            IEnumerable<string> counts = exercises[true].Select(each => $"{each.Name} ({Text.Of(each.Times)})");
+            to.WriteLine($"exercised: {string.Join(", ", counts)}");
+        }
+
+        if (!exercises.Contains(false))
+            return;
+        to.WriteLine("not exercised:");
+        int width = exercises[false].Max(each => each.Name.Length) + 2;
+        foreach (Exercise exercise in exercises[false])
+            to.WriteLine($"  {exercise.Name.PadRight(width)}{exercise.Remedy}");
+        to.WriteLine();
     }
 
     private static void WriteFailovers(TextWriter to, IReadOnlyList<FailoverRow> rows)

@@ -33,10 +33,13 @@ internal static class Text
     public static string Clock(long nanoseconds) =>
         Clock(TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick));
 
-    public static string Verdict(Verdict verdict) => verdict.Failures.Sum(finding => finding.Count) switch
-    {
-        0 => "No anomaly",
-        1 => "One anomaly",
-        var all => $"{Of(all)} anomalies",
-    };
+    public static string Verdict(Verdict verdict) =>
+        verdict.Failures.Where(finding => !finding.IsError).Sum(finding => finding.Count) switch
+        {
+            0 => verdict.IsValid ? "No anomaly" : "Inconclusive",
+            1 => "One anomaly",
+            var all => $"{Of(all)} anomalies",
+        };
+
+    public static string Of(Outcome outcome) => outcome.ToString().ToLowerInvariant();
 }

@@ -14,6 +14,7 @@ internal static class VerdictJson
     public static string Write(Report report, string folder) => new JsonObject
     {
         ["valid"] = report.Verdict.IsValid,
+        ["verdict"] = Text.Of(report.Verdict.Outcome),
         ["workload"] = report.Facts.Workload,
         ["faults"] = Array(report.Facts.Faults, name => name),
         ["nodes"] = report.Facts.Nodes,
@@ -32,6 +33,20 @@ internal static class VerdictJson
         ["failover"] = Array(report.Failovers, Write),
         ["findings"] = Array(report.Verdict.Findings, Write),
         ["checked"] = Array(report.Verdict.Checked, name => name),
+        ["notChecked"] = Array(
+            report.Verdict.Skipped, each => new JsonObject { ["name"] = each.Name, ["reason"] = each.Reason }),
+        ["injections"] = Array(report.Faults, fault => new JsonObject
+        {
+            ["fault"] = fault.Name,
+            ["target"] = fault.Victims,
+            ["effects"] = Array(fault.Effects, effect => effect),
+        }),
+        ["coverage"] = Array(report.Exercises, each => new JsonObject
+        {
+            ["name"] = each.Name,
+            ["times"] = each.Times,
+            ["remedy"] = each.Times == 0 ? each.Remedy : null,
+        }),
     }.ToJsonString(Options);
 
     private static JsonNode Write(FailoverRow row) => new JsonObject
@@ -49,6 +64,7 @@ internal static class VerdictJson
         ["name"] = finding.Name,
         ["count"] = finding.Count,
         ["allowed"] = finding.Allowed,
+        ["inconclusive"] = finding is { IsError: true, Allowed: null },
         ["examples"] = Array(finding.Examples, anomaly => new JsonObject
         {
             ["what"] = anomaly.What,

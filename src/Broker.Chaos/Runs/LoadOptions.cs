@@ -42,6 +42,8 @@ internal record LoadOptions
     {
         Workload = Workload,
         Faults = [.. Scenario?.FaultNames ?? []],
+        CommandFaults = [.. Scenario?.FaultNames.Except(Scenario.BuiltInFaults) ?? []],
+        RequiresEffects = true,
         Client = "native",
         Seed = Seed,
         Started = started,

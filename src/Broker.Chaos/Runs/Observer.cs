@@ -8,20 +8,23 @@ using Broker.Model;
 namespace Broker.Chaos.Runs;
 
 /// <summary>
-/// Looks at the cluster from aside: writes down who leads what when that has changed, and which broker has ended
-/// though nobody told it to, and starts that one again.
+/// Records leader changes, shrinking ISRs and the exits of brokers. Restarts a local broker that exited unexpectedly.
 /// </summary>
 /// <param name="cluster">Null for a deployed cluster, which is only asked about the run's topics.</param>
 internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, KeyTable keys, IRecorder recorder)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan DeployedPause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DeployedPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
+    private readonly PartitionChanges _changes = new();
     private ImmutableSortedDictionary<int, int> _leaders = ImmutableSortedDictionary<int, int>.Empty;
 
     public async Task RunAsync(CancellationToken until)
     {
+        foreach (Node node in cluster?.Nodes ?? [])
+            node.OnStopped = () => Record(Functions.Stopped, node.Id);
+
         while (!until.IsCancellationRequested)
         {
             foreach (Node node in cluster?.Nodes ?? [])
@@ -32,7 +35,13 @@ internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, K
             await LookAtLeadersAsync();
             await Deadline.SleepAsync(cluster is null ? DeployedPause : Pause, until);
         }
+
+        foreach (Node node in cluster?.Nodes ?? [])
+            node.OnStopped = null;
     }
+
+    private void Record(string function, int broker) =>
+        recorder.Record(Operation.Nemesis, OperationType.Info, function, new Told($"{broker}"));
 
     private async Task ReviveAsync(Node node)
     {
@@ -49,9 +58,9 @@ internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, K
     {
         ClientOptions options = connection with
         {
-            ConnectTimeout = Patience,
-            RequestTimeout = Patience,
-            OperationTimeout = Patience,
+            ConnectTimeout = RequestTimeout,
+            RequestTimeout = RequestTimeout,
+            OperationTimeout = RequestTimeout,
         };
         try
         {
@@ -60,8 +69,12 @@ internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, K
                 ? await keys.DescribeAsync(client, CancellationToken.None)
                 : (await client.Admin.ListTopicsAsync()).SelectMany(topic => topic.Partitions.Select(
                     partition => (new TopicPartition(topic.Name, partition.Index), partition)));
-            var leaders = partitions
-                .Where(partition => keys.Contains(partition.Name) && partition.State.Leader != BrokerId.None)
+            var used = partitions.Where(partition => keys.Contains(partition.Name)).ToList();
+            foreach ((string function, BrokerId broker) in _changes.Update(used))
+                Record(function, broker.Value);
+
+            var leaders = used
+                .Where(partition => partition.State.Leader != BrokerId.None)
                 .ToImmutableSortedDictionary(
                     partition => keys.KeyOf(partition.Name), partition => partition.State.Leader.Value);
             if (!leaders.SequenceEqual(_leaders))
@@ -72,7 +85,7 @@ internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, K
         }
         catch (Exception failure) when (failure is RequestException or UnreachableException)
         {
-            // Nobody tells at the moment: what was known last stays.
+            // No broker responds, so the last known state stays.
         }
     }
 }

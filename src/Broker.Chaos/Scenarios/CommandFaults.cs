@@ -1,5 +1,6 @@
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Deployments;
+using Broker.Chaos.Faults;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
@@ -38,30 +39,62 @@ internal sealed class CommandFaults(
         (BrokerDescription[] brokers, string text) = found;
         FaultDefinition fault = step.Commands!;
         BrokerDescription?[] targets = brokers.Length == 0 ? [null] : [.. brokers];
-        monitor.Record(Operation.Nemesis, OperationType.Info, Functions.Start + step.Name, new Told(text));
+        Record(Functions.Start + step.Name, text);
+
+        // A command without a target may do anything, and the metadata quorum may have only three voters.
+        bool keepsMajority = brokers.Length == 1 && cluster.Replicas >= 3;
+        if (!keepsMajority)
+            Record(Functions.MajorityLost, "");
         Attempted.Add(step.Name);
         _isRecovering = true;
+        using CancellationTokenSource healed = new();
+        Task<string?[]> watching = Task.WhenAll(brokers.Select(broker => cluster.WatchAsync(broker, healed.Token)));
+        bool isCutShort = false;
         try
         {
             bool[] injected = await Task.WhenAll(
                 targets.Select(broker => RunAsync(step, "inject", fault.Inject, broker, until)));
-            if (injected.All(each => each))
-                await Deadline.SleepAsync(step.Duration, until);
+            isCutShort = !injected.All(each => each) || !await Deadline.SleepAsync(step.Duration, until);
         }
         finally
         {
             if (fault.Heal is { } heal)
                 await Task.WhenAll(targets.Select(each => RunAsync(step, "heal", heal, each, CancellationToken.None)));
+            await healed.CancelAsync();
         }
 
+        foreach (string effect in (await watching).OfType<string>())
+            Record(Functions.Effect + step.Name, effect);
         bool continues = _failures.Count == 0 && await WaitUntilHealthyAsync(until);
-        monitor.Record(Operation.Nemesis, OperationType.Info, Functions.Stop + step.Name, new Told(""));
+        if (continues && await HasLostRoleAsync(step, brokers, until))
+            Record(Functions.Effect + step.Name, $"broker {brokers[0].Id.Value} lost its role");
+        Record(Functions.Stop + step.Name, isCutShort ? Functions.CutShort : "");
+        if (!keepsMajority && continues)
+            Record(Functions.MajorityRestored, "");
         return continues;
     }
 
     /// <summary>Waits for the cluster to recover from a fault that the end of the run cut short.</summary>
     public Task FinishAsync(CancellationToken token) =>
         _isRecovering && _failures.Count == 0 ? WaitUntilHealthyAsync(token) : Task.CompletedTask;
+
+    private void Record(string function, string text) =>
+        monitor.Record(Operation.Nemesis, OperationType.Info, function, new Told(text));
+
+    /// <summary>These roles do not show in the partitions of the run.</summary>
+    private async Task<bool> HasLostRoleAsync(FaultStep step, BrokerDescription[] before, CancellationToken until)
+    {
+        try
+        {
+            return step.Aim is Aim.MetadataLeader or Aim.Coordinator
+                && (await cluster.FindAsync(step, new Random(seed), until)).Brokers[0].Id != before[0].Id;
+        }
+        catch (Exception failure)
+            when (failure is ClusterException or RequestException or IOException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
 
     private async Task<bool> WaitUntilHealthyAsync(CancellationToken until)
     {

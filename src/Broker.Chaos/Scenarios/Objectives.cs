@@ -5,6 +5,9 @@ internal sealed record Objectives
 {
     public const int Any = int.MaxValue;
 
+    /// <summary>How soon a healthy majority must serve its clients, by the promise of availability.</summary>
+    public static readonly TimeSpan PromisedRecovery = TimeSpan.FromSeconds(30);
+
     /// <summary>The longest time for which a partition may accept no write.</summary>
     public TimeSpan? MaxWritePause { get; init; }
 

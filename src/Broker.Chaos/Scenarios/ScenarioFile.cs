@@ -73,7 +73,7 @@ internal sealed partial class ScenarioFile
         return new Objectives
         {
             MaxWritePause = Time("max-write-pause", applies: true, ""),
-            MaxRecovery = Time("max-recovery", _use != ScenarioUse.Verify, "run and exec"),
+            MaxRecovery = Time("max-recovery", applies: true, ""),
             MaxDelay = Time("max-delay", _use == ScenarioUse.Exec, "exec"),
             MaxLost = Count("max-lost"),
             MaxDuplicated = Count("max-duplicated"),

@@ -15,7 +15,8 @@ internal static class Outages
     private const int AllRegisters = 0;
 
     /// <summary>All of them, however short.</summary>
-    public static IEnumerable<Outage> Of(History history)
+    /// <param name="maxIdle">An outage ends at its last failure if no write is attempted for this long.</param>
+    public static IEnumerable<Outage> Of(History history, TimeSpan? maxIdle = null)
     {
         Dictionary<int, Trying> keys = [];
         foreach (Operation operation in history.Operations.OfKind(IsWrite))
@@ -24,7 +25,7 @@ internal static class Outages
             {
                 if (!keys.TryGetValue(key, out Trying? trying))
                 {
-                    keys.Add(key, trying = new Trying());
+                    keys.Add(key, trying = new Trying(maxIdle));
                 }
 
                 if (trying.Take(operation, key) is { } outage)
@@ -78,7 +79,7 @@ internal static class Outages
         operation.Function == Functions.Write ? [AllRegisters] : operation.Sends().ConvertAll(send => send.Key);
 
     /// <summary>What is known of one key at the moment.</summary>
-    private sealed class Trying
+    private sealed class Trying(TimeSpan? maxIdle)
     {
         /// <summary>By process, what is under way.</summary>
         private readonly Dictionary<int, Operation> _underWay = [];
@@ -92,16 +93,19 @@ internal static class Outages
 
         public Outage? Take(Operation operation, int key)
         {
+            long previous = LastHeard;
             LastHeard = operation.Time;
             if (operation.Type == OperationType.Invoke)
             {
+                bool wasIdle = _underWay.Count == 0 && operation.Time - previous > maxIdle?.TotalNanoseconds;
+                Outage? abandoned = wasIdle && Since is { } first ? new(key, From, previous, first, null) : null;
                 _underWay[operation.Process] = operation;
-                if (Since is null)
+                if (Since is null || wasIdle)
                 {
                     (Since, From) = (operation, operation.Time);
                 }
 
-                return null;
+                return abandoned;
             }
 
             _underWay.Remove(operation.Process);

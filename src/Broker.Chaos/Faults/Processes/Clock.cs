@@ -13,6 +13,7 @@ internal sealed class Clock : Fault
     ];
 
     private IReadOnlyList<Node> _wrong = [];
+    private double _skew;
 
     public static string? Library => Array.Find(Libraries, File.Exists);
 
@@ -21,6 +22,8 @@ internal sealed class Clock : Fault
     public override string Description => "the wall clock jumps forward or backward by up to days, or runs too fast";
 
     public override Needs Needs => Needs.FakeTime;
+
+    public override string? Effect => _skew < 0.5 ? null : $"a broker reported a clock error of {_skew:0} s";
 
     public override Task PrepareAsync(Rig rig)
     {
@@ -57,14 +60,16 @@ internal sealed class Clock : Fault
         return Task.FromResult(time);
     }
 
-    public override Task EndAsync(Rig rig)
+    public override async Task EndAsync(Rig rig)
     {
+        string[] metrics = ["broker_clock_skew_seconds", "broker_clock_uncertainty_seconds"];
+        double?[] errors = await Task.WhenAll(
+            _wrong.SelectMany(node => metrics.Select(metric => rig.Cluster.ReadMetricAsync(node, metric))));
+        _skew = errors.Select(error => Math.Abs(error ?? 0)).DefaultIfEmpty().Max();
         foreach (Node node in _wrong)
         {
             File.WriteAllText(FileOf(node), "+0");
         }
-
-        return Task.CompletedTask;
     }
 
     private static string FileOf(Node node) => $"{node.Home}.clock";

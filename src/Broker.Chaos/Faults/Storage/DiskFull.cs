@@ -4,13 +4,19 @@ namespace Broker.Chaos.Faults.Storage;
 
 internal sealed class DiskFull : Fault
 {
+    /// <summary>The file system keeps a few blocks that no file can take.</summary>
+    private const long Reserve = 1 << 20;
+
     private IReadOnlyList<Node> _full = [];
+    private bool _wasFull;
 
     public override string Name => "disk-full";
 
     public override string Description => "the broker runs out of disk space";
 
     public override Needs Needs => Needs.Root;
+
+    public override string? Effect => _wasFull ? "the disk had no free space" : null;
 
     public override Task PrepareAsync(Rig rig) => rig.Disks.PrepareAsync();
 
@@ -22,6 +28,7 @@ internal sealed class DiskFull : Fault
             rig.Disks.Of(node).Fill();
         }
 
+        _wasFull = victims.Any(node => new DriveInfo(node.Home).AvailableFreeSpace < Reserve);
         return Task.FromResult("");
     }
 

@@ -24,6 +24,8 @@ internal sealed class HungDisk(string name, DiskCalls calls, string description)
 
     public override string Outcome => $"{Blocked - _blockedBefore} calls were blocked";
 
+    public override string? Effect => Blocked > _blockedBefore ? Outcome : null;
+
     private int Blocked => _shims.Values.Sum(shim => shim.Blocked);
 
     public override Needs Needs => Needs.Compiler;

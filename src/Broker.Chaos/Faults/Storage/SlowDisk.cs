@@ -20,9 +20,11 @@ internal sealed class SlowDisk : Fault
 
     public override bool IsBearable => true;
 
-    public override string Outcome => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{_delays.Values.Sum(delay => delay.Delayed) - _delayedBefore} flushes were delayed");
+    public override string Outcome => $"{Delayed - _delayedBefore} flushes were delayed";
+
+    public override string? Effect => Delayed > _delayedBefore ? Outcome : null;
+
+    private int Delayed => _delays.Values.Sum(delay => delay.Delayed);
 
     public override Needs Needs => Needs.Compiler;
 
@@ -31,7 +33,7 @@ internal sealed class SlowDisk : Fault
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         _slow = victims;
-        _delayedBefore = _delays.Values.Sum(delay => delay.Delayed);
+        _delayedBefore = Delayed;
         int milliseconds = dice.Next(LeastMs, MostMs + 1);
         SetAll(milliseconds);
         return Task.FromResult(string.Create(CultureInfo.InvariantCulture, $"{milliseconds} ms"));

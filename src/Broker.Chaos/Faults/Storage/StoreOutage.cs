@@ -5,6 +5,8 @@ namespace Broker.Chaos.Faults.Storage;
 internal sealed class StoreOutage : Fault
 {
     private IReadOnlyList<Node> _disconnected = [];
+    private double _errorsBefore;
+    private double _errors;
 
     public override string Name => "store-outage";
 
@@ -15,19 +17,25 @@ internal sealed class StoreOutage : Fault
     // Local writes and reads must continue.
     public override int Impairs(int victims, int brokers) => 0;
 
-    public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
+    public override string? Effect => _errors > 0 ? $"{_errors} requests to the store failed" : null;
+
+    public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
+        _errorsBefore = await CountErrorsAsync(rig, victims);
         _disconnected = victims;
         foreach (Node node in victims)
             rig.Store!.Disconnect(node);
-        return Task.FromResult("");
+        return "";
     }
 
-    public override Task EndAsync(Rig rig)
+    public override async Task EndAsync(Rig rig)
     {
         foreach (Node node in _disconnected)
             rig.Store!.Reconnect(node);
+        _errors = await CountErrorsAsync(rig, _disconnected) - _errorsBefore;
         _disconnected = [];
-        return Task.CompletedTask;
     }
+
+    private static async Task<double> CountErrorsAsync(Rig rig, IEnumerable<Node> nodes) => (await Task.WhenAll(
+        nodes.Select(node => rig.Cluster.ReadMetricAsync(node, "broker_remote_storage_errors_total")))).Sum() ?? 0;
 }

@@ -34,6 +34,9 @@ internal static class LatencyPanel
                 }
                 else
                 {
+                    // A path of one point would be invisible.
+                    if (points is [var (x, y)])
+                        drawing.Line(style, x - 2, y, x + 2, y);
                     drawing.Path(style, points);
                     points.Clear();
                 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Chaos.Checkers.Cluster;
 using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Reports.Charts;
@@ -9,7 +10,9 @@ namespace Broker.Chaos.Reports.Charts;
 /// </summary>
 internal static class Timeline
 {
-    private const int SliceCount = 220;
+    private const int MaxSlices = 220;
+    private const int MinSlices = 12;
+    private const int WritesPerSlice = 10;
     private const int Marks = 12;
     private const long Second = 1_000_000_000;
     private const double Gap = 26;
@@ -22,7 +25,7 @@ internal static class Timeline
         History history = report.History;
         long duration = history.Operations.IsEmpty ? 1 : history.Operations[^1].Time;
         ImmutableArray<FaultWindow> faults = report.Faults;
-        Slice[] slices = Slices.Of(history, SliceCount);
+        Slice[] slices = Slices.Of(history, SliceCountFor(history));
         Drawing drawing = new(duration);
 
         FaultLanes.Draw(drawing, faults);
@@ -49,6 +52,12 @@ internal static class Timeline
 
         return drawing.ToString();
     }
+
+    /// <summary>At a low rate, slices are longer, so that each has enough writes for a rate and a median.</summary>
+    private static int SliceCountFor(History history) => Math.Clamp(
+        history.CompletionsOf(Outages.IsWrite).Take(MaxSlices * WritesPerSlice).Count() / WritesPerSlice,
+        MinSlices,
+        MaxSlices);
 
     /// <summary>Where any fault is on, once.</summary>
     private static void DrawShades(Drawing drawing, ImmutableArray<FaultWindow> faults, double top, double bottom)

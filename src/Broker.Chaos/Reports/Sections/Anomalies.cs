@@ -9,13 +9,23 @@ internal static class Anomalies
 {
     public static string Write(Report report) => report.Verdict.Findings.IsEmpty ? "" : $"""
         <section>
-        <h2>{(report.Verdict.IsValid ? "Allowed anomalies" : "Anomalies")}</h2>
+        <h2>{TitleOf(report.Verdict.Outcome)}</h2>
         {string.Join('\n', report.Verdict.Findings.Select(finding => Write(finding, report.MeaningOf(finding.Name))))}
         </section>
         """;
 
+    private static string TitleOf(Outcome outcome) => outcome switch
+    {
+        Outcome.Passed => "Allowed anomalies",
+        Outcome.Inconclusive => "What was not tested",
+        _ => "Anomalies",
+    };
+
+    private static string StyleOf(Finding finding) =>
+        finding.Allowed is not null ? "allowed" : finding.IsError ? "failure inconclusive" : "failure";
+
     private static string Write(Finding finding, string meaning) => $"""
-        <details id="{finding.Name}" {(finding.Allowed is null ? "class=\"failure\" open" : "class=\"allowed\"")}>
+        <details id="{finding.Name}" class="{StyleOf(finding)}" {(finding.Allowed is null ? "open" : "")}>
         <summary><b>{finding.Name}</b> <span class="count">{Text.Count(finding)}</span>
         <span class="meaning">{Text.Html(meaning)}</span></summary>
         {(finding.Allowed is { } why ? $"<p class=\"note\">Allowed: {Text.Html(why)}.</p>" : "")}

@@ -16,6 +16,11 @@ internal static class CheckerList
             <ul class="checkers">
             {string.Join('\n', verdict.Checked.Select(name => Write(report, name, found.GetValueOrDefault(name))))}
             </ul>
+            <details><summary>{verdict.Skipped.Length} had nothing to check</summary>
+            <ul class="checkers">
+            {string.Join('\n', verdict.Skipped.Select(each => $"<li><b>{each.Name}</b>{Text.Html(each.Reason)}</li>"))}
+            </ul>
+            </details>
             </section>
             """;
     }

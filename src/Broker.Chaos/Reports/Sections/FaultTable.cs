@@ -22,7 +22,7 @@ internal static class FaultTable
     private static string EachFault(ImmutableArray<FaultWindow> faults) => faults.IsEmpty ? "" : $"""
         <details><summary>Each fault</summary>
         <div class="scroll"><table>
-        <tr><th class="number">from<th class="number">to<th>fault<th>target<th>effect
+        <tr><th class="number">from<th class="number">to<th>fault<th>target<th>details<th>observed effect
         <th class="number">write pause</tr>
         {string.Join('\n', faults.Select(Write))}
         </table></div>
@@ -38,7 +38,8 @@ internal static class FaultTable
 
     private static string Write(FaultWindow fault) => $"""
         <tr><td class="number">{Text.Clock(fault.From)}<td class="number">{Text.Clock(fault.To)}
-        <td>{Text.Html(fault.Name)}<td>{Text.Html(fault.Victims)}<td>{Text.Html(fault.Deeds)}
+        <td>{Text.Html(fault.Name)}<td>{Text.Html(fault.Victims)}<td class="text">{Text.Html(fault.Deeds)}
+        <td class="text">{Text.Html(string.Join("; ", fault.Effects.DefaultIfEmpty("none")))}
         <td class="number">{Text.Of(fault.LongestOutage)}</tr>
         """;
 }

@@ -13,19 +13,22 @@ internal static class Heading
         int operations = history.Completions.Count();
         int written = history.Logs.Values
             .Sum(log => log.Entries.Count(entry => entry.Writer?.Type == OperationType.Ok));
+        int effective = faults.Count(fault => !fault.Effects.IsEmpty);
         TimeSpan longest = report.Failovers.Select(row => row.Max).DefaultIfEmpty().Max();
         string duration = Text.Clock(history.Operations.IsEmpty ? 0 : history.Operations[^1].Time);
         return $"""
-            <header class="{(verdict.IsValid ? "valid" : "invalid")}">
+            <header class="{Text.Of(verdict.Outcome)}">
             <p class="run">{string.Join(" · ", RunOf(report.Facts).Select(Text.Html))}</p>
             <h1>{Text.Verdict(verdict)}</h1>
-            <p>{Explain(verdict)}</p>
+            <p>{Explain(verdict)} {Coverage.CaveatOf(report)}</p>
             <dl class="figures">
             {Figure(duration, "from first start to last read")}
             {Figure(Text.Of(operations), "operations")}
             {Figure(Text.Of(written), "values acknowledged")}
             {(report.Facts.Fed is { } fed ? Figure(Text.Of(fed), "records fed to the program") : "")}
-            {Figure(Text.Of(faults.Length), faults.Length == 1 ? "fault" : "faults")}
+            {(report.Facts.RequiresEffects && !faults.IsEmpty
+                ? Figure($"{Text.Of(effective)} of {Text.Of(faults.Length)}", "faults took effect")
+                : Figure(Text.Of(faults.Length), faults.Length == 1 ? "fault" : "faults"))}
             {Figure(Text.Of(longest), "longest write pause")}
             </dl>
             </header>
@@ -54,7 +57,7 @@ internal static class Heading
     }
 
     private static string Explain(Verdict verdict) => verdict.IsValid
-        ? $"{verdict.Checked.Length} checkers verified the history of client operations."
+        ? $"{verdict.Checked.Length} checkers passed, and {verdict.Skipped.Length} had nothing to check."
         : string.Join(" · ", verdict.Failures.Select(
             finding => $"<a href=\"#{finding.Name}\">{finding.Name}</a> {Text.Count(finding)}"));
 

@@ -38,6 +38,11 @@ internal sealed class ChaosVerifyCommand : ClientCommand
         Description = "A config of the run's topics, NAME=VALUE; may be repeated",
     };
 
+    private readonly Option<bool> _requireFailover = new("--require-failover")
+    {
+        Description = "Make the run inconclusive, with exit code 2, unless one of its partitions had a failover",
+    };
+
     private readonly Option<bool> _canary = new("--canary")
     {
         Description = "Write and read 10 records per second until stopped, and export metrics to Prometheus",
@@ -57,7 +62,7 @@ internal sealed class ChaosVerifyCommand : ClientCommand
         : base("verify", "Run a checked workload on a deployed cluster while you or a scenario inject faults")
     {
         _flags = new LoadFlags(this, ScenarioUse.Verify, Defaults, "How long to run [default: 1m, or the scenario]");
-        Option[] options = [_prefix, _replicas, _configs, _canary, _listen, _partitions];
+        Option[] options = [_prefix, _replicas, _configs, _requireFailover, _canary, _listen, _partitions];
         Options.AddAll(options);
         _output = new ChaosOutput(this);
     }
@@ -80,13 +85,16 @@ internal sealed class ChaosVerifyCommand : ClientCommand
 
         (Report report, string folder) = await verification.RunAsync(interruption.Stop, interruption.Abort);
         int code = _output.Print(parsed, report, folder);
-        ExitCode = code == 0 && interruption.Stop.IsCancellationRequested ? Interruption.ExitCode : code;
+
+        // An interrupted run has not had the time to inject its faults. Errors that it did have still count.
+        bool isOnlyUntested = report.Verdict.Failures.All(finding => FaultChecks.Names.Contains(finding.Name));
+        ExitCode = isOnlyUntested && interruption.Stop.IsCancellationRequested ? Interruption.ExitCode : code;
     }
 
     private VerifyOptions Read(ParseResult parsed, bool isCanary)
     {
         string[] unused = isCanary
-            ? ["--scenario", "--workload", "--report", "--junit", "--heal-timeout", "--seed"]
+            ? ["--scenario", "--workload", "--report", "--junit", "--heal-timeout", "--seed", _requireFailover.Name]
             : [_listen.Name, _partitions.Name];
         if (Options.FirstOrDefault(each => unused.Contains(each.Name) && parsed.GetResult(each) is not null) is { } bad)
             throw new UsageException($"{bad.Name} {(isCanary ? "does not apply to" : "needs")} --canary");
@@ -99,6 +107,7 @@ internal sealed class ChaosVerifyCommand : ClientCommand
         return options with
         {
             Prefix = prefix,
+            RequiresFailover = parsed.GetValue(_requireFailover),
             Command = _flags.CommandLine(parsed, "broker", options.Seed),
             Topics = new TopicSettings
             {

@@ -1,0 +1,71 @@
+using System.Collections.Immutable;
+using Broker.Chaos.Histories;
+using Broker.Chaos.Scenarios;
+
+namespace Broker.Chaos.Reports;
+
+/// <summary>The situations that a run did and did not put its subject in, counted from what was observed.</summary>
+internal static class Coverage
+{
+    public const string Failover = "failover";
+
+    private static readonly string[] LinkFaults =
+        ["isolate", "halves", "ring", "bridge", "one-way", "broken-link", "blocked-dial"];
+
+    private static readonly string[] DiskFaults =
+        ["slow-disk", "hung-disk", "hung-flush", "hung-read", "disk-full", "power", "wipe", "flip", "truncate"];
+
+    public static ImmutableArray<Exercise> Of(Report report) => !report.Facts.RequiresEffects ? [] :
+    [
+        .. report.Facts.IsDeployed ? OfDeployedCluster(report) : OfLocalCluster(report),
+        .. report.Facts.Program is null ? OfWorkload(report.History) : [],
+        .. report.Facts.Exercises ?? [],
+    ];
+
+    /// <summary>The sentence that qualifies a pass, if the run saw no failover.</summary>
+    public static string? CaveatOf(Report report) =>
+        report.Exercises.Any(each => each is { Name: Failover, Times: 0 })
+        && report.Faults.All(fault => fault.Effects.IsEmpty)
+            ? "No failover was observed, so this run says nothing about fault tolerance."
+            : null;
+
+    private static Exercise[] OfDeployedCluster(Report report) =>
+    [
+        new(
+            Failover,
+            Count(report.History, Functions.Failover),
+            "stop a leader while it runs, or use --scenario; --require-failover enforces it"),
+        new("replica out of sync", Count(report.History, Functions.LeftIsr), "keep a broker down for longer"),
+    ];
+
+    private static Exercise[] OfLocalCluster(Report report)
+    {
+        FaultWindow[] faults = [.. report.Faults.Where(fault => !fault.Effects.IsEmpty)];
+        TimeSpan limit = report.Facts.Promises.Recovery ?? Objectives.PromisedRecovery;
+        int probed = report.History.With(name => name.StartsWith(Functions.Probe, StringComparison.Ordinal))
+            .Count(probe => probe.Type == OperationType.Ok
+                && Array.Exists(faults, fault => fault.From < probe.Time && probe.Time < fault.To));
+        return
+        [
+            new(Failover, Count(report.History, Functions.Failover), "--faults kill --target leader"),
+            new("broker restart", Count(report.History, Functions.Stopped), "--faults kill,restart"),
+            new("broken link", faults.Count(fault => LinkFaults.Contains(fault.Name)), "--faults isolate"),
+            new("disk fault", faults.Count(fault => DiskFaults.Contains(fault.Name)), "--faults hung-disk,wipe"),
+            new(
+                "lasting fault",
+                faults.Count(fault => (fault.To - fault.From) / 1e9 > limit.TotalSeconds),
+                "--longest-fault 1m"),
+            new("new client during a fault", probed, "--recovery 30s"),
+        ];
+    }
+
+    private static Exercise[] OfWorkload(History history) =>
+    [
+        new("consumer group", Count(history, Functions.Subscribe), "--workload group"),
+        new("transaction", Count(history, Functions.Txn) + Count(history, Jobs.Process), "--workload bank"),
+        new("queued job", Count(history, Jobs.Accept) + Count(history, Jobs.Process), "--workload share"),
+    ];
+
+    private static int Count(History history, string function) => history.Operations
+        .OfKind(kind => kind.Function == function && (kind.IsNemesis || kind.Type == OperationType.Ok)).Count();
+}

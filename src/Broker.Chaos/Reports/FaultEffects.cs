@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using Broker.Chaos.Checkers.Cluster;
+using Broker.Chaos.Faults;
+using Broker.Chaos.Histories;
+
+namespace Broker.Chaos.Reports;
+
+/// <summary>Finds what proves, in a history, that each injected fault took effect.</summary>
+internal sealed class FaultEffects
+{
+    /// <summary>Writes are slow when they take this many times as long as they do without a fault.</summary>
+    private const int Slowdown = 4;
+
+    /// <summary>The cluster's state is polled, so a change can be recorded this long after its fault.</summary>
+    private const long Grace = 3_000_000_000;
+
+    // Less than these is the noise of a busy machine.
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(20);
+
+    private readonly History _history;
+    private readonly ImmutableArray<FaultWindow> _windows;
+    private readonly Operation[] _observations;
+    private readonly Lazy<TimeSpan> _usualLatency;
+    private readonly Lazy<TimeSpan> _usualPause;
+
+    private FaultEffects(History history, ImmutableArray<FaultWindow> windows)
+    {
+        (_history, _windows) = (history, windows);
+        _observations = [.. history.With(name => name is Functions.Failover or Functions.LeftIsr or Functions.Stopped)];
+        _usualLatency = new(() => MedianLatency(Writes.Where(write => IsQuiet(write.Time, write.Time))));
+        _usualPause = new(() => Outages.Of(history).Where(outage => IsQuiet(outage.From, outage.To))
+            .Select(outage => outage.Length).DefaultIfEmpty().Max());
+    }
+
+    private IEnumerable<Operation> Writes => _history.CompletionsOf(Outages.IsWrite);
+
+    /// <summary>The history's faults, each with its <see cref="FaultWindow.Effects"/>.</summary>
+    public static ImmutableArray<FaultWindow> Of(History history)
+    {
+        FaultEffects effects = new(history, FaultWindows.Of(history));
+        return [.. effects._windows.Select(window => window with { Effects = effects.Find(window) })];
+    }
+
+    private ImmutableArray<string> Find(FaultWindow window)
+    {
+        if (window.Deeds.Contains(Fault.NoEffect, StringComparison.Ordinal))
+            return [];
+        ImmutableArray<string> effects = [.. window.Effects.Concat(OnBrokers(window)).Distinct()];
+
+        // What clients noticed names no broker, so it proves nothing while another fault is active.
+        bool isAlone = _windows.Count(other => other.From < window.To && window.From < other.To) <= 1;
+        return effects.IsEmpty && isAlone && OnClients(window) is { } noticed ? [noticed] : effects;
+    }
+
+    private IEnumerable<string> OnBrokers(FaultWindow window)
+    {
+        long end = _windows.Select(next => next.From).Where(from => from > window.To).Append(window.To + Grace).Min();
+        return from observation in _observations
+               where observation.Time >= window.From && observation.Time <= end
+               let broker = ((Told)observation.Value).Text
+               where window.Brokers.Contains(broker) || !window.Brokers.Any()
+               select observation.Function switch
+               {
+                   Functions.Failover => $"leadership moved from broker {broker}",
+                   Functions.LeftIsr => $"broker {broker} left an ISR",
+                   _ => $"broker {broker} exited",
+               };
+    }
+
+    private string? OnClients(FaultWindow window)
+    {
+        IEnumerable<Operation> writes =
+            Writes.SkipWhile(write => write.Time < window.From).TakeWhile(write => write.Time <= window.To);
+
+        // Workloads abort some transactions on purpose.
+        int failed = writes.Count(write =>
+            write.Type == OperationType.Info || (write.Type == OperationType.Fail && write.Function != Functions.Txn));
+        if (failed > 0)
+            return failed == 1 ? "a write failed" : $"{Text.Of(failed)} writes failed";
+        if (window.LongestOutage >= ShortestPause && window.LongestOutage >= _usualPause.Value * Slowdown)
+            return $"writes paused for {Text.Of(window.LongestOutage)}";
+        (TimeSpan latency, TimeSpan usual) = (MedianLatency(writes), _usualLatency.Value);
+        return usual > TimeSpan.Zero && latency >= usual * Slowdown && latency >= usual + ShortestDelay
+            ? $"the median write took {Text.Of(latency)} instead of {Text.Of(usual)}"
+            : null;
+    }
+
+    private bool IsQuiet(long from, long to) => !_windows.Any(window => window.From <= to && from <= window.To);
+
+    private TimeSpan MedianLatency(IEnumerable<Operation> writes)
+    {
+        TimeSpan[] rising =
+        [
+            .. writes.Where(write => write.Type == OperationType.Ok)
+                .Select(write => FunctionSummary.Latency(write, _history)).Order(),
+        ];
+        return FunctionSummary.Percentile(rising, 0.5);
+    }
+}
