@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text.Json.Nodes;
 
 namespace Broker.Chaos.Clusters;
@@ -31,9 +32,18 @@ internal static class BrokerSettings
     /// <summary>The inherited variables that hold such settings, each with null to remove it.</summary>
     public static Dictionary<string, string?> RemovedVariables() =>
         Environment.GetEnvironmentVariables().Keys.Cast<string>()
-            .Where(name => name.StartsWith("BROKER__", StringComparison.Ordinal)
-                && IsDeploymentKey(string.Join('.', name.Split('_', StringSplitOptions.RemoveEmptyEntries).Skip(1))))
+            .Where(name => KeyOf(name) is { } key && IsDeploymentKey(key))
             .ToDictionary(name => name, string? (_) => null);
+
+    /// <summary>A number that the user has set, in the environment that brokers inherit or in the overrides.</summary>
+    public static long? NumberOf(string key, IReadOnlyDictionary<string, string>? overrides)
+    {
+        string? text = Environment.GetEnvironmentVariables().Keys.Cast<string>()
+            .Where(name => key.Equals(KeyOf(name), StringComparison.OrdinalIgnoreCase))
+            .Select(Environment.GetEnvironmentVariable)
+            .FirstOrDefault() ?? overrides?.GetValueOrDefault(key);
+        return long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? number : null;
+    }
 
     public static JsonObject Of(
         Node node, IReadOnlyList<Node> all, int replicas, IReadOnlyDictionary<string, string>? overrides)
@@ -71,4 +81,8 @@ internal static class BrokerSettings
             settings[key] = value;
         return settings;
     }
+
+    private static string? KeyOf(string variable) => variable.StartsWith("BROKER__", StringComparison.Ordinal)
+        ? string.Join('.', variable.Split('_', StringSplitOptions.RemoveEmptyEntries).Skip(1))
+        : null;
 }

@@ -10,8 +10,6 @@ namespace Broker.Chaos.Commands;
 /// <summary>The options of a run on local brokers.</summary>
 internal sealed class RunFlags
 {
-    private static readonly TimeSpan SustainedRecovery = TimeSpan.FromSeconds(30);
-
     private readonly Option<string[]> _faults = new("--faults", "-f") { AllowMultipleArgumentsPerToken = true };
     private readonly Option<TimeSpan?> _longestFault;
 
@@ -36,8 +34,7 @@ internal sealed class RunFlags
         Description = "namespaces: each broker has its own network namespace; proxy: brokers run on loopback",
     };
 
-    private readonly Option<TimeSpan?> _recovery = Duration.Option(
-        "Probe every kind of operation, which must resume within this time; 30s with a hung disk", "--recovery");
+    private readonly Option<TimeSpan?> _recovery;
 
     private readonly Option<bool> _secure = new("--secure") { Description = "Run with TLS, SASL and ACLs" };
 
@@ -62,6 +59,10 @@ internal sealed class RunFlags
         _longestFault = Duration.Option(
             $"The maximum fault duration; at least 2s [default: {defaults.LongestFault.TotalSeconds}s]",
             "--longest-fault");
+        _recovery = Duration.LimitOption(
+            "Every kind of operation must resume within this time while a majority is healthy; off starts no probes "
+            + $"[default: 30s{(defaults.Objectives.MaxRecovery is null ? " with a hung disk" : "")}]",
+            "--recovery");
         _network.AcceptOnlyFromAmong([.. Choices.Networks]);
         _nodes.AcceptOnlyFromAmong("3", "5");
         _replicas.AcceptOnlyFromAmong("3", "5");
@@ -100,6 +101,8 @@ internal sealed class RunFlags
         if (network != Requirements.Proxy && options.Scenario is null && !IsGiven(parsed, _faults))
             faults = faults.Where(name => !FaultCatalogue.Make(name).Needs.HasFlag(Needs.Proxy));
         bool isSustained = faults.Any(name => FaultCatalogue.Make(name).IsSustained);
+        TimeSpan? recovery = parsed.GetValue(_recovery) ?? options.Objectives.MaxRecovery
+            ?? (isSustained ? Objectives.PromisedRecovery : defaults.Objectives.MaxRecovery);
         return Validated(options with
         {
             Faults = [.. faults.Except(throughout)],
@@ -112,11 +115,7 @@ internal sealed class RunFlags
             Network = network,
             IsSecure = parsed.GetValue(_secure),
             IsTiered = parsed.GetValue(_tiered) || needs.HasFlag(Needs.Store),
-            Objectives = options.Objectives with
-            {
-                MaxRecovery = parsed.GetValue(_recovery) ?? options.Objectives.MaxRecovery
-                    ?? (isSustained ? SustainedRecovery : null),
-            },
+            Objectives = options.Objectives with { MaxRecovery = recovery > TimeSpan.Zero ? recovery : null },
         });
     }
 

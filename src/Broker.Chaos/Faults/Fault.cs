@@ -1,4 +1,5 @@
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Faults;
 
@@ -33,8 +34,14 @@ internal abstract class Fault
     /// <summary>It outlasts the recovery limit: otherwise its end would hide a cluster that never fails over.</summary>
     public virtual bool IsSustained => false;
 
-    /// <summary>The number of brokers that cannot count toward a healthy majority while it is active.</summary>
+    /// <summary>
+    /// The number of brokers that cannot count toward a healthy majority while it is active. They are among its
+    /// victims, unless there are more of them. Read before and after <see cref="BeginAsync"/>.
+    /// </summary>
     public virtual int Impairs(int victims, int brokers) => victims;
+
+    /// <summary>The links that cannot count toward a healthy majority. Read after <see cref="BeginAsync"/>.</summary>
+    public virtual IReadOnlyCollection<Link> BrokenLinks => [];
 
     /// <summary>Before the brokers start for the first time: what the fault needs under them.</summary>
     public virtual Task PrepareAsync(Rig rig) => Task.CompletedTask;

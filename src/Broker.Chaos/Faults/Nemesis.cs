@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Faults.Links;
 using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Faults;
@@ -13,7 +14,21 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentBag<string> _fired = [];
-    private readonly Dictionary<Fault, int> _impaired = [];
+    private readonly Dictionary<Fault, Impairment> _impaired = [];
+    private RaftGroups? _groups;
+    private bool _hasMajority = true;
+
+    /// <summary>Called when a fault has been injected.</summary>
+    public Action? OnInjected { get; init; }
+
+    /// <summary>Selects the topics that must stay available, besides the internal ones.</summary>
+    public Func<string, bool> IsChecked { get; init; } = _ => true;
+
+    /// <summary>The brokers' <c>min.insync.replicas</c>.</summary>
+    public int MinInSync { get; init; } = 1;
+
+    /// <summary>Whether the active faults leave every partition and the metadata quorum a healthy majority.</summary>
+    public bool HasMajority => Volatile.Read(ref _hasMajority);
 
     /// <summary>The names of the faults injected so far.</summary>
     public IEnumerable<string> Fired => _fired;
@@ -52,15 +67,17 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
 
     public async Task StrikeAsync(Strike strike, CancellationToken until)
     {
-        if (!await Deadline.SleepAsync(strike.After, until))
-        {
-            return;
-        }
+        if (await Deadline.SleepAsync(strike.After, until))
+            await StrikeAsync(strike, () => Deadline.SleepAsync(strike.Lasts, until));
+    }
 
+    /// <summary>Keeps a fault active until <paramref name="hold"/> has ended.</summary>
+    public async Task StrikeAsync(Strike strike, Func<Task> hold)
+    {
         try
         {
             await BeginAsync(strike);
-            await Deadline.SleepAsync(strike.Lasts, until);
+            await hold();
         }
         finally
         {
@@ -71,10 +88,17 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     private async Task BeginAsync(Strike strike)
     {
         Random dice = new(strike.Seed);
+
+        // The second fault of a round must not wait for brokers that the first one has stopped.
+        if (HasMajority && strike.After == TimeSpan.Zero)
+            _groups = await RaftGroups.DescribeAsync(rig.Cluster, IsChecked, MinInSync) ?? _groups;
         Victims victims = await sights.FindAsync(strike, dice);
         Tell(Functions.Start + strike.Fault.Name, $"{victims}");
-        SetImpaired(strike.Fault, strike.Fault.Impairs(victims.Nodes.Count, rig.Cluster.Nodes.Count));
+        int[] ids = [.. victims.Nodes.Select(node => node.Id)];
+        SetImpaired(strike.Fault, Impairment.Of(strike.Fault, ids, rig.Cluster.Nodes.Count));
         string told = await strike.Fault.BeginAsync(rig, victims.Nodes, dice);
+        SetImpaired(strike.Fault, Impairment.Of(strike.Fault, ids, rig.Cluster.Nodes.Count));
+        OnInjected?.Invoke();
         if (told != Fault.NoEffect)
         {
             _fired.Add(strike.Fault.Name);
@@ -89,22 +113,30 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     private async Task EndAsync(Strike strike)
     {
         await strike.Fault.EndAsync(rig);
+
+        // A link counts as soon as it is healed, but a broker only when it is ready.
+        if (strike.Fault is Partition)
+            SetImpaired(strike.Fault, null);
         await WaitReadyAsync();
         if (strike.Fault.Effect is { } effect)
             Tell(Functions.Effect + strike.Fault.Name, effect);
         Tell(Functions.Stop + strike.Fault.Name, strike.Fault.Outcome);
-        SetImpaired(strike.Fault, 0);
+        SetImpaired(strike.Fault, null);
     }
 
-    // The metadata quorum has three voters in a cluster of any size, so two impaired brokers may be a majority.
-    private void SetImpaired(Fault fault, int brokers)
+    private void SetImpaired(Fault fault, Impairment? impairment)
     {
         lock (_impaired)
         {
-            bool wasLost = _impaired.Values.Sum() > 1;
-            _impaired[fault] = brokers;
-            if (wasLost != _impaired.Values.Sum() > 1)
-                Tell(wasLost ? Functions.MajorityRestored : Functions.MajorityLost, "");
+            if (impairment is null)
+                _impaired.Remove(fault);
+            else
+                _impaired[fault] = impairment;
+            RaftGroups groups = _groups ?? RaftGroups.AnyThree(rig.Cluster.Nodes.Count, MinInSync);
+            bool hasMajority = groups.AreHealthy(_impaired.Values);
+            if (hasMajority != _hasMajority)
+                Tell(hasMajority ? Functions.MajorityRestored : Functions.MajorityLost, "");
+            Volatile.Write(ref _hasMajority, hasMajority);
         }
     }
 

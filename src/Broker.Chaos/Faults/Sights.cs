@@ -1,4 +1,5 @@
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
 using Broker.Model;
 
@@ -9,7 +10,9 @@ namespace Broker.Chaos.Faults;
 /// <param name="isPlayed">Whether clients use this partition, so that its leader is worth hitting.</param>
 internal sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isPlayed)
 {
-    private static readonly string[] Coordinating = ["__consumer_offsets", "__transaction_state"];
+    private const string GroupTopic = "__consumer_offsets";
+    private const string TransactionTopic = "__transaction_state";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     /// <summary>The broker that a fault must not hit, if any.</summary>
@@ -62,11 +65,12 @@ internal sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isP
             }
 
             IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync();
+            string[] coordinating = aim == Aim.Coordinator ? await FindCoordinatingAsync(client) : [];
             var partitions = topics
                 .SelectMany(topic => topic.Partitions.Select(
                     partition => (Name: new TopicPartition(topic.Name, partition.Index), partition.Leader)))
                 .Where(partition => aim == Aim.Coordinator
-                    ? Coordinating.Contains(partition.Name.Topic)
+                    ? coordinating.Contains(partition.Name.Topic)
                     : isPlayed(partition.Name))
                 .ToList();
             return partitions.Count == 0
@@ -77,6 +81,24 @@ internal sealed class Sights(NodeCluster cluster, Func<TopicPartition, bool> isP
         {
             return null;
         }
+    }
+
+    /// <summary>The probes use both kinds of coordinator, but the workload may use only one.</summary>
+    private static async Task<string[]> FindCoordinatingAsync(BrokerClient client)
+    {
+        try
+        {
+            bool hasGroups = (await client.Groups.ListAsync()).Groups.Any(group => !Probes.Owns(group.Id));
+            bool hasTransactions = (await client.Transactions.ListAsync()).Any(each => !Probes.Owns(each.Id));
+            if (hasGroups != hasTransactions)
+                return [hasGroups ? GroupTopic : TransactionTopic];
+        }
+        catch (Exception failure) when (failure is RequestException or UnreachableException)
+        {
+            // Another fault is active.
+        }
+
+        return [GroupTopic, TransactionTopic];
     }
 
     private Victims? Named(BrokerId leader, string why) =>

@@ -31,7 +31,7 @@ internal sealed class FaultPlan(RunOptions options)
         Schedule schedule = new Schedule(options.Seed, _faults, options.Aims)
         {
             LongestFault = options.LongestFault,
-            SustainedFault = options.Objectives.MaxRecovery.GetValueOrDefault() + Probes.AttemptTimeout,
+            SustainedFault = (options.Objectives.MaxRecovery ?? Objectives.PromisedRecovery) + Probes.AttemptTimeout,
             IsSequential = options.IsSequential,
         }.With(_throughout);
         await nemesis.RunAsync(schedule.Throughout, () =>

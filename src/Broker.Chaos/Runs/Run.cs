@@ -20,9 +20,13 @@ namespace Broker.Chaos.Runs;
 internal sealed class Run(
     RunOptions options, Func<ClientOptions, IClientLibrary> library, Progress progress, ProgramTest? program = null)
 {
+    /// <summary>New clients connect this long after a fault begins, which is within the shortest fault.</summary>
+    private static readonly TimeSpan ProbeDelay = TimeSpan.FromMilliseconds(500);
+
     private readonly RunMonitor _monitor = new(progress);
     private readonly FaultPlan _plan = new(options);
     private readonly List<RunCheck> _checks = [];
+    private readonly List<Exercise> _exercises = [];
     private readonly KeyTable _keys = new();
 
     /// <summary>If set, the brokers serve AMQP, and this wraps the client library with their addresses.</summary>
@@ -52,7 +56,7 @@ internal sealed class Run(
 
         progress.Say("checking the history");
         History history = _monitor.ToHistory();
-        RunFacts facts = options.ToFacts(started) with { Checks = _checks, Keys = _keys.Names };
+        RunFacts facts = options.ToFacts(started) with { Checks = _checks, Exercises = _exercises, Keys = _keys.Names };
         Report report = Report.Of(program?.AddResults(facts, history, folder) ?? facts, history);
         ReportFolder.Write(folder, report);
         if (report.Verdict.IsValid)
@@ -86,11 +90,12 @@ internal sealed class Run(
 
         progress.Say($"starting {options.Nodes} brokers; seed {options.Seed}");
         await cluster.BootstrapAsync(token);
+
+        // Before the program starts, which may run only briefly.
+        await using Probes? probes = await PrepareProbesAsync(stage, token);
         if (program is not null)
             stage = await program.StartAsync(stage, _monitor, folder, token);
         await workload.PrepareAsync(stage, token);
-        Probes? probes = options.Objectives.MaxRecovery is null ? null : new(stage, options.Nodes);
-        await (probes?.PrepareAsync(token) ?? Task.CompletedTask);
         FinalChecks final = new(cluster, _monitor, progress);
         await _monitor.WatchAsync(new Observer(cluster.Connection, cluster, stage.Keys, _monitor), async () =>
         {
@@ -113,11 +118,34 @@ internal sealed class Run(
         }
     }
 
+    private async Task<Probes?> PrepareProbesAsync(Stage stage, CancellationToken token)
+    {
+        if (options.Objectives.MaxRecovery is not { } limit)
+            return null;
+        long groups = BrokerSettings.NumberOf("offsets.topic.num.partitions", options.Settings) ?? 1;
+        Probes probes = new(stage, options.Nodes, (int)Math.Min(groups, options.Nodes), limit);
+        await probes.PrepareAsync(token);
+        foreach ((string kind, string error) in probes.Skipped)
+        {
+            progress.Say($"the {kind} probe is skipped, because the brokers refuse it: {error}");
+            _exercises.Add(new Exercise($"{kind} probe", 0, $"the brokers refuse it: {error}"));
+        }
+
+        return probes;
+    }
+
     private async Task InjectAsync(
         Rig rig, IWorkload workload, Stage stage, Probes? probes, string folder, CancellationToken token)
     {
-        Sights sights = new(rig.Cluster, program is null ? stage.Keys.Contains : program.Uses);
-        Nemesis nemesis = new(rig, sights, _monitor);
+        Sights sights = new(
+            rig.Cluster,
+            program is null ? stage.Keys.Contains : each => !Probes.Owns(each.Topic) && program.Uses(each));
+        Nemesis nemesis = new(rig, sights, _monitor)
+        {
+            OnInjected = () => probes?.Request(ProbeDelay),
+            IsChecked = topic => Probes.Owns(topic) || stage.Keys.Contains(new TopicPartition(topic, 0)),
+            MinInSync = (int)(BrokerSettings.NumberOf("min.insync.replicas", options.Settings) ?? 1),
+        };
         DeployedCluster view = new(stage, options.HealTimeout);
         if (options.Scenario is { HasCommands: true })
             await view.DiscoverAsync(token);
@@ -127,13 +155,16 @@ internal sealed class Run(
         progress.Say($"{options.Clients} clients run {workload.Name}; faults: {(faults == "" ? "none" : faults)}");
 
         Task PlayAsync(CancellationToken until) => _plan.PlayAsync(nemesis, commands, until);
+        async Task DirectAsync(CancellationToken until)
+        {
+            await (program?.DirectAsync(PlayAsync, until) ?? PlayAsync(until));
+
+            // An outage that begins with the last fault is measured until it ends or exceeds the limit.
+            await (probes?.FindStalledAsync(TimeSpan.Zero, until) ?? Task.CompletedTask);
+        }
+
         await Load.RunAsync(
-            workload,
-            stage,
-            options.Clients,
-            until => program?.DirectAsync(PlayAsync, until) ?? PlayAsync(until),
-            probes is null ? null : probes.RunAsync,
-            token);
+            workload, stage, options.Clients, DirectAsync, probes is null ? null : probes.RunAsync, token);
         token.ThrowIfCancellationRequested();
         _monitor.ReportUnfired(names.Concat(options.Throughout).Except(nemesis.Fired).Except(commands.Attempted));
         if (options.Scenario is { HasCommands: true })

@@ -11,7 +11,10 @@ internal sealed record Objectives
     /// <summary>The longest time for which a partition may accept no write.</summary>
     public TimeSpan? MaxWritePause { get; init; }
 
-    /// <summary>The time within which every kind of operation must resume. Null runs no probes.</summary>
+    /// <summary>
+    /// The time within which every kind of operation must resume. Null runs no probes. In a scenario, null selects the
+    /// default, and an infinite time turns it off.
+    /// </summary>
     public TimeSpan? MaxRecovery { get; init; }
 
     /// <summary>The longest time that a record may take from the program's input to its output.</summary>

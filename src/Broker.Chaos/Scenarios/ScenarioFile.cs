@@ -73,7 +73,10 @@ internal sealed partial class ScenarioFile
         return new Objectives
         {
             MaxWritePause = Time("max-write-pause", applies: true, ""),
-            MaxRecovery = Time("max-recovery", applies: true, ""),
+            MaxRecovery = entries.GetValueOrDefault("max-recovery") is YamlScalarNode { Value: Duration.Off }
+                && _use != ScenarioUse.Verify
+                ? Timeout.InfiniteTimeSpan
+                : Time("max-recovery", applies: true, ""),
             MaxDelay = Time("max-delay", _use == ScenarioUse.Exec, "exec"),
             MaxLost = Count("max-lost"),
             MaxDuplicated = Count("max-duplicated"),

@@ -10,8 +10,6 @@ internal sealed class Bridge : Partition
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Leader, Aim.MetadataLeader, Aim.Coordinator, Aim.One];
 
-    public override int Impairs(int victims, int brokers) => brokers / 2;
-
     protected override (IEnumerable<Link> Cut, string Told) Choose(int[] all, int[] victims)
     {
         int[] others = [.. all.Where(node => node != victims[0])];

@@ -15,6 +15,8 @@ internal abstract class Disturb : Traffic
 
     public override Needs Needs => Needs.Namespaces | Needs.TapDevice;
 
+    public override int Impairs(int victims, int brokers) => 0;
+
     public override async Task PrepareAsync(Rig rig)
     {
         await base.PrepareAsync(rig);

@@ -10,8 +10,6 @@ internal sealed class Halves : Partition
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.All];
 
-    public override int Impairs(int victims, int brokers) => brokers / 2;
-
     protected override (IEnumerable<Link> Cut, string Told) Choose(int[] all, int[] victims)
     {
         int[] few = all[..(all.Length / 2)];

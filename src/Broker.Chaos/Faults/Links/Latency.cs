@@ -7,13 +7,26 @@ internal sealed class Latency : Disturb
     private const int LeastMs = 5;
     private const int MostMs = 150;
 
+    /// <summary>With the jitter, the round trip is then at most the promised 150 ms.</summary>
+    private const int MostPromisedMs = 50;
+
+    private int _delay;
+
     public override string Name => "latency";
 
     public override string Description => "packets between brokers are delayed by 5 to 150 ms, plus up to 50% jitter";
 
+    public override int Impairs(int victims, int brokers) => _delay > MostPromisedMs ? victims : 0;
+
+    public override Task EndAsync(Rig rig)
+    {
+        _delay = 0;
+        return base.EndAsync(rig);
+    }
+
     protected internal override Func<TimeSpan, IEnumerable<TimeSpan>> Choose(Random dice, out string told)
     {
-        int delay = dice.Next(LeastMs, MostMs + 1);
+        int delay = _delay = dice.Next(LeastMs, MostMs + 1);
         told = $"{delay} ms plus up to {delay / 2} ms of jitter";
         TimeSpan last = TimeSpan.Zero;
         return sent =>

@@ -10,8 +10,6 @@ internal sealed class MajoritiesRing : Partition
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.All];
 
-    public override int Impairs(int victims, int brokers) => brokers / 2;
-
     /// <summary>
     /// In a ring each hears its neighbours: of three brokers that is everybody, so one link is cut there.
     /// </summary>

@@ -6,16 +6,27 @@ namespace Broker.Chaos.Faults.Links;
 /// <summary>Some brokers do not hear some others. Clients reach all of them.</summary>
 internal abstract class Partition : Fault
 {
+    private Link[] _links = [];
+
+    public override IReadOnlyCollection<Link> BrokenLinks => _links;
+
+    public override int Impairs(int victims, int brokers) => 0;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         int[] all = [.. rig.Cluster.Nodes.Select(node => node.Id)];
         dice.Shuffle(all);
         (IEnumerable<Link> links, string told) = Choose(all, [.. victims.Select(node => node.Id)]);
-        await rig.Cuts.SetAsync(Name, [.. links]);
+        _links = [.. links];
+        await rig.Cuts.SetAsync(Name, [.. _links]);
         return told;
     }
 
-    public override Task EndAsync(Rig rig) => rig.Cuts.SetAsync(Name, []);
+    public override Task EndAsync(Rig rig)
+    {
+        _links = [];
+        return rig.Cuts.SetAsync(Name, []);
+    }
 
     /// <param name="all">All brokers in an order by chance.</param>
     /// <param name="victims">Those that were aimed at.</param>

@@ -8,6 +8,8 @@ internal sealed class Reset : Traffic
 
     public override string Description => "all of a broker's peer and client connections are reset";
 
+    public override int Impairs(int victims, int brokers) => 0;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         await Task.WhenAll(victims.Select(node => NetworkOf(rig).ResetAsync(node.Id)));

@@ -14,6 +14,7 @@ internal sealed class Clock : Fault
 
     private IReadOnlyList<Node> _wrong = [];
     private double _skew;
+    private bool _usesTls;
 
     public static string? Library => Array.Find(Libraries, File.Exists);
 
@@ -25,8 +26,12 @@ internal sealed class Clock : Fault
 
     public override string? Effect => _skew < 0.5 ? null : $"a broker reported a clock error of {_skew:0} s";
 
+    // Only TLS depends on the wall clock: a broker rejects certificates that are not valid yet.
+    public override int Impairs(int victims, int brokers) => _usesTls ? victims : 0;
+
     public override Task PrepareAsync(Rig rig)
     {
+        _usesTls = rig.Cluster.Connection.Tls is not null;
         string library = Library
             ?? throw new ClusterException("'clock' needs libfaketime: install the package of that name");
         foreach (Node node in rig.Cluster.Nodes)

@@ -28,6 +28,9 @@ internal sealed class SlowDisk : Fault
 
     public override Needs Needs => Needs.Compiler;
 
+    // A slow disk still works.
+    public override int Impairs(int victims, int brokers) => 0;
+
     public override async Task PrepareAsync(Rig rig) => _delays = await rig.Disks.PrepareShimsAsync();
 
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)

@@ -1,61 +1,158 @@
+using System.Diagnostics;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
 using Broker.Client;
 using Broker.Client.Health;
+using Broker.Protocol;
 
 namespace Broker.Chaos.Workloads.Liveness;
 
-/// <summary>Tries every kind of operation, and the health check, once a second alongside a workload.</summary>
-internal sealed class Probes(Stage stage, int brokers)
+/// <summary>Tries every kind of operation, and the health check, with new clients alongside a workload.</summary>
+internal sealed class Probes : IAsyncDisposable
 {
+    /// <summary>Their client id, and the start of the names of their topic, groups and transactional ids.</summary>
+    public const string Prefix = "chaos-probe";
+
     public static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(6);
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly ProbeOperations _operations = new(brokers, AttemptTimeout);
+    private readonly Stage _stage;
+    private readonly TimeSpan _limit;
+    private readonly TimeSpan _secondTimeout;
+    private readonly ClientOptions _connection;
+    private readonly ProbeOperations _operations;
+    private readonly List<Probe> _probes = [];
+    private RunningClient? _running;
+
+    /// <param name="groups">The number of group coordinators to cover.</param>
+    /// <param name="limit">The time within which every operation must resume.</param>
+    public Probes(Stage stage, int brokers, int groups, TimeSpan limit)
+    {
+        (_stage, _limit) = (stage, limit);
+
+        // One longer attempt tells a slow cluster from a stalled one, and leaves time for more attempts.
+        _secondTimeout = TimeSpan.FromSeconds(Math.Clamp(limit.TotalSeconds * 0.4, AttemptTimeout.TotalSeconds, 12));
+        _connection = stage.Library.Connection with { ClientId = Prefix, OperationTimeout = _secondTimeout };
+        _operations = new ProbeOperations(brokers, groups, _secondTimeout);
+    }
+
+    /// <summary>Whether a client that stays connected is probed too.</summary>
+    public bool HasRunningClient { get; init; }
+
+    /// <summary>The kinds of operation that the brokers' settings do not allow, each with the error.</summary>
+    public Dictionary<string, string> Skipped { get; } = [];
+
+    /// <summary>Whether a topic, group or transactional id belongs to the probes.</summary>
+    public static bool Owns(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
     /// <summary>Each operation must succeed once, so that a broken probe is not taken for an outage.</summary>
     public async Task PrepareAsync(CancellationToken token)
     {
-        await using BrokerClient client = BrokerClient.Create(stage.Library.Connection);
-        await _operations.PrepareAsync(stage, client, token);
-        foreach (var (kind, runAsync) in _operations.All)
+        await using BrokerClient client = BrokerClient.Create(_stage.Library.Connection with { ClientId = Prefix });
+        await _operations.CreateTopicAsync(client, token);
+
+        // The other operations read what this one writes.
+        await AddAsync(_operations.All[..1], running: null, token);
+        await AddAsync(_operations.All[1..], running: null, token);
+        if (HasRunningClient)
         {
-            await Deadline.UntilAsync($"the first {kind} probe", TimeSpan.FromMinutes(2), async () =>
-            {
-                try
-                {
-                    await AttemptAsync(runAsync);
-                    return true;
-                }
-                catch (InDoubtException)
-                {
-                    return false;
-                }
-            }, token);
+            _running = new RunningClient(BrokerClient.Create(_connection), _operations.WithNames("running"));
+            await AddAsync(_running.All, _running.Client, token);
         }
     }
 
-    public Task RunAsync(CancellationToken until) => Task.WhenAll(
-    [
-        RepeatAsync(Functions.Health, CheckHealthAsync, until),
-        .. _operations.All.Select(
-            probe => RepeatAsync(Functions.Probe + probe.Kind, () => AttemptAsync(probe.RunAsync), until)),
-    ]);
+    public Task RunAsync(CancellationToken until) => Task.WhenAll(_probes
+        .Append(new Probe(Functions.Health, _ => CheckHealthAsync()))
+        .Select(probe => probe.RunAsync(_stage.NewProcess(), until)));
 
-    private Task RepeatAsync(string function, Func<Task<OperationValue>> attempt, CancellationToken until)
+    /// <summary>Adds an attempt at every operation after the delay.</summary>
+    /// <returns>The timestamp at which they are due.</returns>
+    public long Request(TimeSpan delay)
     {
-        ClientProcess process = stage.NewProcess();
-        Stage slower = stage with { Pause = Interval };
-        return slower.TakeTurnsAsync(() => process.DoAsync(function, Nothing.Value, attempt), until);
+        long due = Stopwatch.GetTimestamp() + (long)(delay.TotalSeconds * Stopwatch.Frequency);
+        _probes.ForEach(probe => probe.RequestAt(due));
+        return due;
+    }
+
+    /// <summary>Waits until every operation has succeeded in an attempt that started after the delay.</summary>
+    /// <returns>The operations that have instead been failing for longer than the limit, counted from now.</returns>
+    public async Task<string[]> FindStalledAsync(TimeSpan delay, CancellationToken until)
+    {
+        long started = Stopwatch.GetTimestamp();
+        long due = Request(delay);
+        while (!_probes.TrueForAll(probe => probe.HasSucceededSince(due))
+               && await Deadline.SleepAsync(PollInterval, until))
+        {
+            if (_probes.Exists(probe => probe.StallSince(started) > _limit))
+            {
+                // The probes do not start failing at the same instant.
+                return
+                [
+                    .. _probes.Where(probe => probe.StallSince(started) > _limit / 2)
+                        .Select(probe => probe.Function[Functions.Probe.Length..]),
+                ];
+            }
+        }
+
+        return [];
+    }
+
+    public ValueTask DisposeAsync() => _running?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private static bool IsDisallowed(Exception? failure) => failure is RequestException
+    {
+        Code: ErrorCode.InvalidConfig or ErrorCode.InvalidTransactionTimeout or ErrorCode.InvalidSessionTimeout
+        or ErrorCode.UnsupportedVersion or ErrorCode.PolicyViolation,
+    };
+
+    private async Task AddAsync(
+        (string Kind, ProbeAction RunAsync)[] operations, BrokerClient? running, CancellationToken token)
+    {
+        string?[] refusals = await Task.WhenAll(operations.Select(each => TryAsync(each.Kind, each.RunAsync)));
+        foreach (((string kind, ProbeAction runAsync), string? refusal) in operations.Zip(refusals))
+        {
+            if (refusal is null)
+                _probes.Add(new Probe(Functions.Probe + kind, failures => AttemptAsync(runAsync, running, failures)));
+            else
+                Skipped[kind] = refusal;
+        }
+
+        async Task<string?> TryAsync(string kind, ProbeAction runAsync)
+        {
+            long started = Stopwatch.GetTimestamp();
+            for (int failures = 0; ; failures++)
+            {
+                try
+                {
+                    await AttemptAsync(runAsync, running, failures);
+                    return null;
+                }
+                catch (InDoubtException failure) when (IsDisallowed(failure.InnerException))
+                {
+                    return failure.Message;
+                }
+                catch (InDoubtException failure) when (Stopwatch.GetElapsedTime(started) > TimeSpan.FromMinutes(2))
+                {
+                    throw new ClusterException(
+                        $"the {kind} probe fails without any fault: {failure.Message}; --recovery off runs no probes");
+                }
+                catch (InDoubtException)
+                {
+                    await Task.Delay(PollInterval, token);
+                }
+            }
+        }
     }
 
     private async Task<OperationValue> CheckHealthAsync()
     {
         HealthSeverity severity = default;
-        await AttemptAsync(async (client, token) =>
-            severity = (await ClusterHealthCheck.RunAsync(client, token)).Severity);
+        await AttemptAsync(
+            async (client, token) => severity = (await ClusterHealthCheck.RunAsync(client, token)).Severity,
+            running: null,
+            failures: 0);
         return new Told(severity switch
         {
             HealthSeverity.Error => "error",
@@ -64,21 +161,21 @@ internal sealed class Probes(Stage stage, int brokers)
         });
     }
 
-    /// <summary>Uses a new client, like an application that starts during the fault.</summary>
-    private async Task<OperationValue> AttemptAsync(Func<BrokerClient, CancellationToken, Task> runAsync)
+    /// <param name="running">Null for a new client, like that of an application that starts during the fault.</param>
+    private async Task<OperationValue> AttemptAsync(ProbeAction runAsync, BrokerClient? running, int failures)
     {
-        using CancellationTokenSource timeout = new(AttemptTimeout);
-        await using BrokerClient client =
-            BrokerClient.Create(stage.Library.Connection with { OperationTimeout = AttemptTimeout });
+        TimeSpan limit = failures == 1 ? _secondTimeout : AttemptTimeout;
+        using CancellationTokenSource timeout = new(limit);
+        await using BrokerClient? created = running is null ? BrokerClient.Create(_connection) : null;
         try
         {
             // Closing a producer or consumer may take further timeouts, which must not delay the next attempt.
-            await runAsync(client, timeout.Token).WaitAsync(timeout.Token);
+            await runAsync(running ?? created!, timeout.Token).WaitAsync(timeout.Token);
             return Nothing.Value;
         }
         catch (OperationCanceledException)
         {
-            throw new InDoubtException($"timed out after {AttemptTimeout.TotalSeconds} s");
+            throw new InDoubtException($"timed out after {limit.TotalSeconds} s");
         }
         catch (Exception failure) when (failure is RequestException or IOException)
         {

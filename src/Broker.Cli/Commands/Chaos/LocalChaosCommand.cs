@@ -48,8 +48,13 @@ internal abstract class LocalChaosCommand : Command
     }
 
     /// <summary>One fault at a time, at a partition leader, with nothing that needs privileges.</summary>
-    protected static RunOptions Gentle { get; } =
-        new() { Aims = [Aim.Leader], LongestFault = TimeSpan.FromSeconds(4), IsSequential = true };
+    protected static RunOptions Gentle { get; } = new()
+    {
+        Aims = [Aim.Leader],
+        LongestFault = TimeSpan.FromSeconds(4),
+        IsSequential = true,
+        Objectives = new() { MaxRecovery = Objectives.PromisedRecovery },
+    };
 
     /// <summary>The command that starts this program, whether it is native, a .NET tool or run by dotnet.</summary>
     private static string[] Self => Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
