@@ -12,7 +12,6 @@ import subprocess
 import time
 import urllib.error
 import urllib.request
-import uuid
 
 ROOT = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", ".."))
 BROKER = os.environ.get("BROKER_EXECUTABLE") or os.path.join(ROOT, "src/Broker.Cli/bin/Release/net10.0/broker")
@@ -57,10 +56,6 @@ def wait_for(what, seconds, check, pause=0.05):
 
 class Process:
     """One broker process and its files."""
-
-    # In a mount namespace of its own: nobody else on this machine sees another boot id.
-    UNDER_ANOTHER_KERNEL = ["unshare", "--mount", "sh", "-c",
-                            'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"']
 
     def __init__(self, cluster, number):
         self.cluster = cluster
@@ -115,8 +110,6 @@ class Process:
         command = [*self.cluster.launcher, "serve", "--config", self.config_file]
         for setting in settings:
             command += ["--set", setting]
-        if os.path.exists(self.cluster.boot_file):
-            command = [*self.UNDER_ANOTHER_KERNEL, self.cluster.boot_file, *command]
         with open(self.log_file, "ab") as log:
             self.child = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                           cwd=self.folder, start_new_session=True)
@@ -181,13 +174,12 @@ class Cluster:
     def __init__(self, folder):
         self.folder = os.path.realpath(folder)
         self.launcher = [BROKER]
-        self.boot_file = os.path.join(self.folder, "boot-id")
         names = os.listdir(self.folder) if os.path.isdir(self.folder) else []
         numbers = sorted(int(name[7:-5]) for name in names if name.startswith("broker-") and name.endswith(".json"))
         self.brokers = {number: Process(self, number) for number in numbers}
 
     @staticmethod
-    def configure(folder, count, fresh_ports=False, data=None, overrides=None):
+    def configure(folder, count, fresh_ports=False, overrides=None):
         """Writes the configurations of a new cluster: the samples' own where there are some, ports and all."""
         folder = os.path.realpath(folder)
         os.makedirs(folder, exist_ok=True)
@@ -201,7 +193,7 @@ class Cluster:
             client = f"127.0.0.1:{ports[number - 1] if ports else 9091 + number}"
             peer = f"127.0.0.1:{peers[number]}"
             config["broker.id"] = number
-            config["data.dir"] = (data or {}).get(number, os.path.join(folder, f"broker-{number}"))
+            config["data.dir"] = os.path.join(folder, f"broker-{number}")
             config["listeners"]["client"] = {"bind": client, "advertised": client}
             config["peer"] = {"bind": peer, "advertised": peer}
             config["http.bind"] = f"127.0.0.1:{ports[2 * count + number - 1] if ports else 8079 + number}"
@@ -263,11 +255,6 @@ class Cluster:
             if broker.pid is None:
                 broker.start(settings)
         self.wait_ready()
-
-    def reboot(self):
-        """From their next start on brokers see a boot id that they have not seen before. It takes root."""
-        with open(self.boot_file, "w", encoding="utf-8") as file:
-            file.write(f"{uuid.uuid4()}\n")
 
     def wait_ready(self):
         for broker in self.brokers.values():

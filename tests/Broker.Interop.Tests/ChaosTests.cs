@@ -24,7 +24,6 @@ public sealed class ChaosTests
 
     private static Task<string> RunAsync(string script, params string[] arguments)
     {
-        Requires.Programs("python3");
         Requires.Installed("need_load_tools");
         return ChildProcess.RunAsync(Path.Combine(Tree.Scripts, script), arguments, "", Limit);
     }

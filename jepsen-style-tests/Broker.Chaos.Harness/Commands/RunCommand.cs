@@ -4,6 +4,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Harness.Clients;
+using Broker.Chaos.Harness.Drills;
 using Broker.Chaos.Network;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
@@ -47,6 +48,10 @@ internal sealed class RunCommand : RootCommand
         Subcommands.Add(new FailoverCommand());
         Subcommands.Add(new SoakCommand());
         Subcommands.Add(new CheckCommand());
+        Subcommands.Add(new FileDrill());
+        Subcommands.Add(new KillAllDrill());
+        Subcommands.Add(new DiskFullDrill());
+        Subcommands.Add(PowerCutDrill.CreateParent());
         SetAction(RunAsync);
     }
 

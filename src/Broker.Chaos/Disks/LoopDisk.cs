@@ -11,7 +11,6 @@ namespace Broker.Chaos.Disks;
 /// </summary>
 internal sealed partial class LoopDisk
 {
-    private const int Mebibytes = 1024;
     private const int SmallestPiece = 4096;
 
     // _IOR('X', 125, u32), the same request for ext4, xfs and f2fs; 2 is "do not even write the journal out".
@@ -22,43 +21,52 @@ internal sealed partial class LoopDisk
 
     private readonly string _path;
     private readonly string _image;
+    private readonly DiskFormat _format;
 
-    private LoopDisk(string path) => (_path, _image) = (path, $"{path}.img");
+    private LoopDisk(string path, DiskFormat format) => (_path, _image, _format) = (path, $"{path}.img", format);
 
     private string Ballast => Path.Combine(_path, "ballast");
 
     /// <param name="path">Where it is mounted; the image lies beside it.</param>
-    public static async Task<LoopDisk> CreateAsync(string path)
+    public static async Task<LoopDisk> CreateAsync(string path, DiskFormat format)
     {
-        LoopDisk disk = new(path);
+        LoopDisk disk = new(path, format);
         Directory.CreateDirectory(path);
         await using (FileStream image = File.Create(disk._image))
         {
-            image.SetLength((long)Mebibytes << 20);
+            image.SetLength((long)format.Mebibytes << 20);
         }
 
         // No blocks are kept back for root, which the brokers run as: a full disk is full for them.
-        await Tool.RunAsync("mkfs.ext4", ["-q", "-F", "-m", "0", disk._image]);
+        string[] options = format.FileSystem == DiskFormat.Ext4 ? ["-F", "-m", "0"] : ["-f"];
+        await Tool.RunAsync($"mkfs.{format.FileSystem}", ["-q", .. options, disk._image]);
         await disk.MountAsync();
         return disk;
     }
 
-    /// <summary>Nothing more reaches the disk, what was not flushed is gone, and it is there again.</summary>
-    /// <remarks>Whoever used it has to be dead.</remarks>
+    /// <summary>Discards what was not flushed, and mounts the disk again. Its users must have exited.</summary>
     public async Task LosePowerAsync()
     {
-        string file = Path.Combine(_path, "power");
-        using (SafeFileHandle any = File.OpenHandle(file, FileMode.OpenOrCreate, FileAccess.Write))
-        {
-            uint how = WithoutLogFlush;
-            if (Control(any, Shutdown, ref how) != 0)
-            {
-                throw new ClusterException(
-                    $"cannot simulate power loss on {_image}: "
-                    + $"{new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
-            }
-        }
+        CutPower();
+        await RestorePowerAsync();
+    }
 
+    /// <summary>From now on, nothing reaches the disk.</summary>
+    public void CutPower()
+    {
+        using SafeFileHandle any =
+            File.OpenHandle(Path.Combine(_path, "power"), FileMode.OpenOrCreate, FileAccess.Write);
+        uint how = WithoutLogFlush;
+        if (Control(any, Shutdown, ref how) != 0)
+        {
+            throw new ClusterException(
+                $"cannot simulate power loss on {_image}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
+        }
+    }
+
+    /// <summary>Drops the page cache by mounting the disk again. Its users must have exited.</summary>
+    public async Task RestorePowerAsync()
+    {
         await UnmountAsync();
         await MountAsync();
     }
@@ -113,7 +121,12 @@ internal sealed partial class LoopDisk
     }
 
     // A journal that is written once in five minutes hides nothing that was not flushed.
-    private Task MountAsync() => Tool.RunAsync("mount", ["-t", "ext4", "-o", "loop,commit=300", _image, _path]);
+    private Task MountAsync() => Tool.RunAsync(
+        "mount",
+        [
+            "-t", _format.FileSystem, "-o", _format.FileSystem == DiskFormat.Ext4 ? "loop,commit=300" : "loop", _image,
+            _path,
+        ]);
 
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
     private static partial int Control(SafeFileHandle file, ulong request, ref uint argument);

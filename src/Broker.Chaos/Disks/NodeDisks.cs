@@ -9,6 +9,9 @@ internal sealed class NodeDisks(NodeCluster cluster)
     private readonly Dictionary<int, LoopDisk> _disks = [];
     private readonly Dictionary<Node, DiskShim> _shims = [];
 
+    /// <summary>Applies to disks that are created later.</summary>
+    public DiskFormat Format { get; set; } = new();
+
     public LoopDisk Of(Node node) => _disks[node.Id];
 
     /// <summary>After the brokers have ended: what is on the disks is in their images, and nowhere else.</summary>
@@ -49,7 +52,7 @@ internal sealed class NodeDisks(NodeCluster cluster)
         await Tool.RunAsync("mount", ["--make-rshared", "/"]);
         foreach (Node node in cluster.Nodes)
         {
-            _disks[node.Id] = await LoopDisk.CreateAsync(node.Home);
+            _disks[node.Id] = await LoopDisk.CreateAsync(node.Home, Format);
             node.UseBootFile();
         }
     }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Broker.Chaos.Clusters;
 using Broker.Model;
 using Broker.Testing;
 
@@ -36,12 +35,7 @@ internal sealed class ProxyNetwork : INetwork
 
     public static async Task<ProxyNetwork> CreateAsync(int nodes, bool proxiesClients = false)
     {
-        // A network namespace begins with a loopback that is down.
-        if (Sandbox.IsThere)
-        {
-            await Tool.RunAsync("ip", ["link", "set", "lo", "up"]);
-        }
-
+        await Sandbox.EnableLoopbackAsync();
         return new ProxyNetwork(nodes, proxiesClients);
     }
 

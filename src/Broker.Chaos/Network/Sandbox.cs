@@ -37,4 +37,12 @@ internal static class Sandbox
         await child.StopAsync(StopTimeout);
         return await child.Exited;
     }
+
+    /// <summary>Brings up the loopback of the sandbox, if this process is in one.</summary>
+    public static async Task EnableLoopbackAsync()
+    {
+        // Without an address besides 127.0.0.1, getaddrinfo resolves nothing for librdkafka, not even that address.
+        if (IsThere)
+            await Tool.RunAsync("ip", ["-batch", "-"], "link set lo up\naddress replace 127.0.0.2/8 dev lo\n");
+    }
 }
