@@ -4,6 +4,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
+using Broker.Chaos.Sweeps;
 
 namespace Broker.Chaos.Commands;
 
@@ -48,6 +49,20 @@ internal sealed class RunFlags
         Description = "Inject the faults in random order and often two at once, instead of one after another",
     };
 
+    private readonly Option<bool> _longFaults = new("--long-faults")
+    {
+        Description = "Each fault outlasts the broker session, the disk deadline, the rebuild delay and --recovery",
+    };
+
+    private readonly Option<string[]> _sweep = new("--sweep")
+    {
+        Description = "Break the links between the brokers in every pattern, or in those whose names start with these, "
+            + "such as drop-05 or dial; --dry-run lists them",
+        HelpName = "patterns",
+        Arity = ArgumentArity.ZeroOrMore,
+        AllowMultipleArgumentsPerToken = true,
+    };
+
     public RunFlags(Command command, ScenarioUse use, RunOptions defaults, string time)
     {
         bool hasProgram = use == ScenarioUse.Exec;
@@ -68,7 +83,10 @@ internal sealed class RunFlags
         _replicas.AcceptOnlyFromAmong("3", "5");
         Load = new LoadFlags(command, use, defaults, time);
         Option[] options =
-            [_faults, _aims, _longestFault, _throughout, _nodes, _replicas, _network, _secure, _tiered, _recovery];
+        [
+            _faults, _aims, _longestFault, _longFaults, .. hasProgram ? [] : (Option[])[_sweep], _throughout, _nodes,
+            _replicas, _network, _secure, _tiered, _recovery,
+        ];
         foreach (Option option in defaults.IsSequential ? [.. options, _overlap] : options)
             command.Options.Add(option);
     }
@@ -80,8 +98,15 @@ internal sealed class RunFlags
     /// <exception cref="ClusterException">An option or the scenario file is invalid.</exception>
     public RunOptions Read(ParseResult parsed, RunOptions defaults)
     {
+        bool sweeps = IsGiven(parsed, _sweep);
+        if (sweeps)
+            defaults = Sweep.DefaultsFrom(defaults);
         RunOptions options = Load.Read(parsed, defaults);
-        Option[] scheduling = [_faults, _aims, _longestFault, _overlap];
+        Option[] scheduling = [_faults, _aims, _longestFault, _longFaults, _overlap];
+        if (sweeps && Array.Find(scheduling, each => IsGiven(parsed, each)) is { } replaced)
+            throw new ClusterException($"{replaced.Name} conflicts with --sweep, whose patterns are the faults");
+        if (IsGiven(parsed, _longFaults) && IsGiven(parsed, _longestFault))
+            throw new ClusterException("--longest-fault conflicts with --long-faults, which derives the duration");
         if (options.Scenario is not null && Array.Find(scheduling, each => IsGiven(parsed, each)) is { } conflict)
             throw new ClusterException($"{conflict.Name} conflicts with --scenario, whose steps set the faults");
 
@@ -103,14 +128,17 @@ internal sealed class RunFlags
         bool isSustained = faults.Any(name => FaultCatalogue.Make(name).IsSustained);
         TimeSpan? recovery = parsed.GetValue(_recovery) ?? options.Objectives.MaxRecovery
             ?? (isSustained ? Objectives.PromisedRecovery : defaults.Objectives.MaxRecovery);
+        int nodes = parsed.GetValue(_nodes) ?? defaults.Nodes;
         return Validated(options with
         {
             Faults = [.. faults.Except(throughout)],
             Throughout = throughout,
             Aims = IsGiven(parsed, _aims) ? [.. parsed.GetRequiredValue(_aims)] : defaults.Aims,
             LongestFault = parsed.GetValue(_longestFault) ?? defaults.LongestFault,
+            HasLongFaults = parsed.GetValue(_longFaults),
+            Sweep = sweeps ? LinkPattern.Select(nodes, parsed.GetValue(_sweep) ?? []) : [],
             IsSequential = defaults.IsSequential && !parsed.GetValue(_overlap),
-            Nodes = parsed.GetValue(_nodes) ?? defaults.Nodes,
+            Nodes = nodes,
             Replicas = parsed.GetValue(_replicas) ?? defaults.Replicas,
             Network = network,
             IsSecure = parsed.GetValue(_secure),
@@ -127,6 +155,8 @@ internal sealed class RunFlags
             throw new ClusterException($"--longest-fault: must be at least {Schedule.ShortestFault.TotalSeconds}s");
         if (options.Replicas > options.Nodes)
             throw new ClusterException("the replication factor exceeds the number of brokers; add --nodes 5");
+        if (!options.Sweep.IsEmpty && options is not { Scenario: null, Time: null, Objectives.MaxRecovery: not null })
+            throw new ClusterException("--sweep conflicts with --scenario, --time and --recovery off");
         options.Scenario?.CheckTargets([.. Enumerable.Range(1, options.Nodes)]);
         return options;
     }

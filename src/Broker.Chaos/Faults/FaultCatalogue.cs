@@ -15,6 +15,8 @@ internal static class FaultCatalogue
     [
         () => new Kill(), () => new Pause(), () => new Restart(), () => new RollingRestart(),
         () => new Isolate(), () => new Halves(), () => new MajoritiesRing(), () => new Bridge(), () => new OneWay(),
+        () => new BrokenLink(), () => new OneWayLink(), () => new BlockedDial(), () => new BlockedPort(),
+        () => new SlowConnect(), () => new Distant(),
         () => new PacketLoss(), () => new Latency(), () => new Duplicate(), () => new Reorder(), () => new SlowLink(),
         () => new Reset(),
         () => new LostResponse(), () => new Clock(), () => new ClientKill(),

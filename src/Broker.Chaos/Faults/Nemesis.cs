@@ -115,7 +115,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         await strike.Fault.EndAsync(rig);
 
         // A link counts as soon as it is healed, but a broker only when it is ready.
-        if (strike.Fault is Partition)
+        if (strike.Fault is PeerLinkFault)
             SetImpaired(strike.Fault, null);
         await WaitReadyAsync();
         if (strike.Fault.Effect is { } effect)

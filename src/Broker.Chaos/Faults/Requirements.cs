@@ -50,7 +50,7 @@ internal static class Requirements
             yield return "network namespaces: run as root, or enable unprivileged user namespaces";
         if (needs.HasFlag(Needs.Namespaces) && !AreInstalled("ip", "tc", "nft", "nsenter"))
             yield return "ip, tc, nft and nsenter: install iproute2, nftables and util-linux";
-        if (needs.HasFlag(Needs.TapDevice) && !CanOpenTun())
+        if (needs.HasFlag(Needs.TapDevice) && network == Namespaces && !CanOpenTun())
             yield return $"read and write access to {Tun}";
         if (needs.HasFlag(Needs.Root) && !(Environment.IsPrivilegedProcess && hasSandbox))
             yield return "root with the right to mount loop devices";

@@ -28,6 +28,9 @@ internal sealed class Schedule(int seed, ImmutableArray<Fault> faults, Immutable
     /// <summary>The minimum duration of a fault that <see cref="Fault.IsSustained"/>.</summary>
     public TimeSpan SustainedFault { get; init; }
 
+    /// <summary>If set, the duration of the first fault of every round.</summary>
+    public TimeSpan? FixedDuration { get; init; }
+
     /// <summary>Takes the faults one at a time and in order, so that even a short run injects each.</summary>
     public bool IsSequential { get; init; }
 
@@ -38,6 +41,7 @@ internal sealed class Schedule(int seed, ImmutableArray<Fault> faults, Immutable
     {
         LongestFault = LongestFault,
         SustainedFault = SustainedFault,
+        FixedDuration = FixedDuration,
         IsSequential = IsSequential,
         Throughout =
         [
@@ -58,6 +62,7 @@ internal sealed class Schedule(int seed, ImmutableArray<Fault> faults, Immutable
             TimeSpan broken = TimeSpan.FromSeconds(Draw(dice, (ShortestFault.TotalSeconds, LongestFault.TotalSeconds)));
             if (shuffled[0].IsSustained && broken < SustainedFault)
                 broken = SustainedFault;
+            broken = FixedDuration ?? broken;
             Strike first = new(shuffled[0], AimOf(shuffled[0], dice), dice.Next(), TimeSpan.Zero, broken);
             yield return new Round(quiet, !areTwo ? [first] :
             [

@@ -1,37 +1,31 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 
 namespace Broker.Chaos.Network;
 
 /// <summary>
-/// Finds the broker that opened a loopback connection, in the kernel's socket tables. Reading them is slow, so all
-/// waiting connections share one scan. With a scan each, brokers time out and reconnect faster than they are served.
-/// Thread-safe.
+/// Finds the broker that opened a loopback connection: the kernel returns the socket's inode, and the broker has that
+/// inode among its descriptors. Connections that arrive together share one search of the descriptors. Thread-safe.
 /// </summary>
 internal sealed class Callers
 {
     /// <summary>The caller is not a broker.</summary>
     public const int Unknown = 0;
 
-    private const int LocalAddress = 1;
-    private const int RemoteAddress = 2;
-    private const int SocketNumber = 9;
-
-    private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
-
     private readonly ConcurrentDictionary<int, int> _processes = new();
     private readonly Lock _gate = new();
-    private Task<Dictionary<(int, int), int>> _lastScan = Task.FromResult(new Dictionary<(int, int), int>());
-    private bool _isQueued;
+    private Task<Dictionary<SocketPorts, int>> _lastSearch = Task.FromResult(new Dictionary<SocketPorts, int>());
+
+    /// <summary>The connections of the search that has not started yet.</summary>
+    private HashSet<SocketPorts> _waiting = [];
 
     public void Track(int broker, int process) => _processes[broker] = process;
 
     /// <summary>Returns the id of the broker whose connection has these ports, or <see cref="Unknown"/>.</summary>
-    public async Task<int> FindAsync(int callerPort, int listenerPort) =>
-        (await NextScan()).GetValueOrDefault((callerPort, listenerPort), Unknown);
-
-    private static int PortOf(string address) =>
-        int.Parse(address.AsSpan(address.Length - 4), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+    public async Task<int> FindAsync(int callerPort, int listenerPort)
+    {
+        SocketPorts ports = new(callerPort, listenerPort);
+        return (await Enqueue(ports)).GetValueOrDefault(ports, Unknown);
+    }
 
     private static string[] OpenFilesOf(int process)
     {
@@ -48,42 +42,39 @@ internal sealed class Callers
         }
     }
 
-    // A scan that has already started may miss the caller's connection.
-    private Task<Dictionary<(int, int), int>> NextScan()
+    private Task<Dictionary<SocketPorts, int>> Enqueue(SocketPorts ports)
     {
         lock (_gate)
         {
-            if (!_isQueued)
+            if (_waiting.Count == 0)
             {
-                _isQueued = true;
-                _lastScan = _lastScan.ContinueWith(
-                    _ => Scan(), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+                _lastSearch = _lastSearch.ContinueWith(
+                    _ => Search(), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
             }
 
-            return _lastScan;
+            _waiting.Add(ports);
+            return _lastSearch;
         }
     }
 
-    private Dictionary<(int, int), int> Scan()
+    private Dictionary<SocketPorts, int> Search()
     {
+        HashSet<SocketPorts> wanted;
         lock (_gate)
-        {
-            _isQueued = false;
-        }
+            (wanted, _waiting) = (_waiting, []);
 
-        Dictionary<string, int> owners = [];
-        foreach ((int broker, int process) in _processes)
+        Dictionary<string, SocketPorts> missing = [];
+        foreach ((SocketPorts ports, uint inode) in SocketTable.InodesOf(wanted))
+            missing[$"socket:[{inode}]"] = ports;
+
+        Dictionary<SocketPorts, int> callers = [];
+        foreach ((int broker, int process) in _processes.TakeWhile(_ => missing.Count > 0))
         {
             foreach (string file in OpenFilesOf(process))
-                owners[file] = broker;
-        }
-
-        Dictionary<(int, int), int> callers = [];
-        foreach (string line in Tables.Where(File.Exists).SelectMany(table => File.ReadLines(table).Skip(1)))
-        {
-            string[] fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            if (owners.TryGetValue($"socket:[{fields[SocketNumber]}]", out int owner))
-                callers[(PortOf(fields[LocalAddress]), PortOf(fields[RemoteAddress]))] = owner;
+            {
+                if (missing.Remove(file, out SocketPorts ports))
+                    callers[ports] = broker;
+            }
         }
 
         return callers;

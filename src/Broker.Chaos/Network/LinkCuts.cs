@@ -1,22 +1,19 @@
-using System.Collections.Immutable;
-
 namespace Broker.Chaos.Network;
 
-/// <summary>
-/// What several faults want to have cut at the same time: a link is back when none of them wants it cut.
-/// </summary>
+/// <summary>Combines the links of overlapping faults: a link is healed when none of them needs it broken.</summary>
 internal sealed class LinkCuts(INetwork network)
 {
     private readonly SemaphoreSlim _gate = new(1);
-    private readonly Dictionary<string, ImmutableArray<Link>> _wanted = [];
+    private readonly Dictionary<(string Owner, LinkFault Fault), IReadOnlyCollection<Link>> _wanted = [];
 
-    public async Task SetAsync(string fault, ImmutableArray<Link> links)
+    public async Task SetAsync(string owner, LinkFault fault, IReadOnlyCollection<Link> links)
     {
         await _gate.WaitAsync();
         try
         {
-            _wanted[fault] = links;
-            await network.CutAsync([.. _wanted.Values.SelectMany(wanted => wanted).Distinct()]);
+            _wanted[(owner, fault)] = links;
+            await network.CutAsync(
+                [.. _wanted.Where(each => each.Key.Fault == fault).SelectMany(each => each.Value).Distinct()], fault);
         }
         finally
         {

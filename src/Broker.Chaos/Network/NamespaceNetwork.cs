@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json.Nodes;
 using Broker.Chaos.Clusters;
 using Broker.Model;
 
@@ -25,6 +26,7 @@ internal sealed class NamespaceNetwork : INetwork
     private static readonly TimeSpan ResetTime = TimeSpan.FromMilliseconds(300);
 
     private readonly int _nodes;
+    private readonly BridgeFirewall _firewall = new(node => new HostAndPort(Address(node), PeerPort));
     private Detour? _detour;
 
     private NamespaceNetwork(int nodes) => _nodes = nodes;
@@ -65,18 +67,7 @@ internal sealed class NamespaceNetwork : INetwork
                 """);
         }
 
-        await Tool.RunAsync("nft", ["-f", "-"], """
-            table bridge chaos {
-                set cut { type ipv4_addr . ipv4_addr; }
-                set lossy { type ipv4_addr; }
-                chain forward {
-                    type filter hook forward priority 0;
-                    ip saddr . ip daddr @cut drop;
-                    ip saddr @lossy numgen random mod 100 < 15 drop;
-                    ip daddr @lossy numgen random mod 100 < 15 drop;
-                }
-            }
-            """);
+        await BridgeFirewall.CreateAsync();
         return new NamespaceNetwork(nodes);
     }
 
@@ -91,27 +82,37 @@ internal sealed class NamespaceNetwork : INetwork
 
     public IReadOnlyList<string> Enter(int node) => ["nsenter", $"--net=/run/netns/{Name(node)}"];
 
-    public async Task CutAsync(IReadOnlyCollection<Link> links)
+    /// <remarks>A delay needs <see cref="PrepareDetourAsync"/>, and covers all of a broker's links or none.</remarks>
+    public async Task CutAsync(IReadOnlyCollection<Link> links, LinkFault fault = LinkFault.Drop)
     {
-        // One transaction: no moment without the cuts that stay.
-        StringBuilder commands = new("flush set bridge chaos cut\n");
-        if (links.Count > 0)
+        if (fault == LinkFault.Delay)
         {
-            IEnumerable<string> pairs = links.Select(link => $"{Address(link.From)} . {Address(link.To)}");
-            commands.Append(
-                CultureInfo.InvariantCulture, $"add element bridge chaos cut {{ {string.Join(", ", pairs)} }}\n");
+            IEnumerable<int> distant =
+                Enumerable.Range(1, _nodes).Where(node => LinkGraph.LinksOf([node], _nodes).All(links.Contains));
+            await DisturbAsync($"{fault}", new Disturbance([.. distant], sent => [sent + INetwork.LinkDelay]));
+            return;
         }
 
-        await Tool.RunAsync("nft", ["-f", "-"], commands.ToString());
+        await _firewall.CutAsync(links, fault);
+        if (fault == LinkFault.SlowDial)
+        {
+            await Task.WhenAll(
+                from link in links
+                group Address(link.To) by link.From into targets
+                let match = $"ip daddr {{ {string.Join(", ", targets)} }} tcp dport {PeerPort}"
+                select ResetAsync(targets.Key, "redials", match));
+        }
     }
 
-    /// <summary>Of what these brokers and others send each other, every seventh packet or so is lost.</summary>
-    public Task LoseAsync(IReadOnlyCollection<int> nodes) => Tool.RunAsync(
-        "nft",
-        ["-f", "-"],
-        nodes.Count == 0
-            ? "flush set bridge chaos lossy\n"
-            : $"add element bridge chaos lossy {{ {string.Join(", ", nodes.Select(Address))} }}\n");
+    public async Task<LinkCounts> CountAsync(IReadOnlyCollection<Link> links, LinkFault fault) => fault switch
+    {
+        LinkFault.Delay => new(Packets: Disturbed.Sent),
+        LinkFault.SlowDial => new(Connections: await BridgeFirewall.CountAsync(links, fault)),
+        _ => new(Packets: await BridgeFirewall.CountAsync(links, fault)),
+    };
+
+    /// <inheritdoc cref="BridgeFirewall.LoseAsync"/>
+    public Task LoseAsync(IReadOnlyCollection<int> nodes) => _firewall.LoseAsync(nodes);
 
     /// <summary>Before anything is disturbed.</summary>
     public async Task PrepareDetourAsync() => _detour ??= await Detour.CreateAsync(
@@ -136,26 +137,46 @@ internal sealed class NamespaceNetwork : INetwork
         }
     }
 
-    /// <summary>
-    /// Whoever has a connection to this broker finds it reset as soon as one of the two says something.
-    /// </summary>
-    public async Task ResetAsync(int node)
+    /// <summary>How often the rate limits of these slow brokers have delayed a packet.</summary>
+    public static async Task<long> CountSlowedAsync(IEnumerable<int> nodes)
+    {
+        long delayed = 0;
+        foreach (int node in nodes)
+        {
+            foreach (string device in (string[])[$"qdisc show dev {Cable(node)}", $"-netns {Name(node)} qdisc show"])
+            {
+                string json = await Tool.RunAsync("tc", [.. $"-s -j {device}".Split(' ')]);
+                delayed += JsonNode.Parse(json)!.AsArray().Sum(queue => (long?)queue!["overlimits"] ?? 0);
+            }
+        }
+
+        return delayed;
+    }
+
+    /// <summary>For a moment, resets each connection on which this broker sends something.</summary>
+    /// <returns>The number of rejected packets.</returns>
+    public Task<long> ResetAsync(int node) => ResetAsync(node, "resets", "meta l4proto tcp");
+
+    // The kernel takes all of it back when this program ends.
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private async Task<long> ResetAsync(int node, string table, string match)
     {
         string[] enter = [.. Enter(node).Skip(1), "nft", "-f", "-"];
-        await Tool.RunAsync("nsenter", enter, """
-            table inet resets {
+        await Tool.RunAsync("nsenter", enter, $$"""
+            table inet {{table}} {
+                counter rejected { }
                 chain output {
                     type filter hook output priority 0;
-                    meta l4proto tcp reject with tcp reset;
+                    {{match}} counter name rejected reject with tcp reset;
                 }
             }
             """);
         await Task.Delay(ResetTime);
-        await Tool.RunAsync("nsenter", enter, "delete table inet resets\n");
+        Dictionary<string, long> counters = await BridgeFirewall.ReadCountersAsync($"inet {table}", [.. Enter(node)]);
+        await Tool.RunAsync("nsenter", enter, $"delete table inet {table}\n");
+        return counters["rejected"];
     }
-
-    // The kernel takes all of it back when this program ends.
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private static string Name(int node) => string.Create(CultureInfo.InvariantCulture, $"broker-{node}");
 

@@ -45,11 +45,14 @@ internal sealed class ProxyNetwork : INetwork
 
     public void OnStarted(int node, int process) => Peers.Track(node, process);
 
-    public Task CutAsync(IReadOnlyCollection<Link> links)
+    public Task CutAsync(IReadOnlyCollection<Link> links, LinkFault fault = LinkFault.Drop)
     {
-        Peers.Cut(links);
+        Peers.Cut(links, fault);
         return Task.CompletedTask;
     }
+
+    public Task<LinkCounts> CountAsync(IReadOnlyCollection<Link> links, LinkFault fault) =>
+        Task.FromResult(Peers.Count(links, fault));
 
     public async ValueTask DisposeAsync()
     {

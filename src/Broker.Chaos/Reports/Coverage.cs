@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Scenarios;
+using Broker.Chaos.Sweeps;
 
 namespace Broker.Chaos.Reports;
 
@@ -10,7 +11,10 @@ internal static class Coverage
     public const string Failover = "failover";
 
     private static readonly string[] LinkFaults =
-        ["isolate", "halves", "ring", "bridge", "one-way", "broken-link", "blocked-dial"];
+    [
+        "isolate", "halves", "ring", "bridge", "one-way", "broken-link", "one-way-link", "blocked-dial", "blocked-port",
+        PatternFault.FaultName,
+    ];
 
     private static readonly string[] DiskFaults =
         ["slow-disk", "hung-disk", "hung-flush", "hung-read", "disk-full", "power", "wipe", "flip", "truncate"];
@@ -54,7 +58,7 @@ internal static class Coverage
             new(
                 "lasting fault",
                 faults.Count(fault => (fault.To - fault.From) / 1e9 > limit.TotalSeconds),
-                "--longest-fault 1m"),
+                "--long-faults"),
             new("new client during a fault", probed, "--recovery 30s"),
         ];
     }

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Scenarios;
-using Broker.Chaos.Workloads.Liveness;
+using Broker.Chaos.Sweeps;
 
 namespace Broker.Chaos.Runs;
 
@@ -24,23 +24,27 @@ internal sealed class FaultPlan(RunOptions options)
     }
 
     /// <summary>Injects faults until the plan, the time or the token ends. All are healed when it returns.</summary>
-    public async Task PlayAsync(Nemesis nemesis, CommandFaults commands, CancellationToken token)
+    public async Task PlayAsync(Nemesis nemesis, CommandFaults commands, Sweep? sweep, CancellationToken token)
     {
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(token);
         end.CancelAfter(options.Time ?? Timeout.InfiniteTimeSpan);
         Schedule schedule = new Schedule(options.Seed, _faults, options.Aims)
         {
             LongestFault = options.LongestFault,
-            SustainedFault = (options.Objectives.MaxRecovery ?? Objectives.PromisedRecovery) + Probes.AttemptTimeout,
+            SustainedFault = options.SustainedFault,
+            FixedDuration = options.HasLongFaults ? options.LongFault : null,
             IsSequential = options.IsSequential,
         }.With(_throughout);
         await nemesis.RunAsync(schedule.Throughout, () =>
         {
+            if (sweep is not null)
+                return sweep.RunAsync(end.Token);
             if (options.Scenario is { } scenario)
                 return PlayAsync(scenario, nemesis, commands, end.Token);
             if (_faults.IsEmpty)
                 return Deadline.SleepAsync(options.Time ?? TimeWithoutFaults, end.Token);
-            int passes = _faults.Any(fault => fault.IsSustained) ? 1 : Math.Max(1, UsualRounds / _faults.Length);
+            bool areLong = options.HasLongFaults || _faults.Any(fault => fault.IsSustained);
+            int passes = areLong ? 1 : Math.Max(1, UsualRounds / _faults.Length);
             int rounds = options.Time is null ? passes * _faults.Length : int.MaxValue;
             return nemesis.PlayAsync(schedule.Rounds().Take(rounds), end.Token);
         });
@@ -53,6 +57,7 @@ internal sealed class FaultPlan(RunOptions options)
 
         async Task<bool> InjectAsync(FaultStep step)
         {
+            step = step.IsLong ? step with { Duration = options.LongFault } : step;
             if (step.Commands is not null)
                 return await commands.InjectAsync(step, until);
             Fault fault = _faults.First(each => each.Name == step.Name);

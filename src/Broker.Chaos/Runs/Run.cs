@@ -8,6 +8,7 @@ using Broker.Chaos.Network;
 using Broker.Chaos.Programs;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Scenarios;
+using Broker.Chaos.Sweeps;
 using Broker.Chaos.Workloads;
 using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
@@ -27,6 +28,7 @@ internal sealed class Run(
     private readonly FaultPlan _plan = new(options);
     private readonly List<RunCheck> _checks = [];
     private readonly List<Exercise> _exercises = [];
+    private readonly IReadOnlyDictionary<string, string> _settings = options.EffectiveSettings;
     private readonly KeyTable _keys = new();
 
     /// <summary>If set, the brokers serve AMQP, and this wraps the client library with their addresses.</summary>
@@ -69,7 +71,7 @@ internal sealed class Run(
         await using INetwork network = await Choices.NetworkAsync(
             options.Network, options.Nodes, Requirements.Of(options.Faults).HasFlag(Needs.Proxy));
         await using NodeCluster cluster = new(
-            brokers, options.Nodes, network, options.Broker, options.Replicas, options.Settings, options.IsSecure)
+            brokers, options.Nodes, network, options.Broker, options.Replicas, _settings, options.IsSecure)
         {
             HealTimeout = options.HealTimeout,
         };
@@ -122,8 +124,11 @@ internal sealed class Run(
     {
         if (options.Objectives.MaxRecovery is not { } limit)
             return null;
-        long groups = BrokerSettings.NumberOf("offsets.topic.num.partitions", options.Settings) ?? 1;
-        Probes probes = new(stage, options.Nodes, (int)Math.Min(groups, options.Nodes), limit);
+        long groups = BrokerSettings.NumberOf("offsets.topic.num.partitions", _settings) ?? 1;
+        Probes probes = new(stage, options.Nodes, (int)Math.Min(groups, options.Nodes), limit)
+        {
+            HasRunningClient = !options.Sweep.IsEmpty,
+        };
         await probes.PrepareAsync(token);
         foreach ((string kind, string error) in probes.Skipped)
         {
@@ -144,7 +149,7 @@ internal sealed class Run(
         {
             OnInjected = () => probes?.Request(ProbeDelay),
             IsChecked = topic => Probes.Owns(topic) || stage.Keys.Contains(new TopicPartition(topic, 0)),
-            MinInSync = (int)(BrokerSettings.NumberOf("min.insync.replicas", options.Settings) ?? 1),
+            MinInSync = (int)(BrokerSettings.NumberOf("min.insync.replicas", _settings) ?? 1),
         };
         DeployedCluster view = new(stage, options.HealTimeout);
         if (options.Scenario is { HasCommands: true })
@@ -152,9 +157,13 @@ internal sealed class Run(
         CommandFaults commands = new(view, _monitor, progress, folder, options.Seed);
         IEnumerable<string> names = options.Scenario?.FaultNames ?? options.Faults;
         string faults = string.Join(", ", options.Throughout.Select(fault => $"always {fault}").Concat(names));
-        progress.Say($"{options.Clients} clients run {workload.Name}; faults: {(faults == "" ? "none" : faults)}");
+        Sweep? sweep = options.Sweep.IsEmpty ? null : new(options, rig.Cluster, nemesis, probes!, progress);
+        faults = faults != "" ? faults : sweep is null ? "none" : "link patterns";
+        progress.Say($"{options.Clients} clients run {workload.Name}; faults: {faults}");
+        if (options.UsesLongFaults)
+            progress.Say($"a long fault lasts {Text.Of(options.LongFault)}, beyond the timers and the recovery limit");
 
-        Task PlayAsync(CancellationToken until) => _plan.PlayAsync(nemesis, commands, until);
+        Task PlayAsync(CancellationToken until) => _plan.PlayAsync(nemesis, commands, sweep, until);
         async Task DirectAsync(CancellationToken until)
         {
             await (program?.DirectAsync(PlayAsync, until) ?? PlayAsync(until));
@@ -169,5 +178,6 @@ internal sealed class Run(
         _monitor.ReportUnfired(names.Concat(options.Throughout).Except(nemesis.Fired).Except(commands.Attempted));
         if (options.Scenario is { HasCommands: true })
             _checks.Add(commands.Check);
+        _checks.AddRange(sweep?.Checks ?? []);
     }
 }

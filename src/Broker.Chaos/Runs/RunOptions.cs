@@ -2,6 +2,9 @@ using System.Collections.Immutable;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Reports;
+using Broker.Chaos.Scenarios;
+using Broker.Chaos.Sweeps;
+using Broker.Chaos.Workloads.Liveness;
 
 namespace Broker.Chaos.Runs;
 
@@ -18,6 +21,12 @@ internal sealed record RunOptions : LoadOptions
     public ImmutableArray<Aim> Aims { get; init; } = [];
 
     public TimeSpan LongestFault { get; init; } = Schedule.UsualLongestFault;
+
+    /// <summary>Whether each fault of the schedule lasts for <see cref="LongFault"/>.</summary>
+    public bool HasLongFaults { get; init; }
+
+    /// <summary>The link patterns that replace the schedule; empty for none.</summary>
+    public ImmutableArray<LinkPattern> Sweep { get; init; } = [];
 
     /// <inheritdoc cref="Schedule.IsSequential"/>
     public bool IsSequential { get; init; }
@@ -45,9 +54,33 @@ internal sealed record RunOptions : LoadOptions
 
     public ImmutableArray<string> AllFaults => [.. Faults, .. Throughout];
 
+    public bool UsesLongFaults => HasLongFaults || Scenario?.Faults.Any(step => step.IsLong) == true;
+
+    /// <summary>The user's settings, and those that a sweep or long faults need where the user has set none.</summary>
+    public IReadOnlyDictionary<string, string> EffectiveSettings
+    {
+        get
+        {
+            Dictionary<string, string> settings = Sweep.IsEmpty ? [] : Sweeps.Sweep.SettingsFor(Nodes);
+            if (UsesLongFaults)
+                settings[ClusterTimers.RebuildDelay] = "5000";
+            foreach ((string key, string value) in Settings ?? ImmutableDictionary<string, string>.Empty)
+                settings[key] = value;
+            return settings;
+        }
+    }
+
+    public ClusterTimers Timers => new(EffectiveSettings);
+
+    /// <summary>A fault of this duration lets probes prove an outage that begins with the fault.</summary>
+    public TimeSpan SustainedFault => (Objectives.MaxRecovery ?? Objectives.PromisedRecovery) + Probes.AttemptTimeout;
+
+    /// <summary>The same for an outage that begins when the last of the cluster's timers expires.</summary>
+    public TimeSpan LongFault => Timers.AfterAnyFault + SustainedFault;
+
     public override RunFacts ToFacts(DateTimeOffset started) => base.ToFacts(started) with
     {
-        Faults = [.. Scenario?.FaultNames ?? Faults, .. Throughout],
+        Faults = [.. Scenario?.FaultNames ?? (Sweep.IsEmpty ? Faults : [PatternFault.FaultName]), .. Throughout],
         Nodes = Nodes,
         Client = Client,
     };

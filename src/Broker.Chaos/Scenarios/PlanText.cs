@@ -1,6 +1,7 @@
 using Broker.Chaos.Commands;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
+using Broker.Chaos.Sweeps;
 
 namespace Broker.Chaos.Scenarios;
 
@@ -25,7 +26,11 @@ internal static class PlanText
         {
             Line("brokers", $"{local.Nodes}, network {local.Network}{(local.IsTiered ? ", tiered" : "")}");
             Line("built-in faults", local.AllFaults.IsEmpty ? "none" : string.Join(", ", local.AllFaults));
-            foreach (KeyValuePair<string, string> setting in local.Settings?.ToArray() ?? [])
+            Line("long faults", local.UsesLongFaults ? Time(local.LongFault) : null);
+            Line("sweep", local.Sweep.IsEmpty ? null : Sweep.Describe(local));
+            foreach (LinkPattern pattern in local.Sweep)
+                Line("pattern", pattern);
+            foreach (KeyValuePair<string, string> setting in local.EffectiveSettings)
                 Line("setting", $"{setting.Key}={setting.Value}");
         }
 
@@ -39,7 +44,7 @@ internal static class PlanText
 
             string target = fault.Broker is { } id ? $"broker {id}"
                 : fault.Aim is { } aim ? AimNames.NameOf(aim) : "none";
-            Line("fault", $"{fault.Name}, target {target}, for {Time(fault.Duration)}");
+            Line("fault", $"{fault.Name}, target {target}, for {(fault.IsLong ? "long" : Time(fault.Duration))}");
             Line("  inject", fault.Commands?.Inject);
             Line("  heal", fault.Commands is null ? null : fault.Commands.Heal?.ToString() ?? "(none)");
             Line("  timeout", Time(fault.Commands?.Timeout));

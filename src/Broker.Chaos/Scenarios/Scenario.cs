@@ -20,7 +20,11 @@ internal sealed record WaitStep(TimeSpan Duration) : ScenarioStep(Duration);
 /// <param name="Commands">Null for a built-in fault.</param>
 internal sealed record FaultStep(
     string Name, Aim? Aim, int? Broker, TimeSpan Duration, string Where, FaultDefinition? Commands)
-    : ScenarioStep(Duration);
+    : ScenarioStep(Duration)
+{
+    /// <summary>Whether it outlasts the cluster's timers, instead of having a fixed duration.</summary>
+    public bool IsLong { get; init; }
+}
 
 /// <summary>A fault that the scenario defines by commands.</summary>
 /// <param name="Timeout">The limit for each command.</param>

@@ -13,6 +13,7 @@ namespace Broker.Chaos.Scenarios;
 internal sealed partial class ScenarioFile
 {
     private const string NoTarget = "none";
+    private const string Long = "long";
     private const int MaxCount = 1_000_000;
 
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(5);
@@ -148,7 +149,11 @@ internal sealed partial class ScenarioFile
             return null;
         }
 
-        TimeSpan duration = _yaml.Time(entries.GetValueOrDefault("for"), "for") ?? DefaultDuration;
+        YamlNode? length = entries.GetValueOrDefault("for");
+        bool isLong = length is YamlScalarNode { Value: Long };
+        if (isLong && _use == ScenarioUse.Verify)
+            _yaml.Error(length!, $"'for: {Long}' applies only to run and exec; give a duration");
+        TimeSpan duration = _yaml.Time(isLong ? null : length, "for") ?? DefaultDuration;
         if (_yaml.Text(fault, "fault") is not { } name)
             return null;
 
@@ -164,7 +169,7 @@ internal sealed partial class ScenarioFile
 
         YamlNode? target = entries.GetValueOrDefault("target");
         IReadOnlyList<Aim> aims = _defined.ContainsKey(name) ? Fault.AtBrokers : FaultCatalogue.Make(name).Aims;
-        FaultStep step = new(name, aims[0], null, duration, _yaml.Where(target ?? fault), commands);
+        FaultStep step = new(name, aims[0], null, duration, _yaml.Where(target ?? fault), commands) { IsLong = isLong };
         return _yaml.Text(target, "target") is { } text ? WithTarget(step, aims, text, target!) : step;
     }
 

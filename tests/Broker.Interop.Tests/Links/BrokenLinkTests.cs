@@ -1,3 +1,5 @@
+using Broker.Chaos.Network;
+using Broker.Chaos.Sweeps;
 using Xunit;
 
 namespace Broker.Interop.Tests.Links;

@@ -2,6 +2,7 @@ using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness.Clients;
 using Broker.Chaos.Network;
+using Broker.Chaos.Sweeps;
 using Broker.Client;
 using Broker.Client.Health;
 using Broker.Interop.Tests.Cluster;

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness.Clients;
+using Broker.Chaos.Sweeps;
 using Broker.Client;
 using Broker.Client.Replicas;
 using Broker.Client.Voters;
@@ -19,6 +20,9 @@ namespace Broker.Interop.Tests.Links;
 /// <param name="running">Clients that were started before the fault.</param>
 internal sealed class LinkTrial(LinkCluster cluster, IReadOnlyList<SteadyClients> running)
 {
+    /// <summary>The environment variable with a regular expression that selects patterns by name.</summary>
+    private const string Variable = "BROKER_LINK_PATTERNS";
+
     private const int LogLines = 120;
 
     /// <summary>Longer than the broker session and the rebuild delay together, and than a peer's timeout.</summary>
@@ -34,8 +38,9 @@ internal sealed class LinkTrial(LinkCluster cluster, IReadOnlyList<SteadyClients
     /// <summary>Runs the patterns on one cluster in a sandbox, and goes on after one has failed.</summary>
     public static Task RunAsync(int brokers, IEnumerable<LinkPattern> all)
     {
-        LinkPattern[] patterns = LinkPattern.Selected(all);
-        Requires.That(patterns.Length > 0, $"a pattern that {LinkPattern.Variable} selects");
+        string selector = Environment.GetEnvironmentVariable(Variable) ?? "";
+        LinkPattern[] patterns = [.. all.Where(each => Regex.IsMatch(each.Name, selector))];
+        Requires.That(patterns.Length > 0, $"a pattern that {Variable} selects");
         return Sandboxed.RunAsync(async folder =>
         {
             await using LinkCluster cluster = await LinkCluster.CreateAsync(folder, brokers);

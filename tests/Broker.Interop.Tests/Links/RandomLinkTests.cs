@@ -1,3 +1,4 @@
+using Broker.Chaos.Sweeps;
 using Xunit;
 
 namespace Broker.Interop.Tests.Links;

@@ -2,7 +2,7 @@ using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Faults.Links;
 
-internal sealed class Bridge : Partition
+internal sealed class Bridge : PeerLinkFault
 {
     public override string Name => "bridge";
 
@@ -10,7 +10,7 @@ internal sealed class Bridge : Partition
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Leader, Aim.MetadataLeader, Aim.Coordinator, Aim.One];
 
-    protected override (IEnumerable<Link> Cut, string Told) Choose(int[] all, int[] victims)
+    protected internal override (IEnumerable<Link> Links, string Text) Choose(int[] all, int[] victims)
     {
         int[] others = [.. all.Where(node => node != victims[0])];
         int[] left = others[..(others.Length / 2)];

@@ -7,9 +7,11 @@ namespace Broker.Chaos.Faults.Links;
 internal abstract class Disturb : Traffic
 {
     private PacketCounts _before;
-    private string _outcome = "";
+    private PacketCounts _counts;
 
-    public override string Outcome => _outcome;
+    public override string Outcome => Tell(_counts);
+
+    public override string? Effect => AffectedOf(_counts) > 0 ? Outcome : null;
 
     public override bool IsBearable => true;
 
@@ -34,7 +36,7 @@ internal abstract class Disturb : Traffic
     public override async Task EndAsync(Rig rig)
     {
         await NetworkOf(rig).DisturbAsync(Name, new Disturbance([], sent => [sent]));
-        _outcome = Tell(NetworkOf(rig).Disturbed - _before);
+        _counts = NetworkOf(rig).Disturbed - _before;
     }
 
     /// <returns>When the copies of a packet arrive that was sent at a time; asked for each packet in turn.</returns>
@@ -42,4 +44,7 @@ internal abstract class Disturb : Traffic
 
     /// <summary>What the counted packets show of this fault.</summary>
     protected internal abstract string Tell(PacketCounts counts);
+
+    /// <summary>How many of the counted packets this fault affected.</summary>
+    protected abstract long AffectedOf(PacketCounts counts);
 }

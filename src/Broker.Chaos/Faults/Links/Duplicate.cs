@@ -19,6 +19,8 @@ internal sealed class Duplicate : Disturb
             : [sent];
     }
 
+    protected override long AffectedOf(PacketCounts counts) => counts.Copies;
+
     protected internal override string Tell(PacketCounts counts) =>
         $"{counts.Copies} of {counts.Sent} packets were duplicated";
 }

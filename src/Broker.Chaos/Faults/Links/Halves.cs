@@ -2,7 +2,7 @@ using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Faults.Links;
 
-internal sealed class Halves : Partition
+internal sealed class Halves : PeerLinkFault
 {
     public override string Name => "halves";
 
@@ -10,7 +10,7 @@ internal sealed class Halves : Partition
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.All];
 
-    protected override (IEnumerable<Link> Cut, string Told) Choose(int[] all, int[] victims)
+    protected internal override (IEnumerable<Link> Links, string Text) Choose(int[] all, int[] victims)
     {
         int[] few = all[..(all.Length / 2)];
         int[] many = all[few.Length..];

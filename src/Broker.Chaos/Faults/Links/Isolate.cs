@@ -2,7 +2,7 @@ using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Faults.Links;
 
-internal sealed class Isolate : Partition
+internal sealed class Isolate : PeerLinkFault
 {
     public override string Name => "isolate";
 
@@ -10,6 +10,6 @@ internal sealed class Isolate : Partition
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Leader, Aim.MetadataLeader, Aim.Coordinator, Aim.One];
 
-    protected override (IEnumerable<Link> Cut, string Told) Choose(int[] all, int[] victims) =>
+    protected internal override (IEnumerable<Link> Links, string Text) Choose(int[] all, int[] victims) =>
         (Between(victims, [.. all.Except(victims)]), "");
 }

@@ -38,6 +38,8 @@ internal sealed class Latency : Disturb
         };
     }
 
+    protected override long AffectedOf(PacketCounts counts) => counts.Sent;
+
     protected internal override string Tell(PacketCounts counts)
     {
         double each = counts.Delay.TotalMilliseconds / Math.Max(1, counts.Sent);

@@ -2,7 +2,7 @@ using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Faults.Links;
 
-internal sealed class MajoritiesRing : Partition
+internal sealed class MajoritiesRing : PeerLinkFault
 {
     public override string Name => "ring";
 
@@ -13,7 +13,7 @@ internal sealed class MajoritiesRing : Partition
     /// <summary>
     /// In a ring each hears its neighbours: of three brokers that is everybody, so one link is cut there.
     /// </summary>
-    protected override (IEnumerable<Link> Cut, string Told) Choose(int[] all, int[] victims)
+    protected internal override (IEnumerable<Link> Links, string Text) Choose(int[] all, int[] victims)
     {
         if (all.Length == 3)
         {

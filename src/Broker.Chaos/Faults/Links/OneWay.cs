@@ -2,7 +2,7 @@ using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Faults.Links;
 
-internal sealed class OneWay : Partition
+internal sealed class OneWay : PeerLinkFault
 {
     public override string Name => "one-way";
 
@@ -10,7 +10,7 @@ internal sealed class OneWay : Partition
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Leader, Aim.MetadataLeader, Aim.Coordinator, Aim.One];
 
-    protected override (IEnumerable<Link> Cut, string Told) Choose(int[] all, int[] victims)
+    protected internal override (IEnumerable<Link> Links, string Text) Choose(int[] all, int[] victims)
     {
         int one = victims[0];
         IEnumerable<int> others = all.Where(node => node != one);

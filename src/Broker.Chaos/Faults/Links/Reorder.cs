@@ -19,6 +19,8 @@ internal sealed class Reorder : Disturb
             : [sent];
     }
 
+    protected override long AffectedOf(PacketCounts counts) => counts.Overtaken;
+
     protected internal override string Tell(PacketCounts counts) =>
         $"{counts.Overtaken} of {counts.Sent} packets were reordered";
 }
