@@ -18,7 +18,10 @@ internal sealed class LoopbackNetwork : INetwork
 
     public IReadOnlyList<string> Enter(int node) => [];
 
-    public Task CutAsync(IReadOnlyCollection<Link> links) => throw new NotSupportedException();
+    public Task CutAsync(IReadOnlyCollection<Link> links, LinkFault fault) => throw new NotSupportedException();
+
+    public Task<LinkCounts> CountAsync(IReadOnlyCollection<Link> links, LinkFault fault) =>
+        throw new NotSupportedException();
 
     public ValueTask DisposeAsync()
     {
