@@ -99,7 +99,7 @@ build_all() {
     local folders=(src tests jepsen-style-tests)
     [ ! -d "$ROOT/docs/samples" ] || folders+=(docs/samples)
     build_once all Broker.sln "${folders[@]}"
-    touch -r "$STATE/all.built" "$STATE"/{broker,chaos,orders,simulation}.built
+    touch -r "$STATE/all.built" "$STATE"/{broker,chaos,invoicing,orders,simulation}.built
 }
 
 # build_projects PROJECT...: builds part of the solution. Paths are relative to the root.

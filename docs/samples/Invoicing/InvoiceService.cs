@@ -4,7 +4,7 @@ using Broker.Model;
 
 namespace Invoicing;
 
-/// <summary>Writes an invoice for each order: in one correct way, and in two that fail only under faults.</summary>
+/// <summary>Writes an invoice for each order: in two correct ways, and in others that fail only under faults.</summary>
 internal sealed class InvoiceService(BrokerClient client, string instance)
 {
     private const string Invoices = "invoices";
@@ -13,15 +13,15 @@ internal sealed class InvoiceService(BrokerClient client, string instance)
     public async Task RunAsync(CancellationToken token)
     {
         await using var orders = Subscribe();
-        await using var producer = client.CreateProducer<string, string>(new()
-        {
-            TransactionalId = $"invoicing-{instance}",
-        });
+        await using var producer = CreateTransactionalProducer();
         await orders.TransformAsync(
             producer,
             (order, cancel) => producer.PostAsync(Invoices, order.Key, InvoiceFor(order.Value), cancel),
             token);
     }
+
+    /// <summary>Correct: offsets are committed after their invoices are acknowledged.</summary>
+    public Task RunAtLeastOnceAsync(CancellationToken token) => RelayAsync(new(), token);
 
     /// <summary>Bug: a crash after the commit loses the rest of the batch.</summary>
     public async Task CommitBeforeProcessingAsync(CancellationToken token)
@@ -37,15 +37,30 @@ internal sealed class InvoiceService(BrokerClient client, string instance)
     }
 
     /// <summary>Bug: if a write is stored but its response is lost, the producer's retry stores it again.</summary>
-    public async Task RetryWithoutIdempotenceAsync(CancellationToken token)
+    public Task RetryWithoutIdempotenceAsync(CancellationToken token) =>
+        RelayAsync(new() { Idempotent = false }, token);
+
+    /// <summary>Bug: the producer never learns that a write has failed.</summary>
+    public Task WriteWithoutAcksAsync(CancellationToken token) =>
+        RelayAsync(new() { Idempotent = false, Acks = Acks.None }, token);
+
+    /// <summary>Bug: nothing observes the worker's task, so after an exception the process idles.</summary>
+    public Task IgnoreTheWorkerAsync(CancellationToken token)
+    {
+        _ = RelayAsync(new() { DeliveryTimeout = TimeSpan.FromSeconds(5) }, token);
+        return Task.Delay(Timeout.Infinite, token);
+    }
+
+    /// <summary>Bug: the transaction contains only the offsets, because another producer writes the invoices.</summary>
+    public async Task WriteOutsideTransactionAsync(CancellationToken token)
     {
         await using var orders = Subscribe();
-        await using var producer = client.CreateProducer<string, string>(new() { Idempotent = false });
-        await foreach (var batch in orders.ReadBatchesAsync(token))
-        {
-            await SendAsync(producer, batch, token);
-            await CommitAsync(orders, batch, token);
-        }
+        await using var transactional = CreateTransactionalProducer();
+        await using var shared = client.CreateProducer<string, string>();
+        await orders.TransformAsync(
+            transactional,
+            async (order, cancel) => await shared.SendAsync(Invoices, order.Key, InvoiceFor(order.Value), cancel),
+            token);
     }
 
     private static string InvoiceFor(string? order) =>
@@ -75,6 +90,20 @@ internal sealed class InvoiceService(BrokerClient client, string instance)
             Console.Error.WriteLine(failure.Message);
         }
     }
+
+    private async Task RelayAsync(ProducerOptions options, CancellationToken token)
+    {
+        await using var orders = Subscribe();
+        await using var producer = client.CreateProducer<string, string>(options);
+        await foreach (var batch in orders.ReadBatchesAsync(token))
+        {
+            await SendAsync(producer, batch, token);
+            await CommitAsync(orders, batch, token);
+        }
+    }
+
+    private IBrokerProducer<string, string> CreateTransactionalProducer() =>
+        client.CreateProducer<string, string>(new() { TransactionalId = $"invoicing-{instance}" });
 
     private IBrokerConsumer<string, string> Subscribe()
     {

@@ -2,16 +2,19 @@ using System.Runtime.InteropServices;
 using Broker.Client;
 using Invoicing;
 
-Func<InvoiceService, CancellationToken, Task>? run = args switch
+Dictionary<string, Func<InvoiceService, CancellationToken, Task>> versions = new()
 {
-    [] => (service, token) => service.RunAsync(token),
-    ["--bug", "commit-first"] => (service, token) => service.CommitBeforeProcessingAsync(token),
-    ["--bug", "no-idempotence"] => (service, token) => service.RetryWithoutIdempotenceAsync(token),
-    _ => null,
+    [""] = (service, token) => service.RunAsync(token),
+    ["--at-least-once"] = (service, token) => service.RunAtLeastOnceAsync(token),
+    ["--bug commit-first"] = (service, token) => service.CommitBeforeProcessingAsync(token),
+    ["--bug no-idempotence"] = (service, token) => service.RetryWithoutIdempotenceAsync(token),
+    ["--bug no-acks"] = (service, token) => service.WriteWithoutAcksAsync(token),
+    ["--bug dead-worker"] = (service, token) => service.IgnoreTheWorkerAsync(token),
+    ["--bug output-outside"] = (service, token) => service.WriteOutsideTransactionAsync(token),
 };
-if (run is null)
+if (!versions.TryGetValue(string.Join(' ', args), out var run))
 {
-    Console.Error.WriteLine("usage: Invoicing [--bug commit-first | --bug no-idempotence]");
+    Console.Error.WriteLine($"usage: Invoicing [{string.Join(" | ", versions.Keys.Skip(1))}]");
     return 2;
 }
 

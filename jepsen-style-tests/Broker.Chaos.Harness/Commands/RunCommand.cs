@@ -4,6 +4,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Harness.Clients;
+using Broker.Chaos.Harness.Detection;
 using Broker.Chaos.Harness.Drills;
 using Broker.Chaos.Network;
 using Broker.Chaos.Reports;
@@ -46,6 +47,7 @@ internal sealed class RunCommand : RootCommand
         Options.Add(_client);
         Options.Add(_broker);
         Subcommands.Add(new FailoverCommand());
+        Subcommands.Add(new DetectionCommand());
         Subcommands.Add(new SoakCommand());
         Subcommands.Add(new CheckCommand());
         Subcommands.Add(new FileDrill());

@@ -28,7 +28,7 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         using IDisposable claim = BrokerFolder.Claim(_brokers);
         ReportFolder.Prepare(folder, options.Workload);
         SoakReport results;
-        await using (INetwork network = await Choices.NetworkAsync(options.Network, options.Nodes, false))
+        await using (INetwork network = await Choices.NetworkAsync(options.Network, options.Nodes))
         {
             await using NodeCluster cluster =
                 new(_brokers, options.Nodes, network, options.Broker, settings: SoakCluster.Settings, isSecure: true);

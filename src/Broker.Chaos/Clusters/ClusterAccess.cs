@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Broker.Chaos.Network;
 using Broker.Client;
 using Broker.Model.Acls;
+using Broker.Protocol.Security;
 
 namespace Broker.Chaos.Clusters;
 
@@ -51,6 +53,10 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
 
     /// <summary>The clients' address and credentials, which are valid after <see cref="StartAsync"/>.</summary>
     public ClientOptions Connection => OptionsOf(User);
+
+    public ProxyTls LoadTls() => new(
+        [.. cluster.Nodes.Select(node => Certificates.LoadIdentity(FileNamed($"broker-{node.Id}.pem"), null, null))],
+        Certificates.LoadTrust(FileNamed("ca.crt"), null));
 
     private ClientOptions OptionsOf(string user) => ClientOptions.For(cluster.Bootstrap) with
     {

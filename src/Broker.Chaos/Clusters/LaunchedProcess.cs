@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Broker.Chaos.Clusters;
@@ -61,6 +62,15 @@ internal sealed partial class LaunchedProcess : IDisposable
     public Task<int> Exited { get; }
 
     public bool IsRunning => !Exited.IsCompleted;
+
+    /// <summary>Whether the kernel reports a process of its group as stopped by a signal.</summary>
+    public bool IsPaused => Directory.GetDirectories("/proc").Any(folder => StateInGroup(folder) is "T" or "t");
+
+    /// <summary>The processes of its group, without zombies, which nothing reaps in a container without init.</summary>
+    public IEnumerable<int> Group =>
+        from folder in Directory.GetDirectories("/proc")
+        where StateInGroup(folder) is not (null or "Z")
+        select int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture);
 
     /// <exception cref="ClusterException">This machine cannot launch processes in this way.</exception>
     public static void CheckSupported(string purpose)
@@ -125,26 +135,26 @@ internal sealed partial class LaunchedProcess : IDisposable
         using (_process)
         {
             await _process.WaitForExitAsync().ConfigureAwait(false);
-            while (_waitsForGroup && Directory.GetDirectories("/proc").Any(IsRunningInGroup))
+            while (_waitsForGroup && Group.Any())
                 await Task.Delay(PollInterval).ConfigureAwait(false);
             _process.StandardInput.Close();
             return _process.ExitCode;
         }
     }
 
-    // Probing with a signal would also find zombies, which nothing reaps in a container without an init process.
-    private bool IsRunningInGroup(string folder)
+    /// <summary>The state of the process in this folder of /proc, or null if it is not in the group.</summary>
+    private string? StateInGroup(string folder)
     {
         try
         {
             // The name in parentheses is followed by the state, the parent and the process group.
             string stat = char.IsAsciiDigit(folder[^1]) ? File.ReadAllText(Path.Combine(folder, "stat")) : "";
             string[] fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ');
-            return fields.Length > 3 && fields[1] != "Z" && fields[3] == $"{Id}";
+            return fields.Length > 3 && fields[3] == $"{Id}" ? fields[1] : null;
         }
         catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
         {
-            return false;
+            return null;
         }
     }
 

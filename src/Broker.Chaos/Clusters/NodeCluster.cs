@@ -12,6 +12,9 @@ internal sealed class NodeCluster : IAsyncDisposable
 {
     public const int DefaultReplicas = 3;
 
+    /// <summary>Distinguishes the run's own clients from those of a program under test.</summary>
+    public const string ClientId = "chaos-harness";
+
     public static readonly TimeSpan DefaultHealTimeout = TimeSpan.FromMinutes(4);
 
     private static readonly TimeSpan ReadyLimit = TimeSpan.FromMinutes(5);
@@ -55,9 +58,13 @@ internal sealed class NodeCluster : IAsyncDisposable
     /// <summary>The command that runs <c>broker</c>.</summary>
     public IReadOnlyList<string> Executable { get; }
 
-    public ClientOptions Connection => _access?.Connection ?? ClientOptions.For(Bootstrap);
+    public ClientOptions Connection =>
+        (_access?.Connection ?? ClientOptions.For(Bootstrap)) with { ClientId = ClientId };
 
     public Node this[int id] => Nodes[id - 1];
+
+    /// <summary>Null unless the cluster is secure. Call it after <see cref="BootstrapAsync"/>.</summary>
+    public ProxyTls? LoadTls() => _access?.LoadTls();
 
     /// <summary>Adds an AMQP listener to each broker's configuration, and returns their addresses.</summary>
     public IReadOnlyList<HostAndPort> EnableAmqp()

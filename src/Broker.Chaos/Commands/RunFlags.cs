@@ -122,9 +122,6 @@ internal sealed class RunFlags
                 : needs.HasFlag(Needs.Proxy) ? Requirements.Proxy
                 : defaults.Network);
 
-        // Defaults that this network cannot inject give way to the user's choice of it.
-        if (network != Requirements.Proxy && options.Scenario is null && !IsGiven(parsed, _faults))
-            faults = faults.Where(name => !FaultCatalogue.Make(name).Needs.HasFlag(Needs.Proxy));
         bool isSustained = faults.Any(name => FaultCatalogue.Make(name).IsSustained);
         TimeSpan? recovery = parsed.GetValue(_recovery) ?? options.Objectives.MaxRecovery
             ?? (isSustained ? Objectives.PromisedRecovery : defaults.Objectives.MaxRecovery);

@@ -34,6 +34,12 @@ internal abstract class Fault
     /// <summary>It outlasts the recovery limit: otherwise its end would hide a cluster that never fails over.</summary>
     public virtual bool IsSustained => false;
 
+    /// <summary>If set, a schedule uses this duration instead of a random one.</summary>
+    public virtual TimeSpan? UsualDuration => null;
+
+    /// <summary>Whether a schedule leaves it out for now, because it does not apply.</summary>
+    public virtual bool IsSkipped(Rig rig) => false;
+
     /// <summary>
     /// The number of brokers that cannot count toward a healthy majority while it is active. They are among its
     /// victims, unless there are more of them. Read before and after <see cref="BeginAsync"/>.

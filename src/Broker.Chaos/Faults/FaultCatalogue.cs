@@ -5,6 +5,7 @@ using Broker.Chaos.Faults.Links;
 using Broker.Chaos.Faults.Processes;
 using Broker.Chaos.Faults.Storage;
 using Broker.Chaos.Programs;
+using Broker.Chaos.Programs.Aimed;
 
 namespace Broker.Chaos.Faults;
 
@@ -29,7 +30,16 @@ internal static class FaultCatalogue
     ];
 
     private static readonly ImmutableArray<Func<Fault>> ForProgram =
-        [() => new ProgramKill(), () => new ProgramRestart(), () => new ProgramPause()];
+    [
+        () => new ProgramKill(), () => new ProgramRestart(), () => new ProgramPause(),
+        () => new RejectedWrite(), () => new RejectedTransaction(), () => new CrashAfterCommit(),
+        () => new SlowShutdown(), () => new Rebalance(), () => new CrashInRebalance(), CrashAt.InTransaction,
+        CrashAt.BeforeCommit, CrashAt.BeforeResponse, () => new LostAck(), () => new SessionExpiry(),
+    ];
+
+    /// <summary>In the order of a default run. A loss takes the longest to confirm, so its causes come first.</summary>
+    public static ImmutableArray<AimedFault> Aimed { get; } =
+        [.. ForProgram.Select(make => make()).OfType<AimedFault>()];
 
     /// <summary>The faults that only <c>broker chaos exec</c> has.</summary>
     public static ImmutableArray<(string Name, string Description)> ProgramDescriptions { get; } =

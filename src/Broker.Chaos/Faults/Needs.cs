@@ -10,6 +10,8 @@ internal enum Needs
     Root = 4,
     Compiler = 8,
     FakeTime = 16,
+
+    /// <summary>Clients must connect through the client proxy.</summary>
     Proxy = 32,
 
     /// <summary>The run must be tiered.</summary>

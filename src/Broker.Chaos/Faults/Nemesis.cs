@@ -54,7 +54,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     /// <summary>Ends after the last round, or when the token is cancelled, with all faults healed.</summary>
     public async Task PlayAsync(IEnumerable<Round> rounds, CancellationToken until)
     {
-        foreach (Round round in rounds)
+        foreach (Round round in rounds.Where(round => !round.Strikes[0].Fault.IsSkipped(rig)))
         {
             if (!await Deadline.SleepAsync(round.Quiet, until))
             {
@@ -67,6 +67,9 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
 
     public async Task StrikeAsync(Strike strike, CancellationToken until)
     {
+        // Restarting the program would hide a stall that an earlier fault has caused.
+        if (strike.Aim == Aim.Program && rig.Program is { Options.HasAimedFaults: true } program)
+            await program.WaitUntilResumedAsync();
         if (await Deadline.SleepAsync(strike.After, until))
             await StrikeAsync(strike, () => Deadline.SleepAsync(strike.Lasts, until));
     }

@@ -25,7 +25,7 @@ internal static class Requirements
         List<string> problems = [];
         foreach (string name in faults)
         {
-            string[] missing = [.. Missing(FaultCatalogue.Make(name).Needs, all, network, hasSandbox)];
+            string[] missing = [.. Missing(FaultCatalogue.Make(name).Needs, network, hasSandbox)];
             if (missing.Length > 0)
                 problems.Add($"'{name}' needs {string.Join(", and ", missing)}");
         }
@@ -33,17 +33,15 @@ internal static class Requirements
         if (problems.Count == 0 && network == Namespaces)
         {
             problems.AddRange(
-                Missing(Needs.Namespaces, all, network, hasSandbox).Select(each => $"this network needs {each}"));
+                Missing(Needs.Namespaces, network, hasSandbox).Select(each => $"this network needs {each}"));
         }
 
         if (problems.Count > 0)
             throw new ClusterException($"cannot inject the faults:\n  {string.Join("\n  ", problems)}");
     }
 
-    private static IEnumerable<string> Missing(Needs needs, Needs all, string network, bool hasSandbox)
+    private static IEnumerable<string> Missing(Needs needs, string network, bool hasSandbox)
     {
-        if (needs.HasFlag(Needs.Proxy) && network != Proxy)
-            yield return all.HasFlag(Needs.Namespaces) ? "a run without packet faults" : "--network proxy";
         if (needs.HasFlag(Needs.Namespaces) && network != Namespaces)
             yield return "--network namespaces";
         if (needs.HasFlag(Needs.Namespaces) && network == Namespaces && !hasSandbox)

@@ -11,6 +11,9 @@ internal sealed record Rig(NodeCluster Cluster, INetwork Network, MortalLibrary 
 {
     public UserProgram? Program { get; init; }
 
+    /// <summary>Null if clients connect directly.</summary>
+    public ClientProxy? Proxy { get; init; }
+
     /// <summary>Null unless the run is tiered.</summary>
     public TieredStore? Store { get; init; }
 

@@ -62,7 +62,7 @@ internal sealed class Schedule(int seed, ImmutableArray<Fault> faults, Immutable
             TimeSpan broken = TimeSpan.FromSeconds(Draw(dice, (ShortestFault.TotalSeconds, LongestFault.TotalSeconds)));
             if (shuffled[0].IsSustained && broken < SustainedFault)
                 broken = SustainedFault;
-            broken = FixedDuration ?? broken;
+            broken = FixedDuration ?? shuffled[0].UsualDuration ?? broken;
             Strike first = new(shuffled[0], AimOf(shuffled[0], dice), dice.Next(), TimeSpan.Zero, broken);
             yield return new Round(quiet, !areTwo ? [first] :
             [

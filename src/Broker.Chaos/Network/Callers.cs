@@ -11,14 +11,17 @@ internal sealed class Callers
     /// <summary>The caller is not a broker.</summary>
     public const int Unknown = 0;
 
-    private readonly ConcurrentDictionary<int, int> _processes = new();
+    private readonly ConcurrentDictionary<int, Func<IEnumerable<int>>> _processes = new();
     private readonly Lock _gate = new();
     private Task<Dictionary<SocketPorts, int>> _lastSearch = Task.FromResult(new Dictionary<SocketPorts, int>());
 
     /// <summary>The connections of the search that has not started yet.</summary>
     private HashSet<SocketPorts> _waiting = [];
 
-    public void Track(int broker, int process) => _processes[broker] = process;
+    public void Track(int broker, int process) => Track(broker, () => [process]);
+
+    /// <summary>Tracks a caller that consists of several processes.</summary>
+    public void Track(int caller, Func<IEnumerable<int>> processes) => _processes[caller] = processes;
 
     /// <summary>Returns the id of the broker whose connection has these ports, or <see cref="Unknown"/>.</summary>
     public async Task<int> FindAsync(int callerPort, int listenerPort)
@@ -68,9 +71,9 @@ internal sealed class Callers
             missing[$"socket:[{inode}]"] = ports;
 
         Dictionary<SocketPorts, int> callers = [];
-        foreach ((int broker, int process) in _processes.TakeWhile(_ => missing.Count > 0))
+        foreach (var (broker, processes) in _processes.TakeWhile(_ => missing.Count > 0))
         {
-            foreach (string file in OpenFilesOf(process))
+            foreach (string file in processes().SelectMany(OpenFilesOf))
             {
                 if (missing.Remove(file, out SocketPorts ports))
                     callers[ports] = broker;

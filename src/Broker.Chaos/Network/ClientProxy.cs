@@ -1,17 +1,45 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using Broker.Model;
 
 namespace Broker.Chaos.Network;
 
-/// <summary>Forwards client connections to the brokers, and can close them instead of delivering a response.</summary>
-internal sealed class ClientProxy
+/// <summary>
+/// Puts a proxy in front of each broker's client listener in another network, which it does not own. It can close
+/// connections instead of delivering a response.
+/// </summary>
+internal sealed class ClientProxy : INetwork
 {
     /// <summary>A younger connection loses no response, so that clients can connect and make progress.</summary>
     private static readonly TimeSpan LosslessAge = TimeSpan.FromMilliseconds(500);
 
+    private readonly ProxyListeners _listeners = new();
+    private readonly INetwork _network;
+    private readonly ImmutableArray<NodeAddresses> _addresses;
     private volatile int[] _losingResponses = [];
     private int _lostResponses;
+
+    public ClientProxy(INetwork network, int nodes)
+    {
+        _network = network;
+        _addresses =
+        [
+            .. from node in Enumerable.Range(1, nodes)
+               let direct = network.AddressesOf(node)
+               let proxy = _listeners.Listen((caller, closing) => RelayAsync(caller, node, direct.ClientBind, closing))
+               select direct with { ClientAdvertised = proxy },
+        ];
+    }
+
+    /// <summary>Forwards the traffic of each new connection, until either side closes it.</summary>
+    public Func<ProxiedConnection, CancellationToken, Task> Forward { get; set; } =
+        (connection, closing) => connection.CopyAsync(closing);
+
+    /// <summary>If set, the proxy terminates TLS, so that <see cref="Forward"/> gets plaintext.</summary>
+    public ProxyTls? Tls { get; set; }
 
     /// <summary>From now on, connections to these brokers close instead of delivering a response.</summary>
     /// <returns>The number of responses lost since the last call.</returns>
@@ -21,37 +49,46 @@ internal sealed class ClientProxy
         return Interlocked.Exchange(ref _lostResponses, 0);
     }
 
-    /// <summary>Serves one connection to the broker <paramref name="node"/>, which listens on the port.</summary>
-    public async Task RelayAsync(TcpClient caller, int node, int port, CancellationToken closing)
+    public NodeAddresses AddressesOf(int node) => _addresses[node - 1];
+
+    public IReadOnlyList<string> Enter(int node) => _network.Enter(node);
+
+    public void OnStarted(int node, int process) => _network.OnStarted(node, process);
+
+    public Task CutAsync(IReadOnlyCollection<Link> links, LinkFault fault) => _network.CutAsync(links, fault);
+
+    public Task<LinkCounts> CountAsync(IReadOnlyCollection<Link> links, LinkFault fault) =>
+        _network.CountAsync(links, fault);
+
+    public ValueTask DisposeAsync() => _listeners.DisposeAsync();
+
+    private async Task RelayAsync(TcpClient caller, int node, HostAndPort broker, CancellationToken closing)
     {
         using TcpClient called = new() { NoDelay = true };
-        await called.ConnectAsync(IPAddress.Loopback, port, closing);
-        await Task.WhenAny(
-            PumpAsync(caller.GetStream(), called.GetStream(), respondingNode: null, closing),
-            PumpAsync(called.GetStream(), caller.GetStream(), node, closing));
+        await called.ConnectAsync(IPAddress.Parse(broker.Host), broker.Port, closing);
+        long opened = Stopwatch.GetTimestamp();
+        ProxiedConnection connection = new(
+            caller.GetStream(),
+            called.GetStream(),
+            new(((IPEndPoint)caller.Client.RemoteEndPoint!).Port, AddressesOf(node).ClientAdvertised.Port),
+            () => LosesResponse(node, opened));
+        if (Tls is not { } tls)
+        {
+            await Forward(connection, closing);
+            return;
+        }
+
+        await using SslStream client = new(connection.Client);
+        await using SslStream server = new(connection.Server);
+        if (await tls.AuthenticateAsync(client, server, node, closing))
+            await Forward(connection with { Client = client, Server = server }, closing);
     }
 
-    private async Task PumpAsync(NetworkStream from, NetworkStream to, int? respondingNode, CancellationToken closing)
+    private bool LosesResponse(int node, long opened)
     {
-        long opened = Stopwatch.GetTimestamp();
-        byte[] buffer = new byte[64 * 1024];
-        try
-        {
-            while (await from.ReadAsync(buffer, closing) is > 0 and int read)
-            {
-                if (respondingNode is { } node && _losingResponses.Contains(node)
-                    && Stopwatch.GetElapsedTime(opened) > LosslessAge)
-                {
-                    Interlocked.Increment(ref _lostResponses);
-                    return;
-                }
-
-                await to.WriteAsync(buffer.AsMemory(0, read), closing);
-            }
-        }
-        catch (Exception failure) when (ProxyListeners.IsDisconnect(failure))
-        {
-            // The caller closes the other direction.
-        }
+        if (!_losingResponses.Contains(node) || Stopwatch.GetElapsedTime(opened) <= LosslessAge)
+            return false;
+        Interlocked.Increment(ref _lostResponses);
+        return true;
     }
 }

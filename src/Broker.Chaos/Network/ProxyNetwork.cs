@@ -11,16 +11,14 @@ internal sealed class ProxyNetwork : INetwork
     private readonly ProxyListeners _listeners = new();
     private readonly ImmutableArray<NodeAddresses> _addresses;
 
-    private ProxyNetwork(int nodes, bool proxiesClients) => _addresses =
+    private ProxyNetwork(int nodes) => _addresses =
     [
         .. from node in Enumerable.Range(1, nodes)
            let client = NextAddress()
            let peer = NextAddress()
            select new NodeAddresses(
                client,
-               proxiesClients
-                   ? _listeners.Listen((caller, closing) => Clients.RelayAsync(caller, node, client.Port, closing))
-                   : client,
+               client,
                peer,
                _listeners.Listen((caller, closing) => Peers.RelayAsync(caller, node, peer.Port, closing)),
                NextAddress(),
@@ -30,13 +28,10 @@ internal sealed class ProxyNetwork : INetwork
 
     public PeerProxy Peers { get; } = new();
 
-    /// <summary>Sees no connection unless the network was created to proxy clients.</summary>
-    public ClientProxy Clients { get; } = new();
-
-    public static async Task<ProxyNetwork> CreateAsync(int nodes, bool proxiesClients = false)
+    public static async Task<ProxyNetwork> CreateAsync(int nodes)
     {
         await Sandbox.EnableLoopbackAsync();
-        return new ProxyNetwork(nodes, proxiesClients);
+        return new ProxyNetwork(nodes);
     }
 
     public NodeAddresses AddressesOf(int node) => _addresses[node - 1];

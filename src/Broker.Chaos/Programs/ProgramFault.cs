@@ -3,35 +3,49 @@ using Broker.Chaos.Faults;
 
 namespace Broker.Chaos.Programs;
 
-/// <summary>A fault of one instance of the program under test.</summary>
+/// <summary>A fault of the program under test. It ends when the program works again.</summary>
 internal abstract class ProgramFault : Fault
 {
-    private int? _instance;
+    private string? _effect;
+    private int? _stopped;
 
     public override IReadOnlyList<Aim> Aims { get; } = [Aim.Program];
 
     public override bool IsAlone => true;
 
+    public override string? Effect => _effect;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
-        int instance = dice.Next(rig.Program!.Instances) + 1;
-        _instance = await InjectAsync(rig.Program, instance) ? instance : null;
-        return _instance is null ? NoEffect : $"instance {instance}";
+        _effect = null;
+        _effect = await InjectAsync(rig.Program!, dice);
+        return _effect is null ? NoEffect : _stopped is { } instance ? $"instance {instance}" : "";
     }
 
     public override async Task EndAsync(Rig rig)
     {
-        if (_instance is not { } instance)
-            return;
-        _instance = null;
-        Heal(rig.Program!, instance);
+        await HealAsync(rig.Program!);
+        if (_stopped is { } instance)
+            rig.Program!.Start(instance);
+        _stopped = null;
         await rig.Program!.WaitUntilResumedAsync();
     }
 
-    /// <returns>False if the instance was not running.</returns>
-    protected abstract Task<bool> InjectAsync(UserProgram program, int instance);
+    /// <returns>The observed effect, or null if there was nothing to act on.</returns>
+    protected abstract Task<string?> InjectAsync(UserProgram program, Random dice);
 
-    protected virtual void Heal(UserProgram program, int instance) => program.Start(instance);
+    protected virtual Task HealAsync(UserProgram program) => Task.CompletedTask;
+
+    /// <summary>Ends an instance with SIGKILL or SIGTERM, until the fault ends.</summary>
+    /// <returns>The effect, or null if the instance was not running.</returns>
+    protected async Task<string?> StopAsync(UserProgram program, int instance, bool kills)
+    {
+        if (!await program.EndAsync(instance, kills))
+            return null;
+        _stopped = instance;
+        await program.CleanUpAsync(instance);
+        return $"instance {instance} {(kills ? "was killed" : "exited")}";
+    }
 }
 
 internal sealed class ProgramKill : ProgramFault
@@ -40,7 +54,8 @@ internal sealed class ProgramKill : ProgramFault
 
     public override string Description => "SIGKILL to the program, then a restart";
 
-    protected override Task<bool> InjectAsync(UserProgram program, int instance) => program.EndAsync(instance, true);
+    protected override Task<string?> InjectAsync(UserProgram program, Random dice) =>
+        StopAsync(program, program.Choose(dice), kills: true);
 }
 
 internal sealed class ProgramRestart : ProgramFault
@@ -49,21 +64,37 @@ internal sealed class ProgramRestart : ProgramFault
 
     public override string Description => "SIGTERM to the program, then a restart";
 
-    protected override Task<bool> InjectAsync(UserProgram program, int instance) => program.EndAsync(instance, false);
+    protected override Task<string?> InjectAsync(UserProgram program, Random dice) =>
+        StopAsync(program, program.Choose(dice), kills: false);
 }
 
 internal sealed class ProgramPause : ProgramFault
 {
+    private static readonly TimeSpan SignalTimeout = TimeSpan.FromSeconds(30);
+
+    private LaunchedProcess? _process;
+
     public override string Name => "program-pause";
 
     public override string Description => "SIGSTOP to the program, then SIGCONT";
 
-    protected override Task<bool> InjectAsync(UserProgram program, int instance)
+    protected override async Task<string?> InjectAsync(UserProgram program, Random dice)
     {
-        LaunchedProcess? process = program.Find(instance);
-        process?.Pause();
-        return Task.FromResult(process is not null);
+        int instance = program.Choose(dice);
+        if ((_process = program.Find(instance)) is not { } process)
+            return null;
+        process.Pause();
+        await Deadline.UntilAsync(
+            $"instance {instance} to pause",
+            SignalTimeout,
+            () => Task.FromResult(process.IsPaused || !process.IsRunning),
+            CancellationToken.None);
+        return process.IsRunning ? $"instance {instance} was paused" : null;
     }
 
-    protected override void Heal(UserProgram program, int instance) => program.Find(instance)?.Resume();
+    protected override Task HealAsync(UserProgram program)
+    {
+        _process?.Resume();
+        return Task.CompletedTask;
+    }
 }

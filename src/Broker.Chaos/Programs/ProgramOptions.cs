@@ -19,6 +19,14 @@ internal sealed record ProgramOptions(IReadOnlyList<string> Command)
 
     /// <summary>Whether it is a failure if the program is still running at the end.</summary>
     public bool MustExit { get; init; }
+
+    /// <summary>Whether the user has chosen no faults, so that those that do not apply are skipped.</summary>
+    public bool HasDefaultFaults { get; init; }
+
+    /// <summary>
+    /// Aimed faults end the program often, so such a run does not wait for its sessions and transactions to time out.
+    /// </summary>
+    public bool HasAimedFaults { get; init; }
 }
 
 /// <summary>The topics of a program that writes one output record for each input record.</summary>

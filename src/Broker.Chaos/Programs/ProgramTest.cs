@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Faults;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
@@ -16,7 +17,8 @@ namespace Broker.Chaos.Programs;
 /// </summary>
 internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Progress progress) : IAsyncDisposable
 {
-    private const int MaxDetails = 5;
+    private const int MaxUnexpected = 5;
+    private const int MaxWarmUpBatch = 16;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WarmUpInterval = TimeSpan.FromMilliseconds(500);
@@ -27,10 +29,20 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     private Task _supervising = Task.CompletedTask;
     private Stage? _stage;
     private bool _isStuck;
+    private long? _stalledAt;
 
-    public UserProgram Program { get; } = new(options.Instances);
+    public UserProgram Program { get; } = new(options);
 
-    public RecordFeed? Feed { get; } = options.Pipeline is { } pipeline ? new(pipeline, options.Partitions) : null;
+    public RecordFeed? Feed { get; } = options.Pipeline is { } pipeline
+        ? new(pipeline, options.Partitions, throttles: options.HasAimedFaults && limits.MaxDelay is null)
+        : null;
+
+    /// <inheritdoc cref="RunFacts.OptionalFaults"/>
+    public string[] OptionalFaults =>
+        options.HasDefaultFaults ? [.. FaultCatalogue.Aimed.Select(fault => fault.Name)] : [];
+
+    /// <summary>The number of records that are still missing an idle timeout after later ones came out.</summary>
+    private int Lost => Feed!.Ledger.CountOvertaken(Feed.Monitor!.Now - (long)options.IdleTimeout.TotalNanoseconds);
 
     private bool HasExited => Program.Exits.Count >= options.Instances;
 
@@ -58,12 +70,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
                 await client.Admin.CreateTopicAsync(topic, stage.TopicWith(options.Partitions), token);
         }
 
-        string profile = Path.Combine(folder, ReportFolder.Brokers, "client.properties");
-        Program.StartAll(
-            ProgramEnvironment.Command(options, connection),
-            ProgramEnvironment.Variables(options, connection, profile),
-            folder,
-            () => monitor.Now);
+        Program.StartAll(connection, folder, () => monitor.Now);
         progress.Say($"started the program; its output goes to {Program.LogOf(1)}");
         if (Feed is not { Ledger: var ledger })
             return stage;
@@ -74,11 +81,6 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         _reading = Feed.ReadOutputAsync(connection, stopsAtEnd: false, _end.Token);
         await WarmUpAsync(Feed, stage, token);
         _supervising = SuperviseAsync();
-        Program.WaitUntilResumedAsync = () =>
-        {
-            int fed = ledger.Fed;
-            return WaitAsync(() => ledger.HasPassed(fed), token);
-        };
         return stage;
     }
 
@@ -88,12 +90,16 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         if (options.MustExit)
             progress.Say("the run ends when the program exits; for a program that keeps running, pass --time");
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(until);
+        Program.Ended = end.Token;
+        if (Feed is not null)
+            Program.WaitUntilResumedAsync = () => WaitUntilResumedAsync(end, until);
         Task injecting = inject(end.Token);
         while (Feed is null && !injecting.IsCompleted && !HasExited)
             await Task.Delay(PollInterval, CancellationToken.None);
         if (Feed is null)
             await end.CancelAsync();
         await injecting;
+        Program.Ended = _end.Token;
     }
 
     /// <summary>After all faults are healed: waits for the remaining output, and stops the program.</summary>
@@ -102,12 +108,14 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         _isStuck = options.MustExit && !HasExited;
         if (Feed is null && !HasExited)
             progress.Say("the program is still running; stopping it, so its exit code is not checked");
-        if (Feed is { Ledger: var ledger })
+        if (Feed is { Ledger: var ledger } && _stalledAt is null)
         {
             // These records follow any replay, and show whether the program has reached the end of its input.
             await Feed.SendToAllAsync(_stage!, isWarmUp: false);
             progress.Say($"waiting for the remaining output, until {Text.Of(options.IdleTimeout)} pass without any");
-            await WaitAsync(() => ledger.Missing == 0, token);
+
+            // A program that may reorder records can also retry one much later.
+            await WaitAsync(() => ledger.Missing == (limits.MaxReordered == 0 ? Lost : 0), token);
             token.ThrowIfCancellationRequested();
         }
 
@@ -125,23 +133,25 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
 
     public RunFacts AddResults(RunFacts facts, History history, string folder)
     {
-        ProgramExit[] failures = [.. Program.Exits.Where(exit => Feed is not null || exit.Code != 0)];
-        string[] details =
-            [.. failures.Take(MaxDetails).Select((exit, index) => index == 0 ? $"{exit}; {exit.Output}" : $"{exit}")];
-        List<RunCheck> checks =
-        [
-            new("program-exited", "The program failed or crashed", failures.Length, details)
-            {
-                Allowed = failures.Length <= limits.MaxCrashes ? "on request" : null,
-            },
-        ];
+        IReadOnlyList<FaultWindow> faults = FaultWindows.Of(history);
+        ProgramChecks results = new(options, Program.Traffic, faults);
+        List<RunCheck> checks = [.. results.OfExits(Program.Exits, limits), results.Untested];
+        if (Feed is not null && options.HasAimedFaults)
+            checks.Add(results.Stalled(_stalledAt));
         if (options.MustExit)
             checks.Add(new("program-stuck", "The program did not exit in time", _isStuck ? 1 : 0, []));
-        facts = facts with { Workload = Path.GetFileName(options.Command[0]) };
+        string name = Path.GetFileName(options.Command[0]);
+        facts = facts with
+        {
+            Workload = name,
+            Program = name,
+            OptionalFaults = OptionalFaults,
+            Exercises = [.. results.Exercises(facts.Faults), .. facts.Exercises ?? []],
+        };
         if (Feed is null)
             return facts with { Checks = [.. checks, .. facts.Checks ?? []] };
 
-        RecordAudit audit = new(Feed.Ledger, FaultWindows.Of(history), limits);
+        RecordAudit audit = new(Feed.Ledger, faults, limits);
         audit.WriteCsv(Path.Combine(folder, ReportFolder.RecordsName));
         return facts with
         {
@@ -167,7 +177,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         {
             if (Program.Exits is [var exit, ..])
                 throw new ClusterException($"the program exited with code {exit.Code} before any fault; {exit.Output}");
-            if (feed.Ledger is { Delivered: 0, Unexpected: > MaxDetails })
+            if (feed.Ledger is { Delivered: 0, Unexpected: > MaxUnexpected })
             {
                 throw new ClusterException("the output has no id that was fed; check --id and --template. "
                     + $"The first record is {feed.Ledger.UnexpectedExamples[0]}");
@@ -182,7 +192,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
                     + $"Its log: {LaunchedProcess.Tail(Program.LogOf(1))}");
             }
 
-            await feed.SendToAllAsync(stage, isWarmUp: true);
+            // The rate rises, because a program may write nothing until it has a full batch.
+            int each = Math.Clamp((int)Stopwatch.GetElapsedTime(started).TotalSeconds, 1, MaxWarmUpBatch);
+            await feed.SendToAllAsync(stage, isWarmUp: true, each);
         }
     }
 
@@ -195,8 +207,22 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             ProgramExit[] exits = [.. Program.Exits.Skip(handled)];
             handled += exits.Length;
             Array.ForEach(exits, exit => progress.Say($"program {exit}; restarting it"));
+            await Task.WhenAll(exits.Select(exit => Program.CleanUpAsync(exit.Instance)));
             if (exits.Length > 0 && await Deadline.SleepAsync(RestartDelay, _end.Token))
                 Array.ForEach(exits, exit => Program.Start(exit.Instance));
+        }
+    }
+
+    /// <summary>Waits until a new record of every partition has come out. Ends the faults if none does.</summary>
+    private async Task WaitUntilResumedAsync(CancellationTokenSource faults, CancellationToken token)
+    {
+        (int fed, long since) = (Feed!.Ledger.Fed, Feed.Monitor!.Now);
+        await WaitAsync(() => Feed.Ledger.HasPassed(fed), token);
+        if (options.HasAimedFaults && !Feed.Ledger.HasPassed(fed) && !token.IsCancellationRequested)
+        {
+            progress.Say("the program has stalled; skipping the remaining faults");
+            _stalledAt = since;
+            await faults.CancelAsync();
         }
     }
 

@@ -24,12 +24,12 @@ internal sealed class RecordAudit
         (_ledger, _faults, _limits) = (ledger, faults, limits);
         foreach (IGrouping<int, FedRecord> partition in ledger.Records.GroupBy(record => record.Partition))
             FindMissing(partition);
+        foreach (FedRecord record in ledger.FindReordered())
+            _found.Add((Reordered, record, When(record.SentAt, record.FirstSeenAt)));
         foreach (FedRecord record in ledger.Records)
         {
             if (record.Copies > 1)
                 _found.Add((Duplicated, record, When(record.FirstSeenAt, record.SecondSeenAt)));
-            if (record.IsReordered)
-                _found.Add((Reordered, record, When(record.SentAt, record.FirstSeenAt)));
             if (DelayOf(record) > limits.MaxDelay)
                 _found.Add((Delayed, record, When(record.SentAt, record.FirstSeenAt)));
         }
@@ -41,7 +41,10 @@ internal sealed class RecordAudit
         Check(Duplicated, "An input record came out more than once", _limits.MaxDuplicated),
         Check(Reordered, "A record came out after a later one of its input partition", _limits.MaxReordered),
         Check(Unprocessed, "The program stopped before the end of its input", 0),
-        Check(Delayed, "A record took longer than the limit to come out", 0),
+        Check(Delayed, "A record took longer than the limit to come out", 0) with
+        {
+            NoEvidence = _limits.MaxDelay is null ? "the scenario has no max-delay" : null,
+        },
         new("record-unexpected", "An output record has no id that was fed", _ledger.Unexpected,
             _ledger.UnexpectedExamples),
     ];

@@ -11,7 +11,8 @@ namespace Broker.Chaos.Programs;
 /// Writes numbered records to a program's input, with one client per partition, and reads its committed output. The
 /// writes are a workload like any other, so a loss by the brokers is distinguished from one by the program.
 /// </summary>
-internal sealed class RecordFeed(Pipeline pipeline, int partitions) : IWorkload
+/// <param name="throttles">Whether the rate falls to that of a slower program.</param>
+internal sealed class RecordFeed(Pipeline pipeline, int partitions, bool throttles) : IWorkload
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
 
@@ -30,15 +31,19 @@ internal sealed class RecordFeed(Pipeline pipeline, int partitions) : IWorkload
     public async Task PlayAsync(Stage stage, int client, CancellationToken until)
     {
         await using QueueClient writer = new(stage, new ValueCounter(), _known);
-        await stage.TakeTurnsAsync(() => SendAsync(writer, client, isWarmUp: false), until);
+        await stage.TakeTurnsAsync(
+            () => throttles && Ledger.IsThrottled(client, Monitor!.Now)
+                ? Task.CompletedTask
+                : SendAsync(writer, client, isWarmUp: false),
+            until);
     }
 
-    /// <summary>Sends one record to each partition.</summary>
-    public async Task SendToAllAsync(Stage stage, bool isWarmUp)
+    /// <summary>Sends records to each partition.</summary>
+    public async Task SendToAllAsync(Stage stage, bool isWarmUp, int each = 1)
     {
         await using QueueClient writer = new(stage, new ValueCounter(), _known);
-        for (int partition = 0; partition < partitions; partition++)
-            await SendAsync(writer, partition, isWarmUp);
+        for (int sent = 0; sent < partitions * each; sent++)
+            await SendAsync(writer, sent % partitions, isWarmUp);
     }
 
     public Task ReadBackAsync(Stage stage, CancellationToken token) =>

@@ -20,8 +20,6 @@ internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarm
 
     public long SecondSeenAt { get; set; }
 
-    public bool IsReordered { get; set; }
-
     public bool IsMissing => IsAcknowledged && !IsWarmUp && Copies == 0;
 }
 
@@ -29,11 +27,14 @@ internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarm
 internal sealed class RecordLedger(int partitions)
 {
     private const int MaxExamples = 3;
+    private const int MaxBacklog = 100;
+    private const long Second = 1_000_000_000;
 
     private readonly Lock _gate = new();
     private readonly List<FedRecord> _records = [];
-    private readonly Dictionary<(int Input, int Output), long> _highest = [];
+    private readonly List<(FedRecord Record, int Output)> _firstCopies = [];
     private readonly long[] _latest = new long[partitions];
+    private readonly FedRecord?[] _lastSent = new FedRecord?[partitions];
     private readonly List<string> _examples = [];
 
     /// <summary>Whether a record of each input partition has come out.</summary>
@@ -70,12 +71,67 @@ internal sealed class RecordLedger(int partitions)
             return Array.TrueForAll(_latest, latest => latest > id);
     }
 
+    /// <summary>
+    /// The records whose first copy follows a later record of their input partition in one output partition. A record
+    /// that came out twice overtakes nothing: a replay may send records without keys to other partitions than before.
+    /// </summary>
+    public List<FedRecord> FindReordered()
+    {
+        Dictionary<(int Input, int Output), long> highest = [];
+        List<FedRecord> late = [];
+        lock (_gate)
+        {
+            foreach ((FedRecord record, int output) in _firstCopies)
+            {
+                if (record.Id < highest.GetValueOrDefault((record.Partition, output)))
+                    late.Add(record);
+                else if (record.Copies == 1)
+                    highest[(record.Partition, output)] = record.Id;
+            }
+
+            // A record whose write timed out may be anywhere in the input.
+            return late.FindAll(record => record.IsAcknowledged);
+        }
+    }
+
+    /// <summary>The number of missing records that a later one of their partition had overtaken by this time.</summary>
+    public int CountOvertaken(long time)
+    {
+        bool[] hasLater = new bool[partitions];
+        int count = 0;
+        lock (_gate)
+        {
+            for (int index = _records.Count - 1; index >= 0; index--)
+            {
+                FedRecord record = _records[index];
+                hasLater[record.Partition] |= record.Copies > 0 && record.FirstSeenAt <= time;
+                count += record.IsMissing && hasLater[record.Partition] ? 1 : 0;
+            }
+        }
+
+        return count;
+    }
+
+    /// <summary>
+    /// Whether the program is working off a backlog of the partition, which then gets only one record per second.
+    /// Otherwise a slow program would need longer to catch up after each fault.
+    /// </summary>
+    public bool IsThrottled(int partition, long now)
+    {
+        lock (_gate)
+        {
+            return _lastSent[partition] is { } last && last.Id - _latest[partition] > MaxBacklog
+                && now - last.SentAt < Second
+                && _firstCopies is [.., var (newest, _)] && now - newest.FirstSeenAt < Second;
+        }
+    }
+
     /// <summary>Returns the next id. Ids start at 1, because many serializers omit a zero.</summary>
     public long Send(int partition, long now, bool isWarmUp)
     {
         lock (_gate)
         {
-            _records.Add(new FedRecord(_records.Count + 1, partition, now, isWarmUp));
+            _records.Add(_lastSent[partition] = new FedRecord(_records.Count + 1, partition, now, isWarmUp));
             return _records.Count;
         }
     }
@@ -110,11 +166,8 @@ internal sealed class RecordLedger(int partitions)
             if (record.Copies > 1)
                 return;
 
-            // Only first copies have an order. A record whose write timed out may be anywhere in the input.
-            long highest = _highest.GetValueOrDefault((record.Partition, partition));
-            record.IsReordered = record.IsAcknowledged && number < highest;
             record.FirstSeenAt = now;
-            _highest[(record.Partition, partition)] = Math.Max(highest, number);
+            _firstCopies.Add((record, partition));
             _latest[record.Partition] = Math.Max(_latest[record.Partition], number);
             Delivered++;
         }

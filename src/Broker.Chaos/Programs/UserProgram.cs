@@ -1,5 +1,8 @@
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Network;
+using Broker.Chaos.Programs.Traffic;
 using Broker.Chaos.Reports;
+using Broker.Client;
 
 namespace Broker.Chaos.Programs;
 
@@ -11,7 +14,7 @@ internal sealed record ProgramExit(int Instance, int Code, long Time, string Out
 }
 
 /// <summary>The processes of the program under test. Instances are numbered from 1. Thread-safe.</summary>
-internal sealed class UserProgram(int instances) : IDisposable
+internal sealed class UserProgram : IDisposable
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
@@ -21,11 +24,28 @@ internal sealed class UserProgram(int instances) : IDisposable
     private readonly Dictionary<int, LaunchedProcess> _running = [];
 
     private readonly List<ProgramExit> _exits = [];
+    private readonly Callers _callers = new();
     private Func<int, LaunchedProcess> _launch = _ => throw new InvalidOperationException("not started");
     private Func<long> _clock = () => 0;
     private string _folder = "";
 
-    public int Instances => instances;
+    public UserProgram(ProgramOptions options)
+    {
+        Options = options;
+        Traffic = new(
+            ports => options.Instances == 1 ? Task.FromResult(1) : _callers.FindAsync(ports.Local, ports.Remote),
+            () => _clock());
+    }
+
+    public ProgramOptions Options { get; }
+
+    public ProgramTraffic Traffic { get; }
+
+    /// <summary>The options of the run's own clients. Set by <see cref="StartAll"/>.</summary>
+    public ClientOptions Connection { get => field ?? throw new InvalidOperationException("not started"); private set; }
+
+    /// <summary>Cancelled when a fault should stop waiting for the program.</summary>
+    public CancellationToken Ended { get; set; }
 
     /// <summary>Waits until a restarted program works again, so that the next fault finds it at work.</summary>
     public Func<Task> WaitUntilResumedAsync { get; set; } = () => Task.CompletedTask;
@@ -45,12 +65,20 @@ internal sealed class UserProgram(int instances) : IDisposable
 
     public string LogOf(int instance) => Path.Combine(_folder, ReportFolder.ProgramLog($"{instance}"));
 
-    public void StartAll(string[] command, Dictionary<string, string?> variables, string folder, Func<long> clock)
+    public int Choose(Random dice) => dice.Next(Options.Instances) + 1;
+
+    public void StartAll(ClientOptions connection, string folder, Func<long> clock)
     {
-        (_folder, _clock) = (folder, clock);
+        (Connection, _folder, _clock) = (connection, folder, clock);
+        string[] command = ProgramEnvironment.Command(Options, connection);
+        Dictionary<string, string?> variables = ProgramEnvironment.Variables(
+            Options, connection, Path.Combine(folder, ReportFolder.Brokers, "client.properties"));
         _launch = instance => new(command, LogOf(instance), [.. variables, new("CHAOS_INSTANCE", $"{instance}")]);
-        for (int instance = 1; instance <= instances; instance++)
+        foreach (int instance in Enumerable.Range(1, Options.Instances))
+        {
+            _callers.Track(instance, () => Find(instance)?.Group ?? []);
             Start(instance);
+        }
     }
 
     public void Start(int instance)
@@ -88,8 +116,21 @@ internal sealed class UserProgram(int instances) : IDisposable
         return true;
     }
 
+    /// <summary>After an instance has exited: see <see cref="ProgramOptions.HasAimedFaults"/>.</summary>
+    public async Task CleanUpAsync(int instance)
+    {
+        if (!Options.HasAimedFaults)
+            return;
+        Traffic.Disconnect(instance);
+
+        // The transactions end first, because another instance may take over their ids with the partitions.
+        await using BrokerClient client = BrokerClient.Create(Connection);
+        await Traffic.Sessions.AbortTransactionsAsync(instance, client, Ended);
+        await Traffic.Sessions.ExpireMembersAsync(instance, client, Ended);
+    }
+
     public Task StopAllAsync() =>
-        Task.WhenAll(Enumerable.Range(1, instances).Select(instance => EndAsync(instance, kills: false)));
+        Task.WhenAll(Enumerable.Range(1, Options.Instances).Select(instance => EndAsync(instance, kills: false)));
 
     public void Dispose()
     {

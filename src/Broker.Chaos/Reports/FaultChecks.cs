@@ -43,6 +43,7 @@ internal static class FaultChecks
     /// </summary>
     private static IEnumerable<string> WithoutEffect(RunFacts facts, ImmutableArray<FaultWindow> faults) =>
         from fault in faults
+        where facts.OptionalFaults?.Contains(fault.Name) != true
         let isCommand = facts.CommandFaults?.Contains(fault.Name) == true
         group fault by (fault.Name, IsCommand: isCommand, Target: isCommand ? string.Join(", ", fault.Brokers) : "")
         into injections

@@ -27,6 +27,9 @@ internal sealed record RunFacts
     /// <summary>Those of <see cref="Faults"/> that are a scenario's commands.</summary>
     public IReadOnlyList<string>? CommandFaults { get; init; }
 
+    /// <summary>Those of <see cref="Faults"/> that need no effect, as they apply only to some programs.</summary>
+    public IReadOnlyList<string>? OptionalFaults { get; init; }
+
     /// <summary>Whether faults must prove their effect. The histories of 1.0.0 do not record it.</summary>
     public bool RequiresEffects { get; init; }
 

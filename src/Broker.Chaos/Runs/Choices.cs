@@ -25,10 +25,10 @@ internal static class Choices
         ("share-txn", () => new Share(inTransactions: true)),
     ];
 
-    private static readonly (string Name, Func<int, bool, Task<INetwork>> Make)[] NetworkTable =
+    private static readonly (string Name, Func<int, Task<INetwork>> Make)[] NetworkTable =
     [
-        ("namespaces", async (nodes, _) => await NamespaceNetwork.CreateAsync(nodes)),
-        ("proxy", async (nodes, proxiesClients) => await ProxyNetwork.CreateAsync(nodes, proxiesClients)),
+        ("namespaces", async nodes => await NamespaceNetwork.CreateAsync(nodes)),
+        ("proxy", async nodes => await ProxyNetwork.CreateAsync(nodes)),
     ];
 
     public static ImmutableArray<string> Workloads { get; } = [.. WorkloadTable.Select(each => each.Name)];
@@ -37,8 +37,7 @@ internal static class Choices
 
     public static IWorkload Workload(string name) => Find(WorkloadTable, name)();
 
-    public static Task<INetwork> NetworkAsync(string name, int nodes, bool proxiesClients) =>
-        Find(NetworkTable, name)(nodes, proxiesClients);
+    public static Task<INetwork> NetworkAsync(string name, int nodes) => Find(NetworkTable, name)(nodes);
 
     private static T Find<T>((string Name, T Make)[] table, string name) =>
         Array.Find(table, each => each.Name == name).Make

@@ -68,10 +68,11 @@ internal sealed class Run(
 
     private async Task RunClusterAsync(string folder, string brokers, CancellationToken token)
     {
-        await using INetwork network = await Choices.NetworkAsync(
-            options.Network, options.Nodes, Requirements.Of(options.Faults).HasFlag(Needs.Proxy));
+        await using INetwork network = await Choices.NetworkAsync(options.Network, options.Nodes);
+        bool hasProxy = program is not null || Requirements.Of(options.Faults).HasFlag(Needs.Proxy);
+        await using ClientProxy? proxy = hasProxy ? new(network, options.Nodes) : null;
         await using NodeCluster cluster = new(
-            brokers, options.Nodes, network, options.Broker, options.Replicas, _settings, options.IsSecure)
+            brokers, options.Nodes, proxy ?? network, options.Broker, options.Replicas, _settings, options.IsSecure)
         {
             HealTimeout = options.HealTimeout,
         };
@@ -80,7 +81,7 @@ internal sealed class Run(
         MortalLibrary clients = new(OverAmqp?.Invoke(chosen, cluster.EnableAmqp()) ?? chosen);
         TieredStore? store = options.IsTiered ? new(brokers) : null;
         store?.Attach(cluster);
-        Rig rig = new(cluster, network, clients) { Program = program?.Program, Store = store };
+        Rig rig = new(cluster, network, clients) { Program = program?.Program, Proxy = proxy, Store = store };
         await _plan.PrepareAsync(rig);
 
         IWorkload workload = program?.Feed ?? Choices.Workload(options.Workload);
@@ -96,7 +97,11 @@ internal sealed class Run(
         // Before the program starts, which may run only briefly.
         await using Probes? probes = await PrepareProbesAsync(stage, token);
         if (program is not null)
+        {
+            (proxy!.Tls, proxy.Forward) = (cluster.LoadTls(), program.Program.Traffic.ForwardAsync);
             stage = await program.StartAsync(stage, _monitor, folder, token);
+        }
+
         await workload.PrepareAsync(stage, token);
         FinalChecks final = new(cluster, _monitor, progress);
         await _monitor.WatchAsync(new Observer(cluster.Connection, cluster, stage.Keys, _monitor), async () =>
@@ -175,7 +180,8 @@ internal sealed class Run(
         await Load.RunAsync(
             workload, stage, options.Clients, DirectAsync, probes is null ? null : probes.RunAsync, token);
         token.ThrowIfCancellationRequested();
-        _monitor.ReportUnfired(names.Concat(options.Throughout).Except(nemesis.Fired).Except(commands.Attempted));
+        _monitor.ReportUnfired(names.Concat(options.Throughout)
+            .Except([.. nemesis.Fired, .. commands.Attempted, .. program?.OptionalFaults ?? []]));
         if (options.Scenario is { HasCommands: true })
             _checks.Add(commands.Check);
         _checks.AddRange(sweep?.Checks ?? []);

@@ -54,9 +54,11 @@ internal sealed record RunOptions : LoadOptions
 
     public ImmutableArray<string> AllFaults => [.. Faults, .. Throughout];
 
+    public bool HasAimedFaults => FaultCatalogue.Aimed.Any(fault => Faults.Contains(fault.Name));
+
     public bool UsesLongFaults => HasLongFaults || Scenario?.Faults.Any(step => step.IsLong) == true;
 
-    /// <summary>The user's settings, and those that a sweep or long faults need where the user has set none.</summary>
+    /// <summary>The user's settings, and those that the faults need where the user has set none.</summary>
     public IReadOnlyDictionary<string, string> EffectiveSettings
     {
         get
@@ -64,6 +66,14 @@ internal sealed record RunOptions : LoadOptions
             Dictionary<string, string> settings = Sweep.IsEmpty ? [] : Sweeps.Sweep.SettingsFor(Nodes);
             if (UsesLongFaults)
                 settings[ClusterTimers.RebuildDelay] = "5000";
+
+            // No request removes a killed member from a share group.
+            if (HasAimedFaults && Settings?.Keys.Any(IsShareTimer) != true)
+            {
+                settings["group.share.session.timeout.ms"] = "4000";
+                settings["group.share.heartbeat.interval.ms"] = "500";
+            }
+
             foreach ((string key, string value) in Settings ?? ImmutableDictionary<string, string>.Empty)
                 settings[key] = value;
             return settings;
@@ -84,4 +94,7 @@ internal sealed record RunOptions : LoadOptions
         Nodes = Nodes,
         Client = Client,
     };
+
+    private static bool IsShareTimer(string key) =>
+        key.Split('.') is ["group", "share", .., "session" or "heartbeat", _, "ms"];
 }

@@ -1,5 +1,4 @@
 using Broker.Chaos.Clusters;
-using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Faults.Links;
 
@@ -13,24 +12,26 @@ internal sealed class LostResponse : Fault
 
     public override string Outcome => $"{_lost} responses were lost";
 
+    public override string? Effect => _lost > 0 ? "connections closed before a response" : null;
+
     // The broker keeps its leaderships, so the healthy majority cannot help its clients.
     public override int Impairs(int victims, int brokers) => brokers;
 
     public override Needs Needs => Needs.Proxy;
 
-    public override Task PrepareAsync(Rig rig) => rig.Network is ProxyNetwork
+    public override Task PrepareAsync(Rig rig) => rig.Proxy is not null
         ? Task.CompletedTask
-        : throw new ClusterException($"'{Name}' needs --network proxy");
+        : throw new ClusterException($"'{Name}' is not available in this kind of run");
 
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
-        ((ProxyNetwork)rig.Network).Clients.LoseResponses([.. victims.Select(node => node.Id)]);
+        rig.Proxy!.LoseResponses([.. victims.Select(node => node.Id)]);
         return Task.FromResult("");
     }
 
     public override Task EndAsync(Rig rig)
     {
-        _lost = ((ProxyNetwork)rig.Network).Clients.LoseResponses([]);
+        _lost = rig.Proxy!.LoseResponses([]);
         return Task.CompletedTask;
     }
 }

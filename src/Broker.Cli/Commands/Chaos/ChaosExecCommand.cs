@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
+using Broker.Chaos.Faults;
 using Broker.Chaos.Programs;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
@@ -14,8 +15,13 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
 
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromMinutes(10);
 
-    private static readonly RunOptions Defaults =
-        Gentle with { Faults = ["lost-response", "kill", "isolate", "program-kill"], Rate = 100 };
+    private static readonly RunOptions WithoutInput =
+        Gentle with { Faults = ["lost-response", "kill", "isolate"], Rate = 100 };
+
+    private static readonly RunOptions Defaults = WithoutInput with
+    {
+        Faults = [.. FaultCatalogue.Aimed.Select(fault => fault.Name), .. WithoutInput.Faults, "program-kill"],
+    };
 
     private readonly Argument<string[]> _command = new("command")
     {
@@ -27,7 +33,7 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
     private readonly Option<string> _input = new("--input")
     {
         Description = "The topic that the program reads. Without it, only the exit code is checked, and "
-            + "program-kill is not a default fault",
+            + "the default faults are lost-response, kill and isolate",
         HelpName = "topic",
     };
 
@@ -81,8 +87,7 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
         ParseResult parsed, Func<RunOptions, RunOptions> read)
     {
         Pipeline? pipeline = ReadPipeline(parsed);
-        RunOptions options = read(
-            pipeline is null ? Defaults with { Faults = Defaults.Faults.Remove("program-kill") } : Defaults);
+        RunOptions options = read(pipeline is null ? WithoutInput : Defaults);
         if (pipeline is null && options.Objectives.MaxDelay is not null)
             throw new UsageException("the objective max-delay needs --input and --output");
 
@@ -91,6 +96,8 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
             Pipeline = pipeline,
             Topics = parsed.GetValue(_topics) ?? [],
             MustExit = pipeline is null && options is { Time: null, Scenario: null },
+            HasDefaultFaults = options.Scenario is null && options.Faults.SequenceEqual(Defaults.Faults),
+            HasAimedFaults = options.HasAimedFaults,
         };
         program = program with
         {

@@ -1,0 +1,40 @@
+using Broker.Chaos.Faults;
+using Broker.Chaos.Programs.Traffic;
+
+namespace Broker.Chaos.Programs.Aimed;
+
+/// <summary>A fault that waits for a moment in the program's traffic, and strikes while it holds the message.</summary>
+internal abstract class AimedFault : ProgramFault
+{
+    /// <summary>How long a fault waits for its moment, unless the program commits more rarely.</summary>
+    private static readonly TimeSpan MomentTimeout = TimeSpan.FromSeconds(15);
+
+    public override TimeSpan? UsualDuration => TimeSpan.Zero;
+
+    /// <summary>What the program must do for the fault to apply, such as "commit transactions".</summary>
+    public abstract string Requirement { get; }
+
+    /// <summary>Whether writes fail for seconds, after which exiting without a commit is a correct reaction.</summary>
+    public virtual bool BlocksWrites => false;
+
+    /// <summary>The fault applies to a program that has reached any of these.</summary>
+    protected abstract Moment Moments { get; }
+
+    /// <summary>Whether the program has met the <see cref="Requirement"/> so far.</summary>
+    public virtual bool AppliesTo(ProgramTraffic traffic) => (traffic.Seen & Moments) != 0;
+
+    public override bool IsSkipped(Rig rig) => rig.Program!.Options.HasDefaultFaults && !AppliesTo(rig.Program.Traffic);
+
+    /// <returns>Null if the moment did not come.</returns>
+    protected static Task<Exchange?> WaitForAsync(Trap trap, UserProgram program) =>
+        trap.WaitAsync(MomentTimeout + program.Traffic.CommitInterval, program.Ended);
+
+    /// <summary>Kills the sender of a held message, which is then never delivered.</summary>
+    protected async Task<string?> KillAsync(UserProgram program, Exchange? held) =>
+        held is not null && await StopAsync(program, held.Instance, kills: true) is { } effect
+            ? $"{effect} with its {Describe(held)} in flight"
+            : null;
+
+    protected static string Describe(Exchange held) =>
+        $"{held.Header.ApiKey} {(held.Response is null ? "request" : "response")}";
+}

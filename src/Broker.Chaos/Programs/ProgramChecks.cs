@@ -1,0 +1,98 @@
+using Broker.Chaos.Faults;
+using Broker.Chaos.Programs.Aimed;
+using Broker.Chaos.Programs.Traffic;
+using Broker.Chaos.Reports;
+using Broker.Chaos.Scenarios;
+
+namespace Broker.Chaos.Programs;
+
+/// <summary>Checks how the program exited and whether the faults met it, and lists what they exercised.</summary>
+internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traffic, IReadOnlyList<FaultWindow> faults)
+{
+    private const int MaxDetails = 5;
+
+    /// <summary>Makes the run inconclusive if the program cannot have noticed any fault.</summary>
+    public RunCheck Untested
+    {
+        get
+        {
+            string[] reason = traffic.Active switch
+            {
+                null => ["the program sent no request; it must connect to $BROKER_BOOTSTRAP or {bootstrap}"],
+                var (first, last) when faults.Count > 0 && !faults.Any(each => each.From < last && first < each.To) =>
+                [
+                    $"the program sent requests only from {Text.Clock(first)} to {Text.Clock(last)}, when no fault "
+                    + "was active; let it work for longer, for example by repeating its tests",
+                ],
+                _ => [],
+            };
+            return new("program-untested", "The program did not use the brokers during a fault", reason.Length, reason)
+            {
+                IsError = true,
+            };
+        }
+    }
+
+    /// <param name="since">When the wait that timed out began, if one did.</param>
+    public RunCheck Stalled(long? since)
+    {
+        string[] details = since is not { } time ? [] :
+        [
+            $"no new record of some partition came out for {Text.Of(options.IdleTimeout)} after "
+            + $"{faults.LastOrDefault(fault => fault.From <= time)?.Name ?? "the start"} at {Text.Clock(time)}; "
+            + "if the program is only slow, raise --idle-timeout or lower --rate",
+        ];
+        return new("program-stalled", "The program did not resume after a fault", details.Length, details);
+    }
+
+    public IEnumerable<RunCheck> OfExits(IEnumerable<ProgramExit> exits, Objectives limits)
+    {
+        bool isService = options.Pipeline is not null;
+        ILookup<bool, ProgramExit> gaveUp = exits.Where(exit => isService || exit.Code != 0).ToLookup(exit =>
+            isService && FaultCatalogue.Aimed.Any(fault => fault.BlocksWrites && fault.Name == FaultAt(exit)));
+        RunCheck crashes = Check("program-exited", "The program failed or crashed", [.. gaveUp[false]]);
+        yield return crashes.Count <= limits.MaxCrashes ? crashes with { Allowed = "on request" }
+            : isService ? crashes with { Details = [.. crashes.Details, "if this is intended, pass --allow crashes"] }
+            : crashes;
+        if (gaveUp.Contains(true))
+        {
+            RunCheck check = Check("program-gave-up", "The program exited while it could not write", [.. gaveUp[true]]);
+            yield return check with { Allowed = "its records decide" };
+        }
+    }
+
+    /// <param name="requested">The faults of the run.</param>
+    public IEnumerable<Exercise> Exercises(IReadOnlyCollection<string> requested)
+    {
+        if (options.Pipeline is null)
+            yield return new("check of the output", 0, "--input and --output, which also enable the aimed faults");
+        foreach (AimedFault fault in FaultCatalogue.Aimed)
+        {
+            string remedy = !fault.AppliesTo(traffic) ? $"does not apply: the program does not {fault.Requirement}"
+                : !requested.Contains(fault.Name) ? $"--faults {fault.Name}"
+                : faults.Any(each => each.Name == fault.Name) ? "the program did not reach that moment in time"
+                : $"the run did not get to it; --faults {fault.Name}";
+            if (options.Pipeline is not null || requested.Contains(fault.Name))
+                yield return new(fault.Name, TimesOf(fault), remedy);
+        }
+
+        SessionExpiry expiry = new();
+        if (options.Pipeline is not null && expiry.AppliesTo(traffic))
+        {
+            yield return options.Instances == 1
+                ? new("zombie instance", 0, "--instances 2")
+                : new("zombie instance", TimesOf(expiry), $"--faults {expiry.Name}");
+        }
+    }
+
+    private int TimesOf(Fault fault) => faults.Count(each => each.Name == fault.Name && !each.Effects.IsEmpty);
+
+    private string? FaultAt(ProgramExit exit) =>
+        faults.LastOrDefault(fault => fault.From <= exit.Time && exit.Time <= fault.To)?.Name;
+
+    private RunCheck Check(string name, string meaning, ProgramExit[] exits) => new(name, meaning, exits.Length,
+    [
+        .. exits.Take(MaxDetails).Select((exit, index) =>
+            $"{exit}{(FaultAt(exit) is { } fault ? $" during {fault}" : "")}{(index == 0 ? $"; {exit.Output}" : "")}"),
+    ]);
+}
