@@ -127,6 +127,18 @@ need_deployment_tools() {
         || unavailable "helm and docker-compose on the PATH, or micromamba to install them"
 }
 
+# What scripts/with-kubernetes runs. Debian's containerd is only unpacked, because installing it starts a service.
+need_kubernetes() {
+    . "$ROOT/scripts/lib/conda.sh"
+    [ "$(id -u)" = 0 ] || unavailable "root, to run a kubelet"
+    need_conda "$STATE/kubernetes" kubernetes-{server,node,client}=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16 \
+        coredns=1.8.4 || true
+    [ -f "$STATE/kubernetes/installed" ] || unavailable "Kubernetes from conda-forge, and micromamba to install it"
+    need_packages iproute2 nftables procps curl openssl libseccomp2
+    [ -d "$STATE/containerd" ] \
+        || unpack_packages "$STATE/containerd" download containerd runc containernetworking-plugins
+}
+
 # What scripts/load is compiled with.
 need_load_tools() {
     command -v gcc >/dev/null && [ -f /usr/include/librdkafka/rdkafka.h ] && [ -f /usr/include/stdio.h ] \

@@ -4,91 +4,124 @@ using Xunit;
 
 namespace Broker.Interop.Tests.Hosts;
 
-/// <summary>Runs what <c>scripts/check-deployment</c> renders from the chart, on real brokers.</summary>
+/// <summary>Installs the chart on Kubernetes, with one broker per node. A fourth broker is an observer.</summary>
 [Trait("Tier", "Full")]
 public sealed class HelmChartTests
 {
-    private const string StatefulSet = "apis-apps-v1-namespaces-default-statefulsets-broker";
+    private const string External = "external.enabled=true,external.domain=outside.test";
 
     [Fact]
     public async Task The_pods_form_a_cluster_that_outside_clients_and_browsers_reach()
     {
-        using HostNetwork network = await HostNetwork.CreateAsync();
-        using var release = new HelmRelease(network, await RenderAsync(network, "helm.json"));
-        await release.InstallAsync(pods: 4);
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(release.UntilReadyAsync));
+        await using KubernetesCluster cluster = await KubernetesCluster.StartAsync();
+        var release = new HelmRelease(cluster);
+        await release.InstallAsync("replicas=4", External, "console.enabled=true", "config.log.retention.ms=86400000");
 
+        string[] zones = await ZonesAsync(cluster);
         Assert.Equal(
-            Enumerable.Range(0, 4).Select(id => $"broker-{id}.outside.test:9094 zone-{id}"),
-            await BrokersAsync(release, "broker-0.outside.test:9094"));
-        Assert.Equal("hello\n", await release.Deployment.AsAdminAsync("broker-1.outside.test:9094", """
+            zones.Select((zone, id) => $"broker-{id}.outside.test:9094 {zone}"),
+            await BrokersAsync(release, "broker.outside.test:9094"));
+        Assert.Equal("hello\n", await release.Admin.RunAsync("broker-1.outside.test:9094", """
             "$1" topic create outside -b $2 --command-config "$3" >/dev/null
             echo hello | kcat -P -F "$3" -b $2 -t outside
             kcat -CEq -c1 -F "$3" -b $2 -t outside
             """));
-        Assert.Contains("User:admin", await network.Client.ShellAsync(
-            """curl -fsS --noproxy '*' --cacert "$1/ca.crt" -u "admin:$(cat "$1/admin.password")" $2""",
-            release.Deployment.Secret(""),
+        Assert.Contains("User:admin", await cluster.ShellAsync(
+            """curl -fsS --noproxy '*' --cacert secrets/ca.crt -u "admin:$(cat secrets/admin.password)" $1""",
             "https://broker-console.default.svc:8080/api/v1/session"));
-        await release.Deployment.VerifyAsync(failures: 1);
+
+        // The broker is killed, and its pod cannot be scheduled again.
+        await release.Admin.VerifyAsync("broker-3.broker-pods.default.svc.cluster.local:9092", () =>
+            cluster.ShellAsync("""
+                kubectl cordon -l kubernetes.io/hostname
+                kubectl exec broker-0 -- prlimit --pid 1 --cpu=0 || [ $? = 137 ]
+                kubectl delete pod broker-0
+                """));
     }
 
     [Fact]
     public async Task The_hooks_remove_a_broker_safely_and_finalize()
     {
-        using HostNetwork network = await HostNetwork.CreateAsync();
-        using var release = new HelmRelease(network, await RenderAsync(network, "helm-hooks.json"));
-        Task<string> RunAsync(string command) => release.Deployment.AsAdminAsync(
-            HelmRelease.Service + ":9092", $"""echo hello | "$1" {command} -b $2 --command-config "$3" """);
-        await release.InstallAsync(pods: 4);
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(release.UntilReadyAsync));
+        await using KubernetesCluster cluster = await KubernetesCluster.StartAsync();
+        var release = new HelmRelease(cluster);
+        Task<string> RunAsync(string command) => release.Admin.RunAsync(
+            HelmRelease.Bootstrap, $"""echo hello | "$1" {command} -b $2 --command-config "$3" """);
+        await release.InstallAsync(
+            "replicas=4",
+            External,
+            "external.type=NodePort",
+            "rack.from=node",
+            "config.listener.name.http.ssl.client.auth=required",
+            "config.metadata.founding.level=8");
+        string[] zones = await ZonesAsync(cluster);
         Assert.Equal(
-            Enumerable.Range(0, 4).Select(id => $"broker-{id}.outside.test:{31091 + id} zone-{id}"),
-            await AdvertisedAsync(release, RunAsync));
+            zones.Select((zone, id) => $"broker-{id}.outside.test:{31091 + id} {zone}"),
+            await BrokersAsync(release, "broker.outside.test:31090"));
         await RunAsync("topic create kept --partitions 4");
         await RunAsync("produce kept");
         await RunAsync("topic create wide --partitions 1 --replication-factor 4");
         await RunAsync("cluster voters replace 2 3");
-        Assert.Contains("No broker is being removed", await release.RunHookAsync("drain"));
+        await cluster.ShellAsync("helm rollback broker 1");
+        Assert.Contains("No broker is being removed", await release.HookLogAsync("drain"));
 
-        // The fifth pod was never scheduled.
-        release.SetObject(StatefulSet + "-scale", """{"spec":{"replicas":5},"status":{"replicas":4}}""");
-        var refused = await Assert.ThrowsAsync<StockClientException>(() => release.RunHookAsync("drain"));
-        Assert.Contains("wide/0", refused.Message);
+        // No node is left for the fifth pod.
+        await release.UpgradeAsync("replicas=5");
+        await Assert.ThrowsAsync<StockClientException>(() => release.UpgradeAsync("replicas=3"));
+        Assert.Contains("wide/0", await release.HookLogAsync("drain"));
+        Assert.Equal(5, (int)Assert.Single(await cluster.ListAsync("statefulsets"))["spec"]!["replicas"]!);
         await RunAsync("topic delete wide");
-        await release.RunHookAsync("drain");
+        await release.UpgradeAsync("replicas=3");
 
         JsonNode quorum = JsonNode.Parse(await RunAsync("cluster voters list --format json"))!;
         Assert.Equal([0, 1, 2], quorum["voters"]!.AsArray().Select(voter => (int)voter!["id"]!).Order());
-        Task<string> unregistering = release.RunHookAsync("unregister");
-        await release.Deployment[3].StopAsync();
-        Assert.Contains("unregistered broker 3", await unregistering);
+        Assert.Contains("unregistered broker 3", await release.HookLogAsync("unregister"));
 
-        release.SetObject(StatefulSet, """
-            {"metadata":{"generation":2},"status":{"observedGeneration":2,"readyReplicas":3,"updatedReplicas":3}}
-            """);
-        Assert.Contains("is now at feature level", await release.RunHookAsync("finalize"));
-        Assert.Equal("hello\n", await release.Deployment.AsAdminAsync(
-            HelmRelease.Service + ":9092", """kcat -CEq -c1 -F "$3" -b $2 -t kept"""));
+        await release.UpgradeAsync("hooks.finalize=true", "config.log.retention.hours=72");
+        string finalized = await release.HookLogAsync("finalize");
+        Assert.Contains("Waiting for the rolling update", finalized);
+        Assert.Contains("is now at feature level", finalized);
+        Assert.Equal("hello\n", await release.Admin.RunAsync(
+            "broker.outside.test:31090", """kcat -CEq -c1 -F "$3" -b $2 -t kept"""));
     }
 
-    private static async Task<JsonArray> RenderAsync(HostNetwork network, string name) =>
-        (await SampleDeployment.RenderAsync(network, name)).AsArray();
+    [Fact]
+    public async Task The_sample_chaos_scenario_passes_and_each_fault_has_an_effect()
+    {
+        await using KubernetesCluster cluster = await KubernetesCluster.StartAsync();
+        await new HelmRelease(cluster).InstallAsync();
+
+        string output = await cluster.ShellAsync(
+            """
+            RELEASE=broker NAMESPACE=default broker chaos verify -b $1 --profile secrets/admin.properties \
+                --scenario "$2" --format json
+            """,
+            HelmRelease.Bootstrap,
+            Path.Combine(Tree.Root, "cluster-configs", "chaos", "kubernetes.yaml"));
+
+        TestContext.Current.TestOutputHelper!.WriteLine(output);
+        JsonNode verdict = JsonNode.Parse(output)!;
+        Assert.True((bool)verdict["valid"]!);
+        Assert.Equal(6, verdict["injections"]!.AsArray().Count);
+        Assert.All(verdict["injections"]!.AsArray(), injection => Assert.NotEmpty(injection!["effects"]!.AsArray()));
+
+        // The last fault ended a broker with SIGKILL, not with a controlled shutdown.
+        Assert.Contains("137", await cluster.ShellAsync(
+            "kubectl get pods -o 'jsonpath={..lastState.terminated.exitCode}'"));
+    }
+
+    /// <summary>The zone of each pod's node, by broker id.</summary>
+    private static async Task<string[]> ZonesAsync(KubernetesCluster cluster)
+    {
+        JsonNode[] pods = await cluster.ListAsync("pods");
+        string[] zones = [.. pods.Select(pod => "zone-" + $"{pod["spec"]!["nodeName"]}"["node-".Length..])];
+        Assert.Equal(["zone-0", "zone-1", "zone-2", "zone-3"], zones.Order());
+        return zones;
+    }
 
     private static async Task<IEnumerable<string>> BrokersAsync(HelmRelease release, string address)
     {
-        string status = await release.Deployment.AsAdminAsync(
+        string status = await release.Admin.RunAsync(
             address, """ "$1" cluster status --format json -b $2 --command-config "$3" """);
         return JsonNode.Parse(status)!["brokers"]!.AsArray().Select(each => $"{each!["address"]} {each["rack"]}");
-    }
-
-    // Nothing forwards the node ports here, so only the bootstrap connection works.
-    private static async Task<IEnumerable<string>> AdvertisedAsync(HelmRelease release, Func<string, Task<string>> run)
-    {
-        JsonNode status = JsonNode.Parse(await run("cluster status --format json"))!;
-        JsonNode metadata = JsonNode.Parse(
-            await release.Deployment.AsAdminAsync("broker-0.outside.test:9094", """kcat -LJ -F "$3" -b $2"""))!;
-        return metadata["brokers"]!.AsArray().OrderBy(each => (int)each!["id"]!).Zip(
-            status["brokers"]!.AsArray(), (outside, inside) => $"{outside!["name"]} {inside!["rack"]}");
     }
 }

@@ -1,131 +1,69 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Broker.Interop.Tests.Clients;
-using Xunit;
 
 namespace Broker.Interop.Tests.Hosts;
 
 /// <summary>
-/// Does for the rendered chart what Kubernetes would: runs its containers with their commands and variables, resolves
-/// its names, and serves the API objects that a test sets. The release is "broker", in the namespace "default".
+/// The release "broker" in the namespace "default". The cluster has no cert-manager, ExternalDNS or load balancer, so
+/// this class creates the certificate and the DNS records that the chart requests.
 /// </summary>
-internal sealed class HelmRelease(HostNetwork network, JsonArray objects) : IDisposable
+internal sealed class HelmRelease(KubernetesCluster cluster)
 {
-    public const string Service = "broker.default.svc.cluster.local";
+    public const string Bootstrap = "broker.default.svc.cluster.local:9092";
 
-    private const string Domain = "broker-pods.default.svc.cluster.local";
-    private const string ApiHost = "kubernetes.default.svc";
+    public Administrator Admin { get; } = new(cluster.Launcher, cluster.Folder);
 
-    private Process? _api;
-
-    public SampleDeployment Deployment { get; } = new(network);
-
-    private string Folder => Deployment.Secret("");
-
-    private JsonNode Pod => Find("StatefulSet", "broker")["spec"]!["template"]!["spec"]!;
-
-    public static string HostOf(int index) => $"broker-{index}.{Domain}";
-
-    public JsonNode Find(string kind, string name) =>
-        objects.Single(each => $"{each?["kind"]}" == kind && $"{each!["metadata"]!["name"]}" == name)!;
-
-    /// <summary>Starts the pods, with a certificate for the names that the chart asks cert-manager for.</summary>
-    public async Task InstallAsync(int pods)
+    /// <summary>Installs the chart and waits until its pods are ready.</summary>
+    /// <param name="values">Each as <c>key=value</c>.</param>
+    public async Task InstallAsync(params string[] values)
     {
-        JsonArray names = Find("Certificate", "broker")["spec"]!["dnsNames"]!.AsArray();
-        await Deployment.CreateSecretsAsync(string.Join(',', names.GetValues<string>()), ApiHost);
-        File.CreateSymbolicLink(Deployment.Secret("broker"), Tree.Executable);
-        await File.WriteAllTextAsync(Deployment.Secret("token"), "token");
-        _api = (await network.AddAsync(ApiHost)).Start(
-            "python3", Path.Combine(Tree.Suite, "python", "kubernetes_api.py"), Folder, Folder + "/broker-2.pem");
-        _api.BeginErrorReadLine();
-        Assert.Equal("listening", await _api.StandardOutput.ReadLineAsync());
-        for (int index = 0; index < pods; index++)
-            await StartPodAsync(index);
-        network.AddAlias(Service, HostOf(0));
-        network.AddAlias("broker-console.default.svc", HostOf(0));
+        string all = string.Join(
+            ',', ["image.repository=local/broker", "minReadySeconds=0", "resources.requests.cpu=100m", .. values]);
+
+        // The copy differs only in that Helm keeps the jobs that succeed, and so their logs.
+        await cluster.ShellAsync(
+            """cp -rL "$1" chart; sed -i '/^kind: Job/,$ s/,hook-succeeded//' chart/templates/hooks.yaml""",
+            Path.Combine(Tree.Root, "cluster-configs", "helm", "broker"));
+        await Admin.CreateSecretsAsync(await CertificateNamesAsync(all));
+        await cluster.ShellAsync(
+            """
+            kubectl create secret generic broker-tls --from-file=secrets/ca.crt \
+                --from-file=tls.crt=secrets/broker-1.pem --from-file=tls.key=secrets/broker-1.pem
+            kubectl create secret generic broker-admin --from-file=password=secrets/admin.password
+            helm install broker ./chart --set "$1"
+            kubectl rollout status statefulset/broker --timeout 5m
+            """,
+            all);
+        await PublishNamesAsync();
     }
 
-    /// <param name="path">An API path, with - for /.</param>
-    public void SetObject(string path, string json) => File.WriteAllText(Deployment.Secret(path + ".json"), json);
+    /// <summary>Returns when the hooks have ended. Throws if one fails.</summary>
+    public Task UpgradeAsync(params string[] values) =>
+        cluster.ShellAsync("helm upgrade broker ./chart --reuse-values --set $1", string.Join(',', values));
 
-    /// <summary>Waits for the readiness probe, which like the kubelet has no certificate and verifies none.</summary>
-    public Task UntilReadyAsync(int index)
+    /// <summary>The output of a hook's last job.</summary>
+    public Task<string> HookLogAsync(string name) => cluster.ShellAsync("kubectl logs job/broker-$1", name);
+
+    private async Task<string> CertificateNamesAsync(string values)
     {
-        JsonNode probe = Pod["containers"]![0]!["readinessProbe"]!["httpGet"]!;
-        string url = $"{probe["scheme"]}://{HostOf(index)}:{probe["port"]}{probe["path"]}";
-        return Deadline.UntilAsync(url, ChildProcess.Limit, async () =>
-        {
-            Assert.True(Deployment[index].IsRunning, Deployment[index].Printed);
-            return await network.Client.ShellAsync("curl -fsk --noproxy '*' $1 || sleep 0.5", url) == "ready\n";
-        });
+        string names = await cluster.ShellAsync(
+            """
+            helm template broker ./chart --set "$1,security.certManager.enabled=true" -s templates/certificate.yaml \
+                | kubectl label --local -f - unused= -o 'jsonpath={.spec.dnsNames[*]}'
+            """,
+            values);
+        return names.Trim().Replace(' ', ',');
     }
 
-    /// <summary>Runs a hook's job to its end, and returns its output. Throws if it fails.</summary>
-    public Task<string> RunHookAsync(string name) =>
-        RunAsync(Find("Job", "broker-" + name)["spec"]!["template"]!["spec"]!["containers"]![0]!, -1);
-
-    public void Dispose()
+    // A Service's cluster address takes the place of its load balancer.
+    private async Task PublishNamesAsync()
     {
-        Deployment.Dispose();
-        _api?.Kill();
-        _api?.Dispose();
-    }
-
-    private async Task StartPodAsync(int index)
-    {
-        string Read(string name) => File.ReadAllText(Deployment.Secret(name));
-        SetObject($"api-v1-nodes-node{index}", $$"""
-            {"metadata": {"labels": {"a": "b", "topology.kubernetes.io/zone": "zone-{{index}}"} } }
-            """);
-        foreach (JsonNode? container in Pod["initContainers"]?.AsArray() ?? [])
-            await RunAsync(container!, index);
-
-        // The executable follows the script, and so takes the place of its name.
-        JsonNode broker = Pod["containers"]![0]!;
-        await Deployment.StartAsync(
-            HostOf(index),
-            new()
-            {
-                ["broker.json"] = (string)Find("ConfigMap", "broker")["data"]!["broker.json"]!,
-                ["tls.crt"] = Read("broker-1.pem"),
-                ["tls.key"] = Read("broker-1.pem"),
-                ["ca.crt"] = Read("ca.crt"),
-                ["admin.password"] = Read("admin.password"),
-            },
-            [.. Variables(broker, index), .. broker["command"]?.AsArray().GetValues<string>().SkipLast(1) ?? []]);
-        network.AddAlias($"broker-{index}.outside.test", HostOf(index));
-    }
-
-    private Task<string> RunAsync(JsonNode container, int index) => network.Client.RunAsync(
-    [
-        "env", .. Variables(container, index),
-        .. container["command"]!.AsArray().GetValues<string>().Select(word => word
-            .Replace("/var/run/secrets/kubernetes.io/serviceaccount", Folder, StringComparison.Ordinal)
-            .Replace("/etc/broker", Folder, StringComparison.Ordinal)),
-    ]);
-
-    // Resolves field references and $(NAME) as the kubelet does.
-    private string[] Variables(JsonNode container, int index)
-    {
-        Dictionary<string, string> fields = new()
-        {
-            ["metadata.labels['apps.kubernetes.io/pod-index']"] = $"{index}",
-            ["metadata.labels['topology.kubernetes.io/zone']"] = $"zone-{index}",
-            ["spec.nodeName"] = $"node{index}",
-        };
-        Dictionary<string, string> values = new()
-        {
-            ["PATH"] = $"{Folder}:{Environment.GetEnvironmentVariable("PATH")}",
-            ["TMPDIR"] = Directory.CreateDirectory(Path.Combine(network.Folder, $"tmp{index}")).FullName,
-        };
-        foreach (JsonNode variable in container["env"]!.AsArray().OfType<JsonNode>())
-        {
-            values[$"{variable["name"]}"] = values.Aggregate(
-                (string?)variable["value"] ?? fields[$"{variable["valueFrom"]!["fieldRef"]!["fieldPath"]}"],
-                (text, earlier) => text.Replace($"$({earlier.Key})", earlier.Value, StringComparison.Ordinal));
-        }
-
-        return [.. values.Select(variable => $"{variable.Key}={variable.Value}")];
+        JsonNode node = (await cluster.ListAsync("nodes"))[0]["status"]!["addresses"]![0]!["address"]!;
+        IEnumerable<string> records =
+            from service in await cluster.ListAsync("services")
+            let name = service["metadata"]!["annotations"]?["external-dns.alpha.kubernetes.io/hostname"]
+            where name is not null
+            let address = (string?)service["spec"]!["type"] == "NodePort" ? node : service["spec"]!["clusterIP"]
+            select $"{address} {name}";
+        await cluster.ShellAsync("""echo "$1" >>/etc/hosts""", string.Join('\n', records));
     }
 }

@@ -72,9 +72,6 @@ internal sealed class HostNetwork : IDisposable
     public Task ChangeAddressAsync(string name) => _hosts[name].ShellAsync(
         $"ip address flush dev eth0 scope global; ip address add {Assign(name)}{Subnet} dev eth0");
 
-    /// <summary>Makes another name resolve to a host's current address.</summary>
-    public void AddAlias(string alias, string name) => Publish(alias, _addresses[name]);
-
     public void Dispose()
     {
         foreach (NetworkNamespace host in _hosts.Values.Append(Client))
@@ -82,12 +79,10 @@ internal sealed class HostNetwork : IDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    private string Assign(string name) => Publish(name, (_isIPv6 ? "2001:db8::" : "192.0.2.") + ++_lastAddress);
-
     // Overwrites in place: the file is bind-mounted, and readers must never find it empty.
-    private string Publish(string name, string address)
+    private string Assign(string name)
     {
-        _addresses[name] = address;
+        _addresses[name] = (_isIPv6 ? "2001:db8::" : "192.0.2.") + ++_lastAddress;
         string lines = string.Concat(_addresses.Select(each => $"{each.Value} {each.Key}\n"));
         using FileStream file = File.OpenWrite(Path.Combine(Folder, "hosts"));
         file.Write(Encoding.ASCII.GetBytes(lines.PadRight(HostsFileBytes, '\n')));

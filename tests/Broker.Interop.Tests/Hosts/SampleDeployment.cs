@@ -8,11 +8,8 @@ namespace Broker.Interop.Tests.Hosts;
 /// <summary>Runs the brokers of a production sample, each on its own host. Only directories are changed.</summary>
 internal sealed class SampleDeployment(HostNetwork network) : IDisposable
 {
-    private const string Password = "initial-admin-password";
-
+    private readonly Administrator _admin = new(network.Client.Launcher, network.Folder);
     private readonly List<BrokerProcess> _brokers = [];
-
-    public BrokerProcess this[int index] => _brokers[index];
 
     /// <summary>One of the files that <c>scripts/check-deployment</c> renders.</summary>
     public static async Task<JsonNode> RenderAsync(HostNetwork network, string name)
@@ -23,31 +20,13 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(network.Folder, name)))!;
     }
 
-    public string Secret(string name) => Path.Combine(network.Folder, "secrets", name);
+    public string Secret(string name) => _admin.Secret(name);
 
-    /// <param name="hosts">For each certificate, its comma-separated names.</param>
-    public async Task CreateSecretsAsync(params IEnumerable<string> hosts)
-    {
-        await network.Client.RunAsync(
-            [Tree.Executable, "tls", "create", Secret(""), .. hosts.Select(host => $"--broker={host}")]);
-        await File.WriteAllTextAsync(Secret("admin.password"), Password + "\n");
-        await File.WriteAllTextAsync(
-            Secret("admin.properties"),
-            $"""
-            security.protocol=SASL_SSL
-            ssl.ca.location={Secret("ca.crt")}
-            sasl.mechanism=SCRAM-SHA-512
-            sasl.username=admin
-            sasl.password={Password}
-            """);
-    }
-
-    /// <summary>Runs a script whose arguments are the executable, the address and the admin's profile.</summary>
-    public Task<string> AsAdminAsync(string address, string script) =>
-        network.Client.ShellAsync(script, Tree.Executable, address, Secret("admin.properties"));
+    /// <inheritdoc cref="Administrator.CreateSecretsAsync"/>
+    public Task CreateSecretsAsync(IEnumerable<string> hosts) => _admin.CreateSecretsAsync(hosts);
 
     /// <param name="files">The contents of the host's secrets and <c>broker.json</c>, if it has one, by name.</param>
-    /// <param name="environment">Variables as <c>NAME=value</c>, then any command that wraps the broker.</param>
+    /// <param name="environment">Variables as <c>NAME=value</c>.</param>
     public async Task StartAsync(string host, Dictionary<string, string> files, params string[] environment)
     {
         string root = Directory.CreateDirectory(Path.Combine(network.Folder, host)).FullName;
@@ -79,20 +58,11 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
     public async Task VerifyAsync(int failures)
     {
         await WaitUntilReadyAsync();
-        Task<string> RunAsync(string script) => AsAdminAsync(_brokers[^1].Client, script);
-
-        await RunAsync("""
-            "$1" topic create t -b $2 --command-config "$3"
-            echo hello | kcat -P -F "$3" -b $2 -t t
-            """);
-        await Assert.ThrowsAsync<StockClientException>(() => RunAsync("kcat -L -m1 -b $2"));
-        var refused = await Assert.ThrowsAsync<StockClientException>(
-            () => RunAsync("""kcat -L -m3 -F "$3" -X sasl.password=wrong -b $2"""));
-        Assert.Contains("authentication", refused.Message, StringComparison.OrdinalIgnoreCase);
-
-        foreach (BrokerProcess broker in _brokers.Take(failures))
-            await broker.KillAsync();
-        Assert.Equal("hello\n", await RunAsync("""kcat -CEq -c1 -m30 -F "$3" -b $2 -t t"""));
+        await _admin.VerifyAsync(_brokers[^1].Client, async () =>
+        {
+            foreach (BrokerProcess broker in _brokers.Take(failures))
+                await broker.KillAsync();
+        });
     }
 
     public void Dispose() => _brokers.ForEach(broker => broker.Dispose());
