@@ -18,6 +18,8 @@ internal sealed class InternalTopic(
     string replicasSetting,
     ILogger logger)
 {
+    private const string NoLeader = "The metadata quorum has no reachable leader.";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -33,7 +35,9 @@ internal sealed class InternalTopic(
         Task<string?> creation;
         lock (_gate)
             creation = _creation ??= CreateAsync();
-        string? reason = await creation;
+
+        // Waiting would delay the client's other requests, such as fetches, which this broker can still serve.
+        string? reason = cluster.MayMissChanges ? NoLeader : await creation;
         TopicImage? topic = cluster.Image.FindTopic(name);
         if (topic is null && reason is not null && Interlocked.Exchange(ref _logged, reason) != reason)
             CoordinationLog.TopicNotCreated(logger, name, reason);
@@ -48,9 +52,7 @@ internal sealed class InternalTopic(
         {
             TopicAnswer answer = (await controller.CreateTopicsAsync(
                 [wish()], validateOnly: false, Patience, CancellationToken.None))[0];
-            return answer.Refusal is { } refusal
-                ? ReasonOf(refusal)
-                : "The metadata quorum has no reachable leader.";
+            return answer.Refusal is { } refusal ? ReasonOf(refusal) : NoLeader;
         }
         finally
         {

@@ -26,6 +26,9 @@ internal sealed class CoordinatorService(
             : default;
         if (topic is not null)
             await cluster.SettleAsync([topic], call.Cancellation);
+
+        // Not at once: a consumer with a manual assignment asks too, and can read here without a coordinator.
+        bool needsOtherBroker = topic is null && cluster.MayMissChanges && search?.Continue(time) > 0;
         return [.. keys.Select(Locate)];
 
         CoordinatorLocation Locate(string key, int i)
@@ -33,7 +36,7 @@ internal sealed class CoordinatorService(
             if (denials[i] is { } denial)
                 return new(denial.Code, denial.Message);
             if (topic is null)
-                return new(ErrorCode.CoordinatorNotAvailable, reason) { NeedsOtherBroker = cluster.MayMissChanges };
+                return new(ErrorCode.CoordinatorNotAvailable, reason) { NeedsOtherBroker = needsOtherBroker };
 
             int index = KeyPartitions.Of(key, topic.Partitions.Count);
             if (search?.Next(cluster.PossibleLeaders(topic, index), time) is { Leader: var next }

@@ -1,5 +1,7 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Broker.Server.Tests.Handlers;
@@ -7,7 +9,10 @@ namespace Broker.Server.Tests.Handlers;
 /// <summary>Clients retry these errors on the same connection, so a broker that is cut off must close it.</summary>
 public sealed class CutOffBrokerTests : IDisposable
 {
-    private readonly HandlerBench _bench = new();
+    private readonly FakeTimeProvider _time = new();
+    private readonly HandlerBench _bench;
+
+    public CutOffBrokerTests() => _bench = new(FeatureLevel.Newest, _time);
 
     public void Dispose() => _bench.Dispose();
 
@@ -27,12 +32,15 @@ public sealed class CutOffBrokerTests : IDisposable
     [InlineData(0, false)]
     [InlineData(0, true)]
     [InlineData(1, true)]
-    public async Task A_client_whose_coordinator_topic_is_missing_is_disconnected(sbyte type, bool isCutOff)
+    public async Task A_client_that_keeps_asking_for_a_missing_coordinator_is_disconnected(sbyte type, bool isCutOff)
     {
         _bench.Cluster.MayMissChanges = isCutOff;
+        FindCoordinatorRequest request = new() { Key = "first", KeyType = type };
 
-        FindCoordinatorResponse response =
-            await _bench.AskAsync(new FindCoordinatorRequest { Key = "first", KeyType = type }, 3);
+        await _bench.AskAsync(request, 3);
+        Assert.False(_bench.Session.IsOver);
+        _time.Advance(TimeSpan.FromSeconds(3));
+        FindCoordinatorResponse response = await _bench.AskAsync(request, 3);
 
         Assert.Equal((ErrorCode.CoordinatorNotAvailable, isCutOff), (response.ErrorCode, _bench.Session.IsOver));
     }
