@@ -15,7 +15,7 @@ public sealed class LocalCommandTests
     [Theory]
     [InlineData("run --rate 0", "--rate 0: use 0.1 to")]
     [InlineData("run --faults program-kill", "unknown fault 'program-kill'")]
-    [InlineData("run --faults lost-response,loss", "'lost-response' needs a run without packet faults")]
+    [InlineData("run --faults loss --network proxy", "'loss' needs --network namespaces")]
     [InlineData("run --set raft.tick.ms=fast", "raft.tick.ms: invalid value 'fast'")]
     [InlineData("run --set data.dir=data", "the run sets ids, addresses, paths and security")]
     [InlineData("run --scenario none.yaml", "none.yaml does not exist")]
@@ -72,8 +72,52 @@ public sealed class LocalCommandTests
         await chaos.ExpectAsync(0);
 
         Assert.Equal(
-            ["lost-response", "kill", "isolate", "program-kill"],
+            [
+                "rejected-write", "rejected-transaction", "crash-after-commit", "slow-shutdown", "rebalance",
+                "crash-in-rebalance", "crash-in-transaction", "crash-before-response", "lost-ack", "session-expiry",
+                "lost-response", "kill", "isolate", "program-kill",
+            ],
             chaos.Verdict["failover"]!.AsArray().Select(row => $"{row!["fault"]}"));
+    }
+
+    [Fact]
+    public async Task An_aimed_crash_finds_output_outside_the_transaction()
+    {
+        using ChaosProcess chaos = new(
+            $"{Exec} --recovery off",
+            "steps: [{ fault: rebalance, for: 100ms }, { fault: crash-in-transaction, for: 100ms }]",
+            Sample,
+            "--bug",
+            "output-outside");
+
+        await chaos.ExpectAsync(1);
+
+        Assert.Equal(["record-duplicated"], chaos.Failures.Keys);
+        Assert.Contains("rebalance (1), crash-in-transaction (1)", chaos.Printed, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("exec", "true")]
+    [InlineData("exec --faults kill --time 8s", "sleep 600")]
+    [Trait("Tier", "Full")]
+    public async Task A_program_that_never_connects_is_inconclusive(string arguments, string program)
+    {
+        using ChaosProcess chaos = new(arguments, null, program.Split(' '));
+
+        await chaos.ExpectAsync(2);
+
+        Assert.Contains("sent no request", chaos.Failures["program-untested"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_requested_fault_that_does_not_apply_is_inconclusive()
+    {
+        using ChaosProcess chaos = new(Exec, "steps: [{ fault: crash-in-transaction }]", Sample, "--at-least-once");
+
+        await chaos.ExpectAsync(2);
+
+        Assert.Equal(["fault-without-effect"], chaos.Failures.Keys);
     }
 
     [Theory]

@@ -39,6 +39,51 @@ public sealed class RecordAuditTests
         Assert.NotEmpty(Failures(new() { MaxDuplicated = 1 }));
     }
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(1, 0)]
+    public void A_replay_that_fills_a_gap_reorders_only_with_a_fixed_output_partition(int lastOutput, int failures)
+    {
+        Send(0, 0, 0);
+        Receive(9, 2);
+        Receive(16, 1, 2);
+        _ledger.Receive(3, lastOutput, 16 * Second, () => "");
+
+        Assert.Equal(failures, Failures(new() { MaxDuplicated = Objectives.Any }).Count());
+    }
+
+    [Fact]
+    public void A_replay_is_progress_unless_it_keeps_repeating()
+    {
+        Send(0, 0);
+        Receive(1, 1, 1, 2);
+        Assert.Equal(2, _ledger.ProgressUpTo(1));
+
+        Receive(2, 1, 1, 1, 1);
+        Assert.Equal(3, _ledger.ProgressUpTo(1));
+    }
+
+    [Fact]
+    public void A_missing_record_is_overtaken_only_by_a_later_one_of_its_partition()
+    {
+        Send(0, 1, 0, 0);
+        Receive(5, 3);
+
+        Assert.Equal((0, 1), (_ledger.CountOvertaken(4 * Second), _ledger.CountOvertaken(5 * Second)));
+    }
+
+    [Fact]
+    public void The_feed_slows_down_only_while_the_program_works_off_a_backlog()
+    {
+        Send(new int[300]);
+        Assert.False(_ledger.IsThrottled(0, 0));
+        Receive(0, 1);
+
+        Assert.True(_ledger.IsThrottled(0, 0));
+        Assert.False(_ledger.IsThrottled(0, Second));
+        Assert.False(_ledger.IsThrottled(1, 0));
+    }
+
     [Fact]
     public void Order_holds_only_between_one_input_and_one_output_partition()
     {

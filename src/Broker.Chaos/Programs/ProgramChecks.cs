@@ -24,11 +24,32 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
                     $"the program sent requests only from {Text.Clock(first)} to {Text.Clock(last)}, when no fault "
                     + "was active; let it work for longer, for example by repeating its tests",
                 ],
+                _ when options.HasAimedFaults && traffic is { Seen: not Moment.None, HasKnownSender: false } =>
+                    ["signals do not reach the processes that sent the requests; run the program in the foreground"],
                 _ => [],
             };
             return new("program-untested", "The program did not use the brokers during a fault", reason.Length, reason)
             {
                 IsError = true,
+            };
+        }
+    }
+
+    /// <summary>The run aborts these transactions, so it reports the stall that they would have caused.</summary>
+    public RunCheck Abandoned
+    {
+        get
+        {
+            (string Id, TimeSpan Timeout)[] open = traffic.Sessions.Abandoned;
+            IEnumerable<string> details = open.Take(MaxDetails).Select(each =>
+                $"the open transaction of {each.Id} blocks readers for {Text.Of(each.Timeout)}; "
+                + "keep the id across restarts, or lower transaction.timeout.ms");
+            return new("transaction-abandoned", "A restart changed the transactional id", open.Length, [.. details])
+            {
+                Allowed = open.All(each => each.Timeout < options.IdleTimeout) ? "within --idle-timeout" : null,
+                NoEvidence = options.IsAccelerated && TimesOf(CrashAt.InTransaction()) > 0
+                    ? null
+                    : "the run aborted no transaction of the program",
             };
         }
     }

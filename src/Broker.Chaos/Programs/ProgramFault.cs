@@ -40,11 +40,11 @@ internal abstract class ProgramFault : Fault
     /// <returns>The effect, or null if the instance was not running.</returns>
     protected async Task<string?> StopAsync(UserProgram program, int instance, bool kills)
     {
-        if (!await program.EndAsync(instance, kills))
+        if (await program.EndAsync(instance, kills) is not { } how)
             return null;
         _stopped = instance;
         await program.CleanUpAsync(instance);
-        return $"instance {instance} {(kills ? "was killed" : "exited")}";
+        return $"instance {instance} {how}";
     }
 }
 

@@ -23,10 +23,13 @@ internal sealed record ProgramOptions(IReadOnlyList<string> Command)
     /// <summary>Whether the user has chosen no faults, so that those that do not apply are skipped.</summary>
     public bool HasDefaultFaults { get; init; }
 
-    /// <summary>
-    /// Aimed faults end the program often, so such a run does not wait for its sessions and transactions to time out.
-    /// </summary>
     public bool HasAimedFaults { get; init; }
+
+    /// <summary>
+    /// Whether the run ends the sessions and transactions of an exited instance instead of waiting for their timeouts,
+    /// and limits the program's backlog. Delays are then shorter than in production.
+    /// </summary>
+    public bool IsAccelerated { get; init; }
 }
 
 /// <summary>The topics of a program that writes one output record for each input record.</summary>

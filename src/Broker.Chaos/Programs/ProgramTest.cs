@@ -33,9 +33,8 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
 
     public UserProgram Program { get; } = new(options);
 
-    public RecordFeed? Feed { get; } = options.Pipeline is { } pipeline
-        ? new(pipeline, options.Partitions, throttles: options.HasAimedFaults && limits.MaxDelay is null)
-        : null;
+    public RecordFeed? Feed { get; } =
+        options.Pipeline is { } pipeline ? new(pipeline, options.Partitions, options.IsAccelerated) : null;
 
     /// <inheritdoc cref="RunFacts.OptionalFaults"/>
     public string[] OptionalFaults =>
@@ -137,7 +136,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         ProgramChecks results = new(options, Program.Traffic, faults);
         List<RunCheck> checks = [.. results.OfExits(Program.Exits, limits), results.Untested];
         if (Feed is not null && options.HasAimedFaults)
-            checks.Add(results.Stalled(_stalledAt));
+            checks.AddRange(results.Stalled(_stalledAt), results.Abandoned);
         if (options.MustExit)
             checks.Add(new("program-stuck", "The program did not exit in time", _isStuck ? 1 : 0, []));
         string name = Path.GetFileName(options.Command[0]);
@@ -229,14 +228,14 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     /// <summary>Returns when the condition holds, the program has been idle for too long, or the token fires.</summary>
     private async Task WaitAsync(Func<bool> condition, CancellationToken token)
     {
-        (int delivered, long since) = (Feed!.Ledger.Delivered, Stopwatch.GetTimestamp());
-        int most = Feed.Ledger.Fed;
+        // Records fed after the wait began do not extend it, or one stuck partition would keep it going.
+        int fed = Feed!.Ledger.Fed;
+        (int done, long since) = (Feed.Ledger.ProgressUpTo(fed), Stopwatch.GetTimestamp());
         while (!condition() && Stopwatch.GetElapsedTime(since) < options.IdleTimeout
                && await Deadline.SleepAsync(PollInterval, token))
         {
-            // Records fed after the wait began do not extend it, or one stuck partition would keep it going.
-            if (Feed.Ledger.Delivered > delivered && delivered < most)
-                (delivered, since) = (Feed.Ledger.Delivered, Stopwatch.GetTimestamp());
+            if (Feed.Ledger.ProgressUpTo(fed) is var now && now > done)
+                (done, since) = (now, Stopwatch.GetTimestamp());
         }
     }
 }

@@ -27,8 +27,12 @@ internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarm
 internal sealed class RecordLedger(int partitions)
 {
     private const int MaxExamples = 3;
-    private const int MaxBacklog = 100;
+    private const int MinBacklog = 200;
+    private const int MaxCountedCopies = 3;
     private const long Second = 1_000_000_000;
+
+    /// <summary>A program that is silent for longer may be waiting for a larger batch.</summary>
+    private const long MaxSilence = 12 * Second;
 
     private readonly Lock _gate = new();
     private readonly List<FedRecord> _records = [];
@@ -36,6 +40,8 @@ internal sealed class RecordLedger(int partitions)
     private readonly long[] _latest = new long[partitions];
     private readonly FedRecord?[] _lastSent = new FedRecord?[partitions];
     private readonly List<string> _examples = [];
+    private int _warmUpRecords;
+    private long? _lastOutputAt;
 
     /// <summary>Whether a record of each input partition has come out.</summary>
     public bool IsWarm => HasPassed(0);
@@ -72,8 +78,8 @@ internal sealed class RecordLedger(int partitions)
     }
 
     /// <summary>
-    /// The records whose first copy follows a later record of their input partition in one output partition. A record
-    /// that came out twice overtakes nothing: a replay may send records without keys to other partitions than before.
+    /// The records whose first copy follows a later record of their input partition in one output partition. If an
+    /// input partition feeds several, a duplicated record overtakes nothing: a replay may choose other partitions.
     /// </summary>
     public List<FedRecord> FindReordered()
     {
@@ -81,17 +87,26 @@ internal sealed class RecordLedger(int partitions)
         List<FedRecord> late = [];
         lock (_gate)
         {
+            Dictionary<int, int> outputs = _firstCopies.Select(each => (each.Record.Partition, each.Output)).Distinct()
+                .CountBy(route => route.Partition).ToDictionary();
             foreach ((FedRecord record, int output) in _firstCopies)
             {
                 if (record.Id < highest.GetValueOrDefault((record.Partition, output)))
                     late.Add(record);
-                else if (record.Copies == 1)
+                else if (record.Copies == 1 || outputs[record.Partition] == 1)
                     highest[(record.Partition, output)] = record.Id;
             }
 
             // A record whose write timed out may be anywhere in the input.
             return late.FindAll(record => record.IsAcknowledged);
         }
+    }
+
+    /// <summary>Grows when a record up to this id comes out, also in a replay, but not for ever.</summary>
+    public int ProgressUpTo(int id)
+    {
+        lock (_gate)
+            return _records.Take(id).Sum(record => Math.Min(record.Copies, MaxCountedCopies));
     }
 
     /// <summary>The number of missing records that a later one of their partition had overtaken by this time.</summary>
@@ -120,9 +135,9 @@ internal sealed class RecordLedger(int partitions)
     {
         lock (_gate)
         {
-            return _lastSent[partition] is { } last && last.Id - _latest[partition] > MaxBacklog
-                && now - last.SentAt < Second
-                && _firstCopies is [.., var (newest, _)] && now - newest.FirstSeenAt < Second;
+            // The warm-up ended with the program's first batch, which bounds the batch size.
+            return _lastSent[partition] is { } last && now - last.SentAt < Second && now - _lastOutputAt < MaxSilence
+                && last.Id - _latest[partition] > Math.Max(MinBacklog, 2 * _warmUpRecords);
         }
     }
 
@@ -132,6 +147,7 @@ internal sealed class RecordLedger(int partitions)
         lock (_gate)
         {
             _records.Add(_lastSent[partition] = new FedRecord(_records.Count + 1, partition, now, isWarmUp));
+            _warmUpRecords += isWarmUp ? 1 : 0;
             return _records.Count;
         }
     }
@@ -160,6 +176,7 @@ internal sealed class RecordLedger(int partitions)
             }
 
             FedRecord record = _records[(int)number - 1];
+            _lastOutputAt = now;
             Missing -= record.IsMissing ? 1 : 0;
             if (++record.Copies == 2)
                 (record.SecondSeenAt, Duplicated) = (now, Duplicated + 1);

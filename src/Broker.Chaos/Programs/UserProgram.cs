@@ -97,31 +97,34 @@ internal sealed class UserProgram : IDisposable
             return _running.GetValueOrDefault(instance) is { IsRunning: true } process ? process : null;
     }
 
-    /// <summary>Ends an instance with SIGKILL or SIGTERM. False if it was not running.</summary>
-    public async Task<bool> EndAsync(int instance, bool kills)
+    /// <summary>Ends an instance with SIGKILL or SIGTERM.</summary>
+    /// <returns>How it ended, or null if it was not running.</returns>
+    public async Task<string?> EndAsync(int instance, bool kills)
     {
         LaunchedProcess? process;
         lock (_gate)
         {
             if (!_running.Remove(instance, out process))
-                return false;
+                return null;
             if (!process.IsRunning)
             {
                 NoteExit(instance, process);
-                return false;
+                return null;
             }
         }
 
-        await (kills ? process.KillAsync() : (Task)process.StopGroupAsync(StopTimeout));
-        return true;
+        if (!kills)
+            return await process.StopGroupAsync(StopTimeout) ? "exited" : "did not exit on SIGTERM and was killed";
+        await process.KillAsync();
+        return "was killed";
     }
 
-    /// <summary>After an instance has exited: see <see cref="ProgramOptions.HasAimedFaults"/>.</summary>
+    /// <summary>After an instance has exited: see <see cref="ProgramOptions.IsAccelerated"/>.</summary>
     public async Task CleanUpAsync(int instance)
     {
-        if (!Options.HasAimedFaults)
-            return;
         Traffic.Disconnect(instance);
+        if (!Options.IsAccelerated)
+            return;
 
         // The transactions end first, because another instance may take over their ids with the partitions.
         await using BrokerClient client = BrokerClient.Create(Connection);

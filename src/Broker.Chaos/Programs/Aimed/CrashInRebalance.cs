@@ -20,9 +20,9 @@ internal sealed class CrashInRebalance : AimedFault
 
     protected override async Task<string?> InjectAsync(UserProgram program, Random dice)
     {
-        await using ExtraMember member = new(program.Connection, program.Traffic.Sessions);
         using Trap notice = program.Traffic.Hold(Moments);
         using Trap rejoin = program.Traffic.Hold(Moment.Rejoin);
+        await using ExtraMember member = new(program.Connection, program.Traffic.Sessions);
         if (await WaitForAsync(notice, program) is null)
             return null;
 

@@ -54,7 +54,7 @@ internal sealed class Exchange(int instance, RequestHeader header, IRequest requ
     /// <summary>The other APIs are forwarded without being parsed.</summary>
     public static bool IsRelevant(ApiKey key) => key is ApiKey.Produce or ApiKey.OffsetCommit or ApiKey.TxnOffsetCommit
         or ApiKey.EndTxn or ApiKey.JoinGroup or ApiKey.Heartbeat or ApiKey.ConsumerGroupHeartbeat
-        or ApiKey.ShareFetch or ApiKey.ShareAcknowledge;
+        or ApiKey.ShareFetch or ApiKey.ShareAcknowledge or ApiKey.InitProducerId;
 
     private static bool Acknowledges(ShareFetchRequest fetch) =>
         fetch.Topics.Any(topic => topic.Partitions.Any(partition => partition.AcknowledgementBatches.Count > 0));

@@ -1,5 +1,6 @@
 using Broker.Chaos.Network;
 using Broker.Client;
+using Broker.Protocol;
 using Broker.Protocol.Messages;
 
 namespace Broker.Chaos.Programs.Traffic;
@@ -83,7 +84,8 @@ internal sealed class ExtraMember : IAsyncDisposable
             consumer.Subscribe(topics);
             await consumer.ReadAsync(_leave.Token).LongCountAsync(_leave.Token);
         }
-        catch (Exception failure) when (failure is RequestException or IOException or OperationCanceledException)
+        catch (Exception failure)
+            when (failure is RequestException or ProtocolException or IOException or OperationCanceledException)
         {
             // It has left. If it could not join, the fault has no effect, which the report shows.
         }

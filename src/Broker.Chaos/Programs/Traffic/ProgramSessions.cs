@@ -11,6 +11,26 @@ internal sealed class ProgramSessions
     private readonly Dictionary<Member, int> _ownedPartitions = [];
     private readonly Dictionary<string, int> _openTransactions = [];
     private readonly Dictionary<string, JoinGroupRequest> _firstJoins = [];
+    private readonly Dictionary<string, TimeSpan> _timeouts = [];
+
+    /// <summary>The transactions that an exit left open, each with the number of ids that were known then.</summary>
+    private readonly Dictionary<string, int> _leftOpen = [];
+
+    /// <summary>The transactions that were left open, and whose ids the program has replaced by new ones.</summary>
+    public (string Id, TimeSpan Timeout)[] Abandoned
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return
+                [
+                    .. _leftOpen.Where(each => each.Value < _timeouts.Count)
+                        .Select(each => (each.Key, _timeouts.GetValueOrDefault(each.Key))),
+                ];
+            }
+        }
+    }
 
     public string[] Groups
     {
@@ -45,6 +65,10 @@ internal sealed class ProgramSessions
                     int before = _ownedPartitions.GetValueOrDefault(member);
                     _ownedPartitions[member] = owned.Sum(topic => topic.Partitions.Count);
                     return _ownedPartitions[member] < before ? Moment.Rejoin : Moment.None;
+                case (InitProducerIdRequest { TransactionalId: { } id } init, null):
+                    _timeouts[id] = TimeSpan.FromMilliseconds(init.TransactionTimeoutMs);
+                    _leftOpen.Remove(id);
+                    break;
                 case (ProduceRequest { TransactionalId: { } id }, null):
                     _openTransactions[id] = instance;
                     break;
@@ -60,10 +84,21 @@ internal sealed class ProgramSessions
         }
     }
 
+    /// <summary>Returns the ids of the transactions that an instance has left open by exiting.</summary>
+    public string[] TakeOpenTransactions(int instance)
+    {
+        lock (_gate)
+        {
+            string[] ids = Take(_openTransactions, each => each.Value == instance);
+            Array.ForEach(ids, id => _leftOpen[id] = _timeouts.Count);
+            return ids;
+        }
+    }
+
     /// <summary>Aborts the open transactions of an instance that has exited, as their timeouts would.</summary>
     public async Task AbortTransactionsAsync(int instance, BrokerClient client, CancellationToken token)
     {
-        foreach (string id in Take(_openTransactions, each => each.Value == instance))
+        foreach (string id in TakeOpenTransactions(instance))
             await SucceedsAsync(client.Transactions.FenceAsync(id, token));
     }
 

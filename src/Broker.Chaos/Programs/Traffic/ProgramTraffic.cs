@@ -20,6 +20,9 @@ internal sealed class ProgramTraffic(Func<SocketPorts, Task<int>> findInstance, 
     /// <summary>The moments that the program has ever reached.</summary>
     public Moment Seen { get; private set; }
 
+    /// <summary>Whether any of those came from the process group of an instance.</summary>
+    public bool HasKnownSender { get; private set; }
+
     /// <summary>The number of messages at <see cref="Moment.Rejoin"/>.</summary>
     public int Rejoins { get; private set; }
 
@@ -91,9 +94,14 @@ internal sealed class ProgramTraffic(Func<SocketPorts, Task<int>> findInstance, 
         lock (_gate)
         {
             Seen |= moment;
+            HasKnownSender |= exchange.Instance != Callers.Unknown;
             Rejoins += moment == Moment.Rejoin ? 1 : 0;
             if (moment == Moment.Commit)
-                (CommitInterval, _lastCommit) = (TimeSpan.FromSeconds((clock() - _lastCommit ?? 0) / 1e9), clock());
+            {
+                CommitInterval = TimeSpan.FromSeconds((clock() - (_lastCommit ?? _active!.Value.First)) / 1e9);
+                _lastCommit = clock();
+            }
+
             if (moment == Moment.Output)
                 OnOutput?.Invoke(exchange);
             traps = _traps;

@@ -3,6 +3,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Programs;
+using Broker.Chaos.Programs.Aimed;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
 
@@ -98,6 +99,7 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
             MustExit = pipeline is null && options is { Time: null, Scenario: null },
             HasDefaultFaults = options.Scenario is null && options.Faults.SequenceEqual(Defaults.Faults),
             HasAimedFaults = options.HasAimedFaults,
+            IsAccelerated = options is { HasAimedFaults: true, Objectives.MaxDelay: null },
         };
         program = program with
         {
@@ -107,6 +109,10 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
         };
         options = options with
         {
+            // A run with a time limit may not get to every fault, and must include those of the brokers.
+            Faults = program.HasDefaultFaults && options.Time is not null
+                ? [.. options.Faults.OrderBy(name => FaultCatalogue.Make(name) is AimedFault)]
+                : options.Faults,
             Time = program.MustExit ? ExitTimeout : options.Time,
             Clients = pipeline is null ? options.Clients : program.Partitions,
             Objectives = (parsed.GetValue(_allow) ?? []).SelectMany(list => list.Split(','))

@@ -1,0 +1,28 @@
+using Broker.Chaos.Harness.Detection;
+using Xunit;
+
+namespace Broker.Chaos.Tests.Detection;
+
+[Trait("Tier", "Full")]
+public sealed class DetectionTests
+{
+    [Fact]
+    public async Task The_default_run_finds_each_bug_of_the_sample_and_passes_its_correct_versions()
+    {
+        Requires.Success("python3-confluent-kafka", "/usr/bin/python3", "-c", "import confluent_kafka");
+        string folder = Directory.CreateTempSubdirectory("chaos-detection-").FullName;
+        CancellationToken token = TestContext.Current.CancellationToken;
+        List<Trial> trials = [];
+        try
+        {
+            foreach (SampleService[] services in SampleService.All.Chunk(4))
+                trials.AddRange(await Task.WhenAll(services.Select(each => each.TryAsync(1, folder, [], token))));
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+
+        Assert.All(trials, trial => Assert.True(trial.IsRight, $"{trial.Service.Name}: {trial.Result}"));
+    }
+}
