@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults.Storage;
@@ -34,7 +36,7 @@ internal sealed partial class PowerClusterDrill : PowerCutDrill
     {
         Dictionary<string, string> settings = [];
         foreach (string[] pair in (parsed.GetValue(_set) ?? []).Select(setting => setting.Split('=', 2)))
-            settings[pair[0]] = pair.ElementAtOrDefault(1) ?? "";
+            settings[pair[0]] = ValueOf(pair.ElementAtOrDefault(1) ?? "");
         Random dice = new(parsed.GetValue(_seed));
         string[] topics = [.. Enumerable.Range(1, parsed.GetValue(_rounds)).Select(round => $"cut-{round}")];
         await using DrillCluster cluster = NewCluster(folder, token, settings);
@@ -126,6 +128,20 @@ internal sealed partial class PowerClusterDrill : PowerCutDrill
         using BulkLoad again = cluster.StartLoad(topic, "produce -n 10000 -i", $"{topic}-again");
         await again.ExpectAsync(10_000, TimeSpan.FromMinutes(2), token);
         return acked.Length - kept.Length;
+    }
+
+    /// <summary>A setting may be given as a JSON list or string.</summary>
+    private static string ValueOf(string text)
+    {
+        try
+        {
+            JsonNode? value = JsonNode.Parse(text);
+            return value is JsonArray list ? string.Join(',', list.Select(item => $"{item}")) : $"{value}";
+        }
+        catch (JsonException)
+        {
+            return text;
+        }
     }
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);

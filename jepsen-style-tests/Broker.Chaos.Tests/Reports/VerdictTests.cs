@@ -93,6 +93,30 @@ public sealed class VerdictTests : IDisposable
     }
 
     [Fact]
+    public void Writes_that_also_fail_without_a_fault_do_not_prove_it()
+    {
+        _story.Does(5, OperationType.Info, Functions.Send, Story.To(1, 1)).Wait(0.1);
+        Inject("no broker", () => _story.Does(6, OperationType.Info, Functions.Send, Story.To(2, 1)));
+
+        Assert.Empty(Check(Facts).Faults[0].Effects);
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public void The_coverage_shows_whether_a_fault_left_a_majority(bool hasMajority, int times)
+    {
+        Inject("broker 2 (any)", () =>
+        {
+            if (!hasMajority)
+                _story.Tells(Functions.MajorityLost, new Told(""));
+            _story.Wait(1).Tells(Functions.Stopped, new Told("2"));
+        });
+
+        Assert.Equal(times, Check(Facts).Exercises.Single(each => each.Name == "fault with a healthy majority").Times);
+    }
+
+    [Fact]
     public void A_fault_that_found_nothing_to_corrupt_is_not_proven_by_its_restart()
     {
         Inject("broker 2 (any)", () => _story.Tells(Functions.Stopped, new Told("2"))

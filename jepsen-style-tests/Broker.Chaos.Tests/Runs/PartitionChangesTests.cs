@@ -26,6 +26,21 @@ public sealed class PartitionChangesTests
         Assert.Equal(expected, string.Join(", ", found.Order()));
     }
 
+    [Theory]
+    [InlineData(4, "123", 0)]
+    [InlineData(6, "423", 0)]
+    [InlineData(6, "123", 1)]
+    public void Stale_metadata_and_reassignments_are_no_failovers(int epoch, string replicas, int failovers)
+    {
+        PartitionChanges changes = new();
+        TopicPartition name = new("t", 0);
+        changes.Update([(name, Parse("1:123") with { LeaderEpoch = new(5) })]);
+
+        PartitionDescription next = Parse($"2:{replicas}") with { LeaderEpoch = new(epoch), Replicas = Ids(replicas) };
+
+        Assert.Equal(failovers, changes.Update([(name, next)]).Count);
+    }
+
     private static PartitionDescription Parse(string state) =>
         new(0, state[0] == '0' ? BrokerId.None : Ids(state[..1])[0], default, Ids("123"), Ids(state[2..]), []);
 

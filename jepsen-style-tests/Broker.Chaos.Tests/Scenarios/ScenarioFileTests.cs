@@ -1,5 +1,6 @@
 using System.Text;
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Deployments;
 using Broker.Chaos.Harness;
 using Broker.Chaos.Scenarios;
 using Broker.Client;
@@ -76,6 +77,31 @@ public sealed class ScenarioFileTests : IDisposable
 
         Assert.Contains(error.Split('\n'), each => each.StartsWith($"{_file}:{line}: ", StringComparison.Ordinal)
             && each.Contains(message, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Only_local_brokers_have_long_faults()
+    {
+        File.WriteAllText(_file, "faults:\n  a: {inject: 'true'}\nsteps:\n  - {fault: a, for: long}\n  - fault: a\n");
+
+        Assert.Equal([true, false], ScenarioFile.Load(_file, ScenarioUse.Run).Faults.Select(step => step.IsLong));
+        Assert.Equal(
+            $"{_file}:4: 'for: long' applies only to run and exec; give a duration",
+            Assert.Throws<ClusterException>(() => ScenarioFile.Load(_file, ScenarioUse.Verify)).Message);
+    }
+
+    [Theory]
+    [InlineData("max-lost: 0", 30.0)]
+    [InlineData("max-recovery: 1m", 60.0)]
+    [InlineData("max-recovery: off", null)]
+    public void Commands_on_a_deployed_cluster_have_a_recovery_limit(string objective, double? seconds)
+    {
+        File.WriteAllText(_file, $"objectives:\n  {objective}\nfaults:\n  a:\n    inject: 'true'\nsteps: [fault: a]");
+        Scenario scenario = ScenarioFile.Load(_file, ScenarioUse.Verify);
+
+        VerifyOptions options = new() { Scenario = scenario, Objectives = scenario.Objectives };
+
+        Assert.Equal(seconds, options.ToFacts(default).Promises.Recovery?.TotalSeconds);
     }
 
     [Fact]

@@ -27,7 +27,8 @@ internal static class BrokerSettings
     /// production configuration, or it could join that cluster or open its data.
     /// </summary>
     public static bool IsDeploymentKey(string key) =>
-        DeploymentKeys.Any(prefix => $"{key}.".StartsWith($"{prefix}.", StringComparison.OrdinalIgnoreCase));
+        !key.Equals(ClusterTimers.PeerConnect, StringComparison.OrdinalIgnoreCase)
+        && DeploymentKeys.Any(prefix => $"{key}.".StartsWith($"{prefix}.", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The inherited variables that hold such settings, each with null to remove it.</summary>
     public static Dictionary<string, string?> RemovedVariables() =>

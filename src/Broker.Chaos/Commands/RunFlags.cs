@@ -76,7 +76,7 @@ internal sealed class RunFlags
             "--longest-fault");
         _recovery = Duration.LimitOption(
             "Every kind of operation must resume within this time while a majority is healthy; off starts no probes "
-            + $"[default: 30s{(defaults.Objectives.MaxRecovery is null ? " with a hung disk" : "")}]",
+            + $"[default: 30s{(defaults.Objectives.MaxRecovery is null ? " with long faults or a hung disk" : "")}]",
             "--recovery");
         _network.AcceptOnlyFromAmong([.. Choices.Networks]);
         _nodes.AcceptOnlyFromAmong("3", "5");
@@ -125,7 +125,8 @@ internal sealed class RunFlags
         // Defaults that this network cannot inject give way to the user's choice of it.
         if (network != Requirements.Proxy && options.Scenario is null && !IsGiven(parsed, _faults))
             faults = faults.Where(name => !FaultCatalogue.Make(name).Needs.HasFlag(Needs.Proxy));
-        bool isSustained = faults.Any(name => FaultCatalogue.Make(name).IsSustained);
+        bool isSustained = parsed.GetValue(_longFaults) || options.UsesLongFaults
+            || faults.Any(name => FaultCatalogue.Make(name).IsSustained);
         TimeSpan? recovery = parsed.GetValue(_recovery) ?? options.Objectives.MaxRecovery
             ?? (isSustained ? Objectives.PromisedRecovery : defaults.Objectives.MaxRecovery);
         int nodes = parsed.GetValue(_nodes) ?? defaults.Nodes;

@@ -14,7 +14,10 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan MinWatchTimeout = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>How long it took to connect to each broker at the last health check.</summary>
+    private readonly Dictionary<BrokerId, TimeSpan> _connectTimes = [];
 
     /// <summary>The brokers at the start. All of them must be back after each fault.</summary>
     public IReadOnlyList<int> Brokers { get; private set; } = [];
@@ -56,13 +59,16 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
     /// <returns>What was observed, or null if the broker always responded.</returns>
     public async Task<string?> WatchAsync(BrokerDescription broker, CancellationToken until)
     {
+        // A broker that is always slow to connect to must not prove a fault.
+        TimeSpan timeout = MinWatchTimeout + (3 * _connectTimes.GetValueOrDefault(broker.Id));
+
         // Without a second attempt, so that even a quick restart is noticed.
         ClientOptions once = Connection with
         {
             BootstrapServers = [broker.Address],
-            OperationTimeout = WatchTimeout,
-            RetryBackoff = 4 * WatchTimeout,
-            RetryBackoffMax = 4 * WatchTimeout,
+            OperationTimeout = timeout,
+            RetryBackoff = 4 * timeout,
+            RetryBackoffMax = 4 * timeout,
         };
         try
         {
@@ -141,8 +147,10 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
             foreach (BrokerDescription broker in brokers)
             {
                 missing = $"a response from broker {broker.Id.Value}";
+                long started = Stopwatch.GetTimestamp();
                 await using BrokerClient direct =
                     await BrokerClient.ConnectAsync(Connection with { BootstrapServers = [broker.Address] }, token);
+                _connectTimes[broker.Id] = Stopwatch.GetElapsedTime(started);
             }
 
             missing = "the state of the partitions";

@@ -16,19 +16,22 @@ internal sealed record VerifyOptions : LoadOptions
     /// <summary>Whether a run without a failover is inconclusive.</summary>
     public bool RequiresFailover { get; init; }
 
+    /// <summary>
+    /// The limit for stalled writes, or null. Only a scenario's commands have a default, because the faults that an
+    /// operator injects may leave no healthy majority.
+    /// </summary>
+    public TimeSpan? Recovery => Objectives.MaxRecovery == Timeout.InfiniteTimeSpan
+        ? null
+        : Objectives.MaxRecovery ?? (Scenario is { HasCommands: true } ? Objectives.PromisedRecovery : null);
+
     public override RunFacts ToFacts(DateTimeOffset started)
     {
         RunFacts facts = base.ToFacts(started);
-
-        // Only a scenario shows when a majority was healthy: the faults that an operator injects are unknown.
-        TimeSpan? recovery = Scenario is { HasCommands: true }
-            ? Objectives.MaxRecovery ?? Objectives.PromisedRecovery
-            : Objectives.MaxRecovery;
         return facts with
         {
             IsDeployed = true,
             RequiresFailover = RequiresFailover,
-            Promises = facts.Promises with { Recovery = recovery },
+            Promises = facts.Promises with { Recovery = Recovery },
         };
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Chaos.Checkers.Cluster;
 using Broker.Chaos.Histories;
 using Broker.Chaos.Scenarios;
 using Broker.Chaos.Sweeps;
@@ -10,14 +11,19 @@ internal static class Coverage
 {
     public const string Failover = "failover";
 
-    private static readonly string[] LinkFaults =
+    private static readonly string[] PartialFaults =
     [
-        "isolate", "halves", "ring", "bridge", "one-way", "broken-link", "one-way-link", "blocked-dial", "blocked-port",
+        "ring", "bridge", "one-way", "broken-link", "one-way-link", "blocked-dial", "blocked-port",
         PatternFault.FaultName,
     ];
 
+    private static readonly string[] SlowLinkFaults = ["slow-connect", "distant", "latency", "slow-link", "loss"];
+
     private static readonly string[] DiskFaults =
-        ["slow-disk", "hung-disk", "hung-flush", "hung-read", "disk-full", "power", "wipe", "flip", "truncate"];
+    [
+        "slow-disk", "hung-disk", "hung-flush", "hung-read", "disk-full", "power", "wipe", "flip", "truncate",
+        "corrupt-tail", "corrupt-metadata",
+    ];
 
     public static ImmutableArray<Exercise> Of(Report report) => !report.Facts.RequiresEffects ? [] :
     [
@@ -46,6 +52,7 @@ internal static class Coverage
     {
         FaultWindow[] faults = [.. report.Faults.Where(fault => !fault.Effects.IsEmpty)];
         TimeSpan limit = report.Facts.Promises.Recovery ?? Objectives.PromisedRecovery;
+        (TimeSpan From, TimeSpan To)[] healthy = [.. StalledOperation.HealthyMajorities(report.History)];
         int probed = report.History.With(name => name.StartsWith(Functions.Probe, StringComparison.Ordinal))
             .Count(probe => probe.Type == OperationType.Ok
                 && Array.Exists(faults, fault => fault.From < probe.Time && probe.Time < fault.To));
@@ -53,14 +60,23 @@ internal static class Coverage
         [
             new(Failover, Count(report.History, Functions.Failover), "--faults kill --target leader"),
             new("broker restart", Count(report.History, Functions.Stopped), "--faults kill,restart"),
-            new("broken link", faults.Count(fault => LinkFaults.Contains(fault.Name)), "--faults isolate"),
-            new("disk fault", faults.Count(fault => DiskFaults.Contains(fault.Name)), "--faults hung-disk,wipe"),
+            new(
+                "fault with a healthy majority",
+                faults.Count(fault => Array.Exists(
+                    healthy, each => each.From.TotalNanoseconds <= fault.From && fault.To <= each.To.TotalNanoseconds)),
+                "--faults kill --target leader, with a replica more than min.insync.replicas"),
+            new("network partition", Injected("isolate", "halves"), "--faults isolate"),
+            new("partial network partition", Injected(PartialFaults), "--faults broken-link,blocked-port"),
+            new("slow link", Injected(SlowLinkFaults), "--faults slow-connect,distant"),
+            new("disk fault", Injected(DiskFaults), "--faults hung-disk,wipe"),
             new(
                 "lasting fault",
                 faults.Count(fault => (fault.To - fault.From) / 1e9 > limit.TotalSeconds),
                 "--long-faults"),
             new("new client during a fault", probed, "--recovery 30s"),
         ];
+
+        int Injected(params string[] names) => faults.Count(fault => names.Contains(fault.Name));
     }
 
     private static Exercise[] OfWorkload(History history) =>

@@ -8,8 +8,8 @@ namespace Broker.Chaos.Reports;
 /// <summary>Finds what proves, in a history, that each injected fault took effect.</summary>
 internal sealed class FaultEffects
 {
-    /// <summary>Writes are slow when they take this many times as long as they do without a fault.</summary>
-    private const int Slowdown = 4;
+    /// <summary>A fault must multiply the writes' usual latency, pause or failure rate by this.</summary>
+    private const int Factor = 4;
 
     /// <summary>The cluster's state is polled, so a change can be recorded this long after its fault.</summary>
     private const long Grace = 3_000_000_000;
@@ -23,6 +23,7 @@ internal sealed class FaultEffects
     private readonly Operation[] _observations;
     private readonly Lazy<TimeSpan> _usualLatency;
     private readonly Lazy<TimeSpan> _usualPause;
+    private readonly Lazy<double> _usualFailureRate;
 
     private FaultEffects(History history, ImmutableArray<FaultWindow> windows)
     {
@@ -31,6 +32,8 @@ internal sealed class FaultEffects
         _usualLatency = new(() => MedianLatency(Writes.Where(write => IsQuiet(write.Time, write.Time))));
         _usualPause = new(() => Outages.Of(history).Where(outage => IsQuiet(outage.From, outage.To))
             .Select(outage => outage.Length).DefaultIfEmpty().Max());
+        _usualFailureRate = new(() => Writes.Where(write => IsQuiet(history.Pairs.PartnerOf(write)!.Time, write.Time))
+            .Select(write => HasFailed(write) ? 1.0 : 0).DefaultIfEmpty().Average());
     }
 
     private IEnumerable<Operation> Writes => _history.CompletionsOf(Outages.IsWrite);
@@ -41,6 +44,10 @@ internal sealed class FaultEffects
         FaultEffects effects = new(history, FaultWindows.Of(history));
         return [.. effects._windows.Select(window => window with { Effects = effects.Find(window) })];
     }
+
+    // Workloads abort some transactions on purpose.
+    private static bool HasFailed(Operation write) =>
+        write.Type == OperationType.Info || (write.Type == OperationType.Fail && write.Function != Functions.Txn);
 
     private ImmutableArray<string> Find(FaultWindow window)
     {
@@ -73,15 +80,14 @@ internal sealed class FaultEffects
         IEnumerable<Operation> writes =
             Writes.SkipWhile(write => write.Time < window.From).TakeWhile(write => write.Time <= window.To);
 
-        // Workloads abort some transactions on purpose.
-        int failed = writes.Count(write =>
-            write.Type == OperationType.Info || (write.Type == OperationType.Fail && write.Function != Functions.Txn));
-        if (failed > 0)
+        // A write that began earlier may have failed because of the previous fault.
+        int failed = writes.Count(write => HasFailed(write) && _history.Pairs.PartnerOf(write)!.Time >= window.From);
+        if (failed > writes.Count() * _usualFailureRate.Value * Factor)
             return failed == 1 ? "a write failed" : $"{Text.Of(failed)} writes failed";
-        if (window.LongestOutage >= ShortestPause && window.LongestOutage >= _usualPause.Value * Slowdown)
+        if (window.LongestOutage >= ShortestPause && window.LongestOutage >= _usualPause.Value * Factor)
             return $"writes paused for {Text.Of(window.LongestOutage)}";
         (TimeSpan latency, TimeSpan usual) = (MedianLatency(writes), _usualLatency.Value);
-        return usual > TimeSpan.Zero && latency >= usual * Slowdown && latency >= usual + ShortestDelay
+        return usual > TimeSpan.Zero && latency >= usual * Factor && latency >= usual + ShortestDelay
             ? $"the median write took {Text.Of(latency)} instead of {Text.Of(usual)}"
             : null;
     }

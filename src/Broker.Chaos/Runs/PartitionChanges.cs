@@ -21,7 +21,11 @@ internal sealed class PartitionChanges
                 continue;
             if (_known.TryGetValue(name, out PartitionDescription? before))
             {
-                bool isRebalanced = now.Leader == now.Replicas[0] && now.InSync.Contains(before.Leader);
+                // Each description may come from another broker, whose metadata may be stale.
+                if (now.LeaderEpoch.Value < before.LeaderEpoch.Value)
+                    continue;
+                bool isRebalanced = !now.Replicas.Contains(before.Leader)
+                    || (now.Leader == now.Replicas[0] && now.InSync.Contains(before.Leader));
                 if (now.Leader != before.Leader && !isRebalanced)
                     changes.Add((Functions.Failover, before.Leader));
                 foreach (BrokerId broker in before.InSync.Intersect(now.Replicas).Except(now.InSync))

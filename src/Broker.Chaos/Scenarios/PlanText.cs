@@ -1,4 +1,5 @@
 using Broker.Chaos.Commands;
+using Broker.Chaos.Deployments;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Sweeps;
@@ -20,7 +21,7 @@ internal static class PlanText
         Line("max-reordered", Count(limits.MaxReordered));
         Line("max-crashes", limits.MaxCrashes == 0 ? null : Count(limits.MaxCrashes));
         Line("max-write-pause", Time(limits.MaxWritePause));
-        Line("max-recovery", Time(limits.MaxRecovery));
+        Line("max-recovery", Time(options is VerifyOptions deployed ? deployed.Recovery : limits.MaxRecovery));
         Line("max-delay", Time(limits.MaxDelay));
         if (options is RunOptions local)
         {

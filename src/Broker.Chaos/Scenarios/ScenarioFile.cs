@@ -75,7 +75,6 @@ internal sealed partial class ScenarioFile
         {
             MaxWritePause = Time("max-write-pause", applies: true, ""),
             MaxRecovery = entries.GetValueOrDefault("max-recovery") is YamlScalarNode { Value: Duration.Off }
-                && _use != ScenarioUse.Verify
                 ? Timeout.InfiniteTimeSpan
                 : Time("max-recovery", applies: true, ""),
             MaxDelay = Time("max-delay", _use == ScenarioUse.Exec, "exec"),

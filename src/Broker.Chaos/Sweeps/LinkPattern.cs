@@ -59,6 +59,9 @@ internal sealed record LinkPattern(string Name, LinkFault Fault, IReadOnlyList<L
         return graph.ReachOf(members.Where(one => members.Any(other => graph.AreLinked(one, other))));
     }
 
+    /// <summary>Whether any three brokers keep a healthy majority.</summary>
+    public bool LeavesMajority(int brokers) => RaftGroups.AnyThree(brokers).AreHealthy([new Impairment(0, [], Broken)]);
+
     public override string ToString() => Broken.Count == 0
         ? $"{Name} (no broken link)"
         : $"{Name} ({string.Join(' ', Broken.Select(link => $"{link.From}>{link.To}"))})";
@@ -68,9 +71,7 @@ internal sealed record LinkPattern(string Name, LinkFault Fault, IReadOnlyList<L
         ? from fault in (LinkFault[])[LinkFault.Drop, LinkFault.Dial]
           from number in Enumerable.Range(0, 64)
           select OfThree(fault, number)
-        : Enumerable.Range(0, 100).Select(OfFive)
-            .Where(pattern => RaftGroups.AnyThree(brokers).AreHealthy([new Impairment(0, [], pattern.Broken)]))
-            .Take(PatternsOfFive);
+        : Enumerable.Range(0, 100).Select(OfFive).Where(pattern => pattern.LeavesMajority(brokers)).Take(PatternsOfFive);
 
     private bool IsSelectedBy(string prefix) => Name.StartsWith(prefix, StringComparison.Ordinal);
 }

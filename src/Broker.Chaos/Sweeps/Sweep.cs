@@ -24,6 +24,7 @@ internal sealed class Sweep(RunOptions options, NodeCluster cluster, Nemesis nem
     private readonly List<string> _failures = [];
     private readonly List<string> _failed = [];
     private readonly List<string> _untested = [];
+    private bool _hasCheckedProgress;
 
     public IEnumerable<RunCheck> Checks =>
     [
@@ -75,6 +76,13 @@ internal sealed class Sweep(RunOptions options, NodeCluster cluster, Nemesis nem
             }
         }
 
+        if (!_hasCheckedProgress
+            && options.Sweep.Any(pattern => pattern.Broken.Count > 0 && pattern.LeavesMajority(options.Nodes)))
+        {
+            _untested.Add("no pattern left enough healthy replicas to require progress; "
+                + "check min.insync.replicas, the replication factors and --throughout");
+        }
+
         if (_failed.Count > 0)
             _failures.Insert(0, $"repeat the failed patterns with --sweep {string.Join(',', _failed)}");
     }
@@ -100,6 +108,7 @@ internal sealed class Sweep(RunOptions options, NodeCluster cluster, Nemesis nem
                 await Deadline.SleepAsync(HoldOf(options), token);
         });
         token.ThrowIfCancellationRequested();
+        _hasCheckedProgress |= hasMajority && pattern.Broken.Count > 0;
         if (fault.Effect is null && pattern.Broken.Count > 0)
             _untested.Add($"{fault.Placed} blocked no traffic");
 

@@ -43,7 +43,8 @@ internal sealed class StalledOperation(TimeSpan? limit) : IChecker
         }
     }
 
-    private static IEnumerable<(TimeSpan From, TimeSpan To)> HealthyMajorities(History history)
+    /// <summary>The periods in which the limit applies.</summary>
+    public static IEnumerable<(TimeSpan From, TimeSpan To)> HealthyMajorities(History history)
     {
         TimeSpan? since = TimeSpan.Zero;
         foreach (Operation change in history.With(name => name is Functions.MajorityLost or Functions.MajorityRestored))

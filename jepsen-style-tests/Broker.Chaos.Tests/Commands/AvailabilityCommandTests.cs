@@ -1,0 +1,51 @@
+using Xunit;
+
+namespace Broker.Chaos.Tests.Commands;
+
+/// <summary><c>broker chaos run</c> checks the promise of availability.</summary>
+[Trait("Tier", "Full")]
+public sealed class AvailabilityCommandTests
+{
+    [Fact]
+    public async Task A_sweep_passes_with_and_without_a_majority()
+    {
+        using ChaosProcess chaos = new("run --sweep drop-05,drop-63,dial-20");
+
+        await chaos.ExpectAsync(0);
+
+        Assert.Matches(@"(?s)drop-05 \(.{7}\) passed;.*passed, without a healthy majority.*dial-20", chaos.Printed);
+    }
+
+    [Fact]
+    public async Task A_sweep_that_never_requires_progress_is_inconclusive()
+    {
+        using ChaosProcess chaos = new("run --sweep drop-05 --set min.insync.replicas=3");
+
+        await chaos.ExpectAsync(2);
+
+        Assert.Contains("min.insync.replicas", chaos.Failures["untested-pattern"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Each_partial_or_slow_link_proves_its_effect()
+    {
+        using ChaosProcess chaos = new(
+            "run --rate 20 --faults broken-link,one-way-link,blocked-dial,blocked-port,slow-connect,distant");
+
+        await chaos.ExpectAsync(0);
+
+        Assert.Contains("partial network partition (4), slow link (2)", chaos.Printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Brokers_that_do_not_fail_over_fail_the_run()
+    {
+        using ChaosProcess chaos = new(
+            "run --rate 20 --set raft.election.min.ms=55000 --set raft.election.max.ms=60000",
+            "steps: [{fault: pause, for: long}]");
+
+        await chaos.ExpectAsync(1);
+
+        Assert.Contains("a majority was healthy", chaos.Failures["stalled-operation"], StringComparison.Ordinal);
+    }
+}
