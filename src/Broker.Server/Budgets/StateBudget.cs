@@ -89,7 +89,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     /// <summary>Whether a limit is near, and the owner holds a large amount compared with what is left.</summary>
     /// <param name="inPartition">What the owner holds in one partition.</param>
     public bool IsPressedBy(string owner, long inPartition) =>
-        (LimitsPartitions && IsNear(inPartition, PartitionLimit))
+        IsNear(inPartition, PartitionLimit)
         || ((IsNear(Used, Limit) || total?.IsNearlyFull == true)
             && HeldBy(owner) >= Math.Min(Limit / 32, ((Limit - Used) / 16) + (Limit / 80)));
 

@@ -29,10 +29,13 @@ public sealed class StateBudgetTests
         Assert.Null(account.Admit("small", 1000, isExisting: false));
     }
 
-    [Fact]
-    public void A_partition_near_its_limit_must_trim_its_aborts_however_large_the_heap()
+    [Theory]
+    [InlineData(null)]
+    [InlineData(1L << 36)]
+    public void A_partition_near_its_limit_must_trim_its_aborts_however_large_the_budget(long? configured)
     {
         StateBudget budget = new StateBudgets(heapBytes: 1L << 40).AbortedTransactions;
+        budget.Configure(configured);
 
         Assert.True(budget.IsPressedBy("topic", 90L << 20));
         Assert.False(budget.IsPressedBy("topic", 70L << 20));
