@@ -24,6 +24,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     private static readonly TimeSpan WarmUpInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>Replaces the idle timeout at the end of a run that a loss has already failed.</summary>
+    private static readonly TimeSpan IdleAfterLoss = TimeSpan.FromSeconds(5);
+
     private readonly CancellationTokenSource _end = new();
     private Task _reading = Task.CompletedTask;
     private Task _supervising = Task.CompletedTask;
@@ -40,8 +43,13 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     public string[] OptionalFaults =>
         options.HasDefaultFaults ? [.. FaultCatalogue.Aimed.Select(fault => fault.Name)] : [];
 
-    /// <summary>The number of records that are still missing an idle timeout after later ones came out.</summary>
-    private int Lost => Feed!.Ledger.CountOvertaken(Feed.Monitor!.Now - (long)options.IdleTimeout.TotalNanoseconds);
+    /// <summary>
+    /// The number of records that are still missing an idle timeout after later ones came out. A program that may
+    /// reorder records can also retry one much later.
+    /// </summary>
+    private int Lost => limits.MaxReordered > 0
+        ? 0
+        : Feed!.Ledger.CountOvertaken(Feed.Monitor!.Now - (long)options.IdleTimeout.TotalNanoseconds);
 
     private bool HasExited => Program.Exits.Count >= options.Instances;
 
@@ -112,9 +120,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             // These records follow any replay, and show whether the program has reached the end of its input.
             await Feed.SendToAllAsync(_stage!, isWarmUp: false);
             progress.Say($"waiting for the remaining output, until {Text.Of(options.IdleTimeout)} pass without any");
-
-            // A program that may reorder records can also retry one much later.
-            await WaitAsync(() => ledger.Missing == (limits.MaxReordered == 0 ? Lost : 0), token);
+            await WaitAsync(idle => ledger.Missing == Lost || (idle > IdleAfterLoss && Lost > limits.MaxLost), token);
             token.ThrowIfCancellationRequested();
         }
 
@@ -216,7 +222,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     private async Task WaitUntilResumedAsync(CancellationTokenSource faults, CancellationToken token)
     {
         (int fed, long since) = (Feed!.Ledger.Fed, Feed.Monitor!.Now);
-        await WaitAsync(() => Feed.Ledger.HasPassed(fed), token);
+        await WaitAsync(_ => Feed.Ledger.HasPassed(fed), token);
         if (options.HasAimedFaults && !Feed.Ledger.HasPassed(fed) && !token.IsCancellationRequested)
         {
             progress.Say("the program has stalled; skipping the remaining faults");
@@ -226,12 +232,13 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     }
 
     /// <summary>Returns when the condition holds, the program has been idle for too long, or the token fires.</summary>
-    private async Task WaitAsync(Func<bool> condition, CancellationToken token)
+    /// <param name="condition">Gets the time for which the program has been idle.</param>
+    private async Task WaitAsync(Func<TimeSpan, bool> condition, CancellationToken token)
     {
         // Records fed after the wait began do not extend it, or one stuck partition would keep it going.
         int fed = Feed!.Ledger.Fed;
         (int done, long since) = (Feed.Ledger.ProgressUpTo(fed), Stopwatch.GetTimestamp());
-        while (!condition() && Stopwatch.GetElapsedTime(since) < options.IdleTimeout
+        while (Stopwatch.GetElapsedTime(since) is var idle && !condition(idle) && idle < options.IdleTimeout
                && await Deadline.SleepAsync(PollInterval, token))
         {
             if (Feed.Ledger.ProgressUpTo(fed) is var now && now > done)
