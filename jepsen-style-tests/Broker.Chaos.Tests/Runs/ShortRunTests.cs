@@ -54,7 +54,7 @@ public sealed class ShortRunTests
 
     [Theory]
     [InlineData("unknown fault 'earthquake'; use one of kill, pause", "--faults", "kill,earthquake")]
-    [InlineData("'kill' cannot be active for the whole run; use loss, latency", "--throughout", "kill")]
+    [InlineData("'kill' cannot be active for the whole run; use slow-connect, distant", "--throughout", "kill")]
     [InlineData("'10' is not a duration; use a number followed by s, m or h", "--time", "10")]
     [InlineData("--longest-fault: must be at least 2s", "--longest-fault", "1s")]
     [InlineData("unknown target 'me'; use one of leader, metadata-leader", "--aim", "me")]

@@ -18,7 +18,7 @@ internal sealed class Sweep(RunOptions options, NodeCluster cluster, Nemesis nem
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
 
     /// <summary>The usual time for the probes, the healing and the elections of one pattern.</summary>
-    private static readonly TimeSpan UsualOverhead = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan UsualOverhead = TimeSpan.FromSeconds(2.5);
 
     private readonly SweepCluster _cluster = new(cluster);
     private readonly List<string> _failures = [];
@@ -129,5 +129,5 @@ internal sealed class Sweep(RunOptions options, NodeCluster cluster, Nemesis nem
 
     private string[] DescribeStall(string[] kinds, string when) => kinds.Length == 0
         ? []
-        : [$"{string.Join(", ", kinds)} stalled for {Text.Of(options.Objectives.MaxRecovery!.Value)} {when}"];
+        : [$"{string.Join(", ", kinds)} stalled {when} (limit: {Text.Of(options.Objectives.MaxRecovery!.Value)})"];
 }

@@ -16,6 +16,7 @@ namespace Broker.Chaos.Workloads;
 internal sealed record Stage(IClientLibrary Library, IRecorder Recorder, int Seed, TimeSpan Pause)
 {
     private static readonly TimeSpan Insistence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxLockstepPause = TimeSpan.FromMilliseconds(250);
 
     public ProcessNumbers Processes { get; } = new();
 
@@ -51,13 +52,16 @@ internal sealed record Stage(IClientLibrary Library, IRecorder Recorder, int See
     /// </summary>
     public async Task TakeTurnsAsync(Func<Task> act, CancellationToken until)
     {
-        using PeriodicTimer turns = new(Pause);
         try
         {
-            while (await turns.WaitForNextTickAsync(until))
+            // At a low rate, clients in lockstep would leave gaps in which a whole fault meets no operation.
+            await Task.Delay(Pause > MaxLockstepPause ? Pause * Random.Shared.NextDouble() : Pause, until);
+            using PeriodicTimer turns = new(Pause);
+            do
             {
                 await act();
             }
+            while (await turns.WaitForNextTickAsync(until));
         }
         catch (OperationCanceledException) when (until.IsCancellationRequested)
         {

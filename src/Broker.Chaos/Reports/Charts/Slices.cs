@@ -23,7 +23,7 @@ internal static class Slices
             {
                 tally.Writes.Add(FunctionSummary.Latency(operation, history));
             }
-            else
+            else if (!IsProbe(operation))
             {
                 tally.Reads++;
             }
@@ -34,6 +34,9 @@ internal static class Slices
 
     private static bool IsWrite(Operation operation) =>
         operation.Function is Functions.Send or Functions.Txn or Functions.Write;
+
+    private static bool IsProbe(Operation operation) => operation.Function == Functions.Health
+        || operation.Function.StartsWith(Functions.Probe, StringComparison.Ordinal);
 
     private sealed class Tally
     {

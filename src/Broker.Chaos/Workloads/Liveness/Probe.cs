@@ -6,10 +6,11 @@ using Broker.Chaos.Histories;
 namespace Broker.Chaos.Workloads.Liveness;
 
 /// <summary>Repeats one kind of operation. Times are <see cref="Stopwatch"/> timestamps. Thread-safe.</summary>
-/// <param name="attempt">Gets the number of failures since the last success.</param>
-internal sealed class Probe(string function, Func<int, Task<OperationValue>> attempt)
+/// <param name="attempt">Gets whether to use the longer timeout, which a slow but working cluster needs.</param>
+internal sealed class Probe(string function, Func<bool, Task<OperationValue>> attempt)
 {
     private static readonly TimeSpan IntervalAfterSuccess = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan IntervalAfterSlowSuccess = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan IntervalAfterFailure = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -45,16 +46,22 @@ internal sealed class Probe(string function, Func<int, Task<OperationValue>> att
     public async Task RunAsync(ClientProcess process, CancellationToken until)
     {
         int failures = 0;
+        bool isSlow = false;
         while (await Deadline.SleepAsync(PollInterval, until))
         {
-            if (!TryStart(failures == 0 ? IntervalAfterSuccess : IntervalAfterFailure))
+            // On a busy machine, the handshakes of back-to-back attempts would make the other probes time out.
+            TimeSpan interval = isSlow ? IntervalAfterSlowSuccess : IntervalAfterSuccess;
+            if (!TryStart(failures == 0 ? interval : IntervalAfterFailure))
                 continue;
-            OperationType result = await process.DoAsync(function, Nothing.Value, () => attempt(failures));
+            bool isLong = isSlow || failures % 2 == 1;
+            OperationType result = await process.DoAsync(function, Nothing.Value, () => attempt(isLong));
             failures = result == OperationType.Ok ? 0 : failures + 1;
             lock (_gate)
             {
-                if (failures == 0)
-                    (_lastSuccessfulStart, _tryingSince) = (_lastStart, null);
+                if (failures > 0)
+                    continue;
+                (_lastSuccessfulStart, _tryingSince) = (_lastStart, null);
+                isSlow = Stopwatch.GetElapsedTime(_lastStart) > Probes.AttemptTimeout / 2;
             }
         }
     }

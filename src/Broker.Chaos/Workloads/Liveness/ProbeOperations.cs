@@ -113,7 +113,10 @@ internal sealed class ProbeOperations(int partitions, int groups, TimeSpan timeo
         string infix = string.Concat(Enumerable.Range(0, 8).Select(bit => (generation >> bit & 1) == 0 ? "Aa" : "BB"));
         await Task.WhenAll(
             Enumerable.Range(0, groups).Select(group => JoinAndCommitAsync(client, $"{names}-{infix}-{group}", token)));
-        Interlocked.Decrement(ref _unfinishedGroups);
+
+        // An attempt that ends after its timeout must not release the groups of a later one.
+        token.ThrowIfCancellationRequested();
+        Interlocked.CompareExchange(ref _unfinishedGroups, generation, generation + 1);
     }
 
     private static async Task JoinAndCommitAsync(BrokerClient client, string group, CancellationToken token)

@@ -20,7 +20,7 @@ internal sealed class Probes : IAsyncDisposable
 
     private readonly Stage _stage;
     private readonly TimeSpan _limit;
-    private readonly TimeSpan _secondTimeout;
+    private readonly TimeSpan _longTimeout;
     private readonly ClientOptions _connection;
     private readonly ProbeOperations _operations;
     private readonly List<Probe> _probes = [];
@@ -32,10 +32,10 @@ internal sealed class Probes : IAsyncDisposable
     {
         (_stage, _limit) = (stage, limit);
 
-        // One longer attempt tells a slow cluster from a stalled one, and leaves time for more attempts.
-        _secondTimeout = TimeSpan.FromSeconds(Math.Clamp(limit.TotalSeconds * 0.4, AttemptTimeout.TotalSeconds, 12));
-        _connection = stage.Library.Connection with { ClientId = Prefix, OperationTimeout = _secondTimeout };
-        _operations = new ProbeOperations(brokers, groups, _secondTimeout);
+        // A longer attempt tells a slow cluster from a stalled one, and leaves time for more attempts.
+        _longTimeout = TimeSpan.FromSeconds(Math.Clamp(limit.TotalSeconds * 0.4, AttemptTimeout.TotalSeconds, 12));
+        _connection = stage.Library.Connection with { ClientId = Prefix, OperationTimeout = _longTimeout };
+        _operations = new ProbeOperations(brokers, groups, _longTimeout);
     }
 
     /// <summary>Whether a client that stays connected is probed too.</summary>
@@ -114,7 +114,7 @@ internal sealed class Probes : IAsyncDisposable
         foreach (((string kind, ProbeAction runAsync), string? refusal) in operations.Zip(refusals))
         {
             if (refusal is null)
-                _probes.Add(new Probe(Functions.Probe + kind, failures => AttemptAsync(runAsync, running, failures)));
+                _probes.Add(new Probe(Functions.Probe + kind, isLong => AttemptAsync(runAsync, running, isLong)));
             else
                 Skipped[kind] = refusal;
         }
@@ -126,7 +126,7 @@ internal sealed class Probes : IAsyncDisposable
             {
                 try
                 {
-                    await AttemptAsync(runAsync, running, failures);
+                    await AttemptAsync(runAsync, running, isLong: failures > 0);
                     return null;
                 }
                 catch (InDoubtException failure) when (IsDisallowed(failure.InnerException))
@@ -152,7 +152,7 @@ internal sealed class Probes : IAsyncDisposable
         await AttemptAsync(
             async (client, token) => severity = (await ClusterHealthCheck.RunAsync(client, token)).Severity,
             running: null,
-            failures: 0);
+            isLong: false);
         return new Told(severity switch
         {
             HealthSeverity.Error => "error",
@@ -162,9 +162,9 @@ internal sealed class Probes : IAsyncDisposable
     }
 
     /// <param name="running">Null for a new client, like that of an application that starts during the fault.</param>
-    private async Task<OperationValue> AttemptAsync(ProbeAction runAsync, BrokerClient? running, int failures)
+    private async Task<OperationValue> AttemptAsync(ProbeAction runAsync, BrokerClient? running, bool isLong)
     {
-        TimeSpan limit = failures == 1 ? _secondTimeout : AttemptTimeout;
+        TimeSpan limit = isLong ? _longTimeout : AttemptTimeout;
         using CancellationTokenSource timeout = new(limit);
         await using BrokerClient? created = running is null ? BrokerClient.Create(_connection) : null;
         try

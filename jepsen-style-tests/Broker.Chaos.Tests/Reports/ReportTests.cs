@@ -10,7 +10,7 @@ using Xunit;
 namespace Broker.Chaos.Tests.Reports;
 
 /// <summary>A run passes only with evidence: of its faults' effects, and for each checker.</summary>
-public sealed class VerdictTests : IDisposable
+public sealed class ReportTests : IDisposable
 {
     private static readonly RunFacts Facts = new() { Faults = ["stop"], RequiresEffects = true };
 
