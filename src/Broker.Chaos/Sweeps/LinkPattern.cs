@@ -71,7 +71,8 @@ internal sealed record LinkPattern(string Name, LinkFault Fault, IReadOnlyList<L
         ? from fault in (LinkFault[])[LinkFault.Drop, LinkFault.Dial]
           from number in Enumerable.Range(0, 64)
           select OfThree(fault, number)
-        : Enumerable.Range(0, 100).Select(OfFive).Where(pattern => pattern.LeavesMajority(brokers)).Take(PatternsOfFive);
+        : Enumerable.Range(0, 100).Select(OfFive).Where(pattern =>
+        pattern.LeavesMajority(brokers)).Take(PatternsOfFive);
 
     private bool IsSelectedBy(string prefix) => Name.StartsWith(prefix, StringComparison.Ordinal);
 }
