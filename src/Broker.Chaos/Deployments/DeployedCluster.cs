@@ -66,6 +66,8 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
         ClientOptions once = Connection with
         {
             BootstrapServers = [broker.Address],
+            ConnectTimeout = timeout,
+            RequestTimeout = timeout,
             OperationTimeout = timeout,
             RetryBackoff = 4 * timeout,
             RetryBackoffMax = 4 * timeout,
