@@ -11,8 +11,8 @@ internal sealed class BudgetAccount(StateBudget budget)
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <inheritdoc cref="StateBudget.Admit"/>
-    public string? Admit(string owner, long growth, bool isExisting) =>
-        growth > 0 ? budget.Admit(owner, growth, isExisting, Usage(owner)) : null;
+    public string? Admit(string owner, long growth, bool isExisting, ClientShare share = ClientShare.OfOwner) =>
+        growth > 0 ? budget.Admit(owner, growth, isExisting, Usage(owner), share) : null;
 
     /// <param name="bytes">Negative to free memory.</param>
     public void Add(string owner, long bytes)

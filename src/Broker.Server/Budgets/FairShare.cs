@@ -6,6 +6,9 @@ namespace Broker.Server.Budgets;
 /// </summary>
 internal static class FairShare
 {
+    /// <summary>The owner of generated names without a constant prefix, such as UUIDs.</summary>
+    public const string Unprefixed = "*";
+
     private const int MaxOwnerLength = 249;
     private const int MaxFixedWordLength = 3;
 

@@ -27,6 +27,9 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     /// <summary>Several budgets fill the total, so an owner counts as large there at a smaller fraction.</summary>
     private const int WeightInTotal = 8;
 
+    /// <summary>Too much for any reserve, and still safe to multiply by <see cref="WeightInTotal"/>.</summary>
+    private const long HeldByLargeClient = long.MaxValue / (2 * WeightInTotal);
+
     private const long NotConfigured = -1;
 
     private readonly Lock _gate = new();
@@ -60,6 +63,9 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     public bool IsNearlyFull =>
         IsNear(Used, Limit) || (LimitsPartitions && Volatile.Read(ref _nearlyFullPartitions) > 0);
 
+    /// <summary>Also true if the total is, if a partition is nearly full, or if a peer is full.</summary>
+    public bool IsHalfUsed => Used > Limit / 2 || IsNearlyFull || _peers.Length > 0 || total?.IsHalfUsed == true;
+
     public string Remedy => $"{definition.Remedy}, or raise the memory limit or {definition.Setting.Key}.";
 
     private bool LimitsPartitions => Volatile.Read(ref _configured) == NotConfigured;
@@ -76,6 +82,12 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
 
     public BudgetReport Report() => new(
         LocalLevel, Limit, Used, Largest(LocalLevel > BudgetLevel.Available ? BudgetReport.MaxOwners : 0));
+
+    public long HeldBy(string owner)
+    {
+        lock (_gate)
+            return _owners.Of(owner);
+    }
 
     public Dictionary<string, long> Largest(int count)
     {
@@ -124,8 +136,28 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     /// <summary>Null if the owner's state may grow by that much, and otherwise the message for the client.</summary>
     /// <param name="isExisting">Whether an existing entry grows, which may use more of the reserve.</param>
     /// <param name="inPartition">What the partition and the owner in it use; null if it is in no partition.</param>
-    public string? Admit(string owner, long growth, bool isExisting, (long Used, long Held)? inPartition = null) =>
-        growth <= 0 || HasSpace(growth, inPartition) ? null : Decide(RequestOf(owner, growth, isExisting, inPartition));
+    public string? Admit(
+        string owner,
+        long growth,
+        bool isExisting,
+        (long Used, long Held)? inPartition = null,
+        ClientShare share = ClientShare.OfOwner)
+    {
+        if (growth <= 0 || HasSpace(growth, inPartition))
+            return null;
+        if (share == ClientShare.Large)
+        {
+            return Decide(new(owner, growth, isExisting, static () => HeldByLargeClient)
+            {
+                InPartition = inPartition is { } partition ? (partition.Used, HeldByLargeClient) : null,
+                IsOfLargeClient = true,
+            });
+        }
+
+        // A full owner's existing entries stop at 111%. Small clients stop earlier, so that their groups can commit.
+        isExisting |= share == ClientShare.Small && Used + growth - Limit <= Limit / 16;
+        return Decide(RequestOf(owner, growth, isExisting, inPartition));
+    }
 
     /// <summary>Like <see cref="Admit"/>, for state that the caller has measured. Ignores the peers' reports.</summary>
     /// <param name="held">Measures the owner's part of <paramref name="used"/>. Called only if needed.</param>
@@ -159,12 +191,6 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         var excess => excess < Limit / 4 ? BudgetLevel.Full : BudgetLevel.Exhausted,
     };
 
-    private long HeldBy(string owner)
-    {
-        lock (_gate)
-            return _owners.Of(owner);
-    }
-
     /// <summary>The usual case, which needs no owner and allocates nothing.</summary>
     private bool HasSpace(long growth, (long Used, long Held)? inPartition) =>
         Used + growth <= Limit && (inPartition?.Used ?? 0) + growth <= PartitionLimit && _peers.Length == 0
@@ -174,7 +200,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         new(owner, growth, isExisting, () => HeldBy(owner)) { InPartition = inPartition };
 
     private string? Decide(Request request) =>
-        FindObstacle(request) is var (budget, state) ? budget.Refuse(state, request.Owner) : null;
+        FindObstacle(request) is var (budget, state) ? budget.Refuse(state, request) : null;
 
     private (StateBudget Budget, string State)? FindObstacle(Request request)
     {
@@ -198,12 +224,14 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         return inTotal > 0 ? total?.FindObstacle(new(owner, inTotal, isExisting, () => held() * WeightInTotal)) : null;
     }
 
-    private string Refuse(string state, string owner)
+    private string Refuse(string state, Request request)
     {
         // Clients choose the owner's name, and the message is logged.
-        string name = string.Concat(owner.Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'));
-        string message =
-            $"The memory budget for {definition.Contents} {state}, and '{name}' has used its share. {Remedy}";
+        string name = string.Concat(request.Owner.Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'));
+        string cause = request.IsOfLargeClient
+            ? $"the client of '{name}' has added too many new names"
+            : $"'{name}' has used its share";
+        string message = $"The memory budget for {definition.Contents} {state}, and {cause}. {Remedy}";
         Interlocked.Increment(ref _refusals);
         Refused?.Invoke(message);
         return message;
@@ -215,5 +243,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         public long? Used { get; init; }
 
         public (long Used, long Held)? InPartition { get; init; }
+
+        public bool IsOfLargeClient { get; init; }
     }
 }

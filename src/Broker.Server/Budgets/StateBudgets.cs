@@ -9,7 +9,9 @@ internal sealed class StateBudgets
     {
         var total = new StateBudget(BudgetSettings.Budgets[0], heapBytes, null);
         All = [total, .. BudgetSettings.Budgets.Skip(1).Select(each => new StateBudget(each, heapBytes, total))];
-        NewProducers = new NewProducers(Named("producers"));
+        NewProducers = new NewEntries(Named("producers"));
+        NewGroups = new NewNames(Named("groups"), Named("members"));
+        NewTransactionalIds = new NewNames(Named("transactional_ids"));
         Configure(configured);
     }
 
@@ -37,7 +39,11 @@ internal sealed class StateBudgets
 
     public StateBudget Access => field ??= Named("access");
 
-    public NewProducers NewProducers { get; }
+    public NewEntries NewProducers { get; }
+
+    public NewNames NewGroups { get; }
+
+    public NewNames NewTransactionalIds { get; }
 
     /// <param name="sizes">By name. A budget that is not listed gets its share of the heap.</param>
     public void Configure(IReadOnlyDictionary<string, long>? sizes)

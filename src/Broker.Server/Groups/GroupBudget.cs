@@ -46,7 +46,11 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
     }
 
     public Task<ErrorCode> CommitAsync(
-        string group, IReadOnlyList<OffsetRecord> offsets, bool isTransactional, Func<Task<ErrorCode>> append)
+        string group,
+        BudgetClient client,
+        IReadOnlyList<OffsetRecord> offsets,
+        bool isTransactional,
+        Func<Task<ErrorCode>> append)
     {
         var stored = table.OffsetsOf(group);
         long growth = NewGroup(group) + offsets.Sum(each => Math.Max(
@@ -58,21 +62,25 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
             return append();
 
         (string owner, bool exists) = (FairShare.OwnerOf(group), table.Contains(group));
-        return (_groups.Admit(owner, growth, exists) ?? _pending.Admit(owner, pending, exists)) is null
-            ? budgets.Groups.HoldAsync(owner, growth, budgets.OpenTransactions.HoldAsync(owner, pending, append()))
-            : Task.FromResult(ErrorCode.PolicyViolation);
+        ClientShare share = exists ? ClientShare.OfOwner : budgets.NewGroups.ShareOf(group, client);
+        if ((_groups.Admit(owner, growth, exists, share) ?? _pending.Admit(owner, pending, exists)) is not null)
+            return Task.FromResult(ErrorCode.PolicyViolation);
+
+        if (!exists)
+            budgets.NewGroups.Count(group, client);
+        return budgets.Groups.HoldAsync(owner, growth, budgets.OpenTransactions.HoldAsync(owner, pending, append()));
     }
 
     /// <param name="live">Null unless the group has classic members, or expects some.</param>
-    public bool Admits(string group, JoinAsk request, LiveGroup? live)
+    public bool Admits(string group, BudgetClient client, JoinAsk request, LiveGroup? live)
     {
         GroupMember? known = live?.Group.FindMember(request);
         long growth = GroupSizes.Classic(GroupMember.From(known?.Id ?? request.MemberId, request))
             - GroupSizes.Classic(known);
         if (table.ConsumerOf(group)?.Members.GetValueOrDefault(request.MemberId) is { } migrated)
             growth -= GroupSizes.Consumer(group, migrated);
-        return Admit(group, live is null ? NewGroup(group) : 0, growth, known is not null, live?.UnstoredBytes ?? 0)
-            is null;
+        long stored = live is null ? NewGroup(group) : 0;
+        return Admit(group, client, stored, growth, known is not null, live?.UnstoredBytes ?? 0) is null;
     }
 
     /// <summary>Admits the assignments of a classic group as the group stores them.</summary>
@@ -82,7 +90,7 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         isExisting: true) is null;
 
     /// <summary>Null if the heartbeat is admitted, and otherwise the reason.</summary>
-    public string? Admit(string group, HeartbeatAsk request, out long growth)
+    public string? Admit(string group, BudgetClient client, HeartbeatAsk request, out long growth)
     {
         growth = 0;
         ConsumerGroup? stored = table.ConsumerOf(group);
@@ -100,11 +108,11 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         growth = GroupSizes.Consumer(group, member with { Id = request.MemberId, Subscription = subscription })
             - GroupSizes.Consumer(group, known)
             + AssignmentOf(subscription.Topics.Union(matched).Except(stored?.Topics.Keys ?? []));
-        return Admit(group, NewGroup(group), growth, known is not null);
+        return Admit(group, client, NewGroup(group), growth, known is not null);
     }
 
     /// <summary>Returns the result of a share group operation, or a refusal if it exceeds a budget.</summary>
-    public ShareResult Admit(ShareGroup before, ShareResult result, out long growth)
+    public ShareResult Admit(ShareGroup before, BudgetClient client, ShareResult result, out long growth)
     {
         growth = 0;
         ShareGroup after = result.Group;
@@ -115,7 +123,7 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
             + (before.Topics == after.Topics ? 0 : GroupSizes.Names(after.Topics) - GroupSizes.Names(before.Topics));
         bool isUnchangedOrLeave = before.Members == after.Members || after.Members.Count < before.Members.Count;
         long members = isUnchangedOrLeave ? 0 : MembersOf(after) - MembersOf(before);
-        if (Admit(after.Id, stored, members, after.Members.Count == before.Members.Count) is { } refusal)
+        if (Admit(after.Id, client, stored, members, after.Members.Count == before.Members.Count) is { } refusal)
             return ShareResult.Failed(after.Id, ErrorCode.PolicyViolation, refusal);
 
         growth = stored + members;
@@ -126,12 +134,17 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
     }
 
     // A group that has filled the budget must not also use up the reserve that other groups need.
-    private string? Admit(string group, long stored, long members, bool isKnownMember, long unstored = 0)
+    private string? Admit(
+        string group, BudgetClient client, long stored, long members, bool isKnownMember, long unstored = 0)
     {
         (string owner, bool exists) = (FairShare.OwnerOf(group), table.Contains(group));
         bool isSmall = table.MemberBytesOf(group) + unstored < budgets.Members.Limit / 4;
-        return _groups.Admit(owner, stored, exists)
-            ?? _members.Admit(owner, members, isKnownMember || (exists && isSmall));
+        ClientShare share = exists ? ClientShare.OfOwner : budgets.NewGroups.ShareOf(group, client);
+        string? refusal = _groups.Admit(owner, stored, exists, share)
+            ?? _members.Admit(owner, members, isKnownMember || (exists && isSmall), share);
+        if (!exists && stored > 0 && refusal is null)
+            budgets.NewGroups.Count(group, client);
+        return refusal;
     }
 
     private long NewGroup(string group) => table.Contains(group) ? 0 : GroupSizes.Group(group);

@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 
@@ -9,7 +10,7 @@ internal sealed partial class GroupCoordinator
 {
     private readonly LiveGroups _groups;
 
-    public Task<JoinAnswer> JoinAsync(string group, JoinAsk ask)
+    public Task<JoinAnswer> JoinAsync(string group, JoinAsk ask, BudgetClient client = default)
     {
         lock (_gate)
         {
@@ -17,7 +18,7 @@ internal sealed partial class GroupCoordinator
                 return Task.FromResult(JoinAnswer.Refuse(error, ask.MemberId));
             if (_shares.Contains(group))
                 return Task.FromResult(JoinAnswer.Refuse(ErrorCode.InconsistentGroupProtocol, ""));
-            if (!_budget.Admits(group, ask, _groups.Find(group)))
+            if (!_budget.Admits(group, client, ask, _groups.Find(group)))
                 return Task.FromResult(JoinAnswer.Refuse(ErrorCode.PolicyViolation, ask.MemberId));
             if (_consumers.IsLive(group))
                 return _consumers.JoinAsync(group, ask);

@@ -15,7 +15,7 @@ internal sealed partial class GroupCoordinator
     private readonly TopicWatch _topics;
 
     /// <summary>Completes when the state in the response is durable.</summary>
-    public Task<HeartbeatAnswer> HeartbeatAsync(string group, HeartbeatAsk ask)
+    public Task<HeartbeatAnswer> HeartbeatAsync(string group, HeartbeatAsk ask, BudgetClient client = default)
     {
         lock (_gate)
         {
@@ -27,7 +27,7 @@ internal sealed partial class GroupCoordinator
                 return Task.FromResult(HeartbeatAnswer.Refuse(ErrorCode.GroupIdNotFound, ask.MemberId, message));
             }
 
-            if (_budget.Admit(group, ask, out long growth) is { } full)
+            if (_budget.Admit(group, client, ask, out long growth) is { } full)
                 return Task.FromResult(HeartbeatAnswer.Refuse(ErrorCode.PolicyViolation, ask.MemberId, full));
 
             ConsumerGroup? moved = null;

@@ -17,7 +17,7 @@ internal sealed partial class GroupCoordinator
     // When each empty share group was first seen without any of its topics.
     private Dictionary<string, long> _orphans = [];
 
-    public Task<ShareResult> HeartbeatAsync(string group, ShareHeartbeat request)
+    public Task<ShareResult> HeartbeatAsync(string group, ShareHeartbeat request, BudgetClient client = default)
     {
         lock (_gate)
         {
@@ -26,7 +26,9 @@ internal sealed partial class GroupCoordinator
 
             _shares.RenewSession(group, request.MemberId);
             return UpdateShareAsync(
-                group, share => ShareRules.Heartbeat(share, request, _topics.Current, _resources.Groups.Share.MaxSize));
+                group,
+                share => ShareRules.Heartbeat(share, request, _topics.Current, _resources.Groups.Share.MaxSize),
+                client);
         }
     }
 
@@ -102,7 +104,8 @@ internal sealed partial class GroupCoordinator
     private static ShareResult Reserved(string group) => ShareResult.Failed(
         group, ErrorCode.CoordinatorLoadInProgress, "The group's offsets are being reset or deleted; retry.");
 
-    private async Task<ShareResult> UpdateShareAsync(string group, Func<ShareGroup, ShareResult> change)
+    private async Task<ShareResult> UpdateShareAsync(
+        string group, Func<ShareGroup, ShareResult> change, BudgetClient client = default)
     {
         (string owner, long held) = (FairShare.OwnerOf(group), 0);
         Task<ShareResult> update;
@@ -114,7 +117,7 @@ internal sealed partial class GroupCoordinator
 
         ShareResult Admit(ShareGroup share)
         {
-            ShareResult admitted = _budget.Admit(share, change(share), out long growth);
+            ShareResult admitted = _budget.Admit(share, client, change(share), out long growth);
             _resources.Budgets.Members.Add(owner, held = Math.Max(0, growth));
             return admitted;
         }

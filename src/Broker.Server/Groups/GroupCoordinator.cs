@@ -1,6 +1,7 @@
 using System.Buffers;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Coordination;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
@@ -65,7 +66,8 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     /// Appends offsets atomically. Completes when they are committed and applied here, or on an error.
     /// </summary>
     /// <param name="offsets">If empty, the call only validates the member.</param>
-    public Task<ErrorCode> CommitAsync(string group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets)
+    public Task<ErrorCode> CommitAsync(
+        string group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets, BudgetClient client = default)
     {
         byte[] batch = offsets.Count > 0 ? GroupBatch.Of(offsets, Now) : [];
         if (batch.Length > _partition.Settings.MaxMessageBytes)
@@ -77,14 +79,18 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             if (error == ErrorCode.None)
                 error = CheckCommit(group, claim, offsets, isTransactional: false);
             return error == ErrorCode.None && batch.Length > 0
-                ? _budget.CommitAsync(group, offsets, isTransactional: false, () => AppendAsync(batch))
+                ? _budget.CommitAsync(group, client, offsets, isTransactional: false, () => AppendAsync(batch))
                 : Task.FromResult(error);
         }
     }
 
     /// <summary>Appends offsets in a producer's transaction. They stay pending until its marker is written.</summary>
     public async Task<ErrorCode> CommitAsync(
-        string group, MemberClaim claim, TransactionClaim transaction, IReadOnlyList<OffsetRecord> offsets)
+        string group,
+        MemberClaim claim,
+        TransactionClaim transaction,
+        IReadOnlyList<OffsetRecord> offsets,
+        BudgetClient client = default)
     {
         byte[] batch = GroupBatch.Of(offsets, Now, transaction.Producer, transaction.Epoch);
         if (batch.Length > _partition.Settings.MaxMessageBytes)
@@ -103,7 +109,8 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             if (error == ErrorCode.None)
                 error = CheckCommit(group, claim, offsets, isTransactional: true);
             append = error == ErrorCode.None
-                ? _budget.CommitAsync(group, offsets, isTransactional: true, () => AppendAsync(batch, CheckOpen))
+                ? _budget.CommitAsync(
+                    group, client, offsets, isTransactional: true, () => AppendAsync(batch, CheckOpen))
                 : Task.FromResult(error);
         }
 

@@ -31,7 +31,7 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
 
     public void Recount()
     {
-        _producers.Set(partition.Topic, (long)partition.Producers.Count * NewProducers.ProducerBytes);
+        _producers.Set(partition.Topic, (long)partition.Producers.Count * NewEntries.ProducerBytes);
         long before = _aborted.Bytes;
         CountAborted();
         if (_aborted.Bytes > before && IsPressing && resources.MayOmitAborts())
@@ -57,7 +57,7 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
     }
 
     /// <summary>Null if the batch may be appended, and otherwise the reason.</summary>
-    public string? Admit(in ProducerBatch batch, in ProducerClient client)
+    public string? Admit(in ProducerBatch batch, in BudgetClient client)
     {
         // The coordinator has admitted a transactional producer, and its marker will add it here in any case.
         ProducerTable producers = partition.Producers;
@@ -76,10 +76,10 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
     private int CountCompacted() =>
         partition.IsAttached ? Transactions.CountAbortedBelow(partition.Replica.CompactedBelow) : 0;
 
-    private string? AdmitProducer(in ProducerClient client)
+    private string? AdmitProducer(in BudgetClient client)
     {
-        NewProducers recent = resources.Budgets.NewProducers;
-        string? refusal = _producers.Admit(partition.Topic, NewProducers.ProducerBytes, recent.AreFew(client));
+        NewEntries recent = resources.Budgets.NewProducers;
+        string? refusal = _producers.Admit(partition.Topic, NewEntries.ProducerBytes, recent.AreFew(client));
         if (refusal is null)
             recent.Count(client);
         return refusal;

@@ -22,5 +22,5 @@ public readonly record struct ProduceBatch(SharedBuffer Buffer, int Start, int L
     /// <summary>No unacknowledged batch precedes it, so an unknown producer may start at its sequence.</summary>
     public bool MayStartSequence { get; init; }
 
-    internal ProducerClient Client { get; init; }
+    internal BudgetClient Client { get; init; }
 }

@@ -30,7 +30,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private int _requiredReplicas;
     private bool _leaderOnly;
     private bool _mayStartSequence;
-    private ProducerClient _client;
+    private BudgetClient _client;
     private TransactionToken _token;
     private Offset? _expectedOffset;
     private ProduceOutcome _success;

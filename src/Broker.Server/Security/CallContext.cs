@@ -1,3 +1,5 @@
+using Broker.Server.Budgets;
+
 namespace Broker.Server.Security;
 
 /// <summary>The caller of a service, whichever protocol it uses.</summary>
@@ -13,4 +15,6 @@ internal readonly record struct CallContext(
 
     /// <summary>The routing layer has authorized the call, so services do not check it again.</summary>
     public bool IsAuthorized { get; init; }
+
+    public BudgetClient Client => new(ClientId, Principal.Name, Address);
 }

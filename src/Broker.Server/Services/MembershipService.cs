@@ -38,7 +38,7 @@ internal sealed class MembershipService(
 
         try
         {
-            return await coordinator.JoinAsync(group, request).OrCancelledAsync(call.Cancellation);
+            return await coordinator.JoinAsync(group, request, call.Client).OrCancelledAsync(call.Cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -86,7 +86,9 @@ internal sealed class MembershipService(
             return HeartbeatAnswer.Refuse(error, request.MemberId, message);
 
         HeartbeatAnswer result = await coordinator.HeartbeatAsync(
-            group, request.MemberId.Length > 0 ? request : request with { MemberId = groups.NewMemberId() });
+            group,
+            request.MemberId.Length > 0 ? request : request with { MemberId = groups.NewMemberId() },
+            call.Client);
 
         // A pattern may match topics that the member must not learn of.
         return authorizer.IsEnabled ? result with { Assigned = result.Assigned?.Where(IsVisible) } : result;

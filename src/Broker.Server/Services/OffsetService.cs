@@ -55,8 +55,8 @@ internal sealed class OffsetService(
         if (coordinator is not null && results.Any(DependsOnGroup))
         {
             error = await (transaction is { } claim
-                ? coordinator.CommitAsync(group, member, claim, records)
-                : coordinator.CommitAsync(group, member, records));
+                ? coordinator.CommitAsync(group, member, claim, records, call.Client)
+                : coordinator.CommitAsync(group, member, records, call.Client));
         }
 
         return error == ErrorCode.None ? results : [.. results.Select(each => DependsOnGroup(each) ? error : each)];

@@ -42,7 +42,7 @@ internal sealed class ProduceService(PartitionFinder finder, Authorizer authoriz
         CallContext call, Target target, ProduceBatch batch, bool waitForQuorum)
     {
         long start = deadlines.Time.GetTimestamp();
-        batch = batch with { Client = new(call.ClientId, call.Principal.Name, call.Address) };
+        batch = batch with { Client = call.Client };
         ProduceOutcome outcome = await target.Partition!.ProduceAsync(
             batch, waitForQuorum ? (short)-1 : (short)1, deadlines.After(call.Timeout));
         if (outcome.Fault == PartitionFault.None)

@@ -49,7 +49,8 @@ internal sealed class TransactionService(
 
         return coordinator is null
             ? Failure(error)
-            : await coordinator.InitAsync(id, timeoutMs, isNew ? null : (producer, epoch), call.Cancellation);
+            : await coordinator.InitAsync(
+                id, timeoutMs, isNew ? null : (producer, epoch), call.Cancellation, call.Client);
     }
 
     /// <summary>Adds all partitions or none. Only verifies them if the claim does not join.</summary>

@@ -31,12 +31,14 @@ internal sealed class TransactionBudget(StateBudgets budgets)
     }
 
     /// <summary>Starts the write of an id that does not exist yet; null if the budget refuses it.</summary>
-    public Task<T>? AddId<T>(string id, Func<Task<T>> write)
+    public Task<T>? AddId<T>(string id, BudgetClient client, Func<Task<T>> write)
     {
         (string owner, long growth) = (FairShare.OwnerOf(id), SizeOf(id));
-        return _ids.Admit(owner, growth, isExisting: false) is null
-            ? budgets.TransactionalIds.HoldAsync(owner, growth, write())
-            : null;
+        if (_ids.Admit(owner, growth, isExisting: false, budgets.NewTransactionalIds.ShareOf(id, client)) is not null)
+            return null;
+
+        budgets.NewTransactionalIds.Count(id, client);
+        return budgets.TransactionalIds.HoldAsync(owner, growth, write());
     }
 
     /// <summary>Starts to add partitions to a transaction; null if a budget refuses them.</summary>
@@ -56,13 +58,13 @@ internal sealed class TransactionBudget(StateBudgets budgets)
 
     private bool AdmitsProducer(string id, TopicPartition[] partitions)
     {
-        var client = new ProducerClient(id);
+        var client = new BudgetClient(id);
         bool areFew = budgets.NewProducers.AreFew(client);
         foreach ((string topic, int count) in partitions.CountBy(partition => partition.Topic))
         {
             // All applications share the offsets topic, and the budget of ids limits its producers.
             if (!InternalTopics.IsInternal(topic)
-                && budgets.Producers.Admit(topic, (long)count * NewProducers.ProducerBytes, areFew) is not null)
+                && budgets.Producers.Admit(topic, (long)count * NewEntries.ProducerBytes, areFew) is not null)
             {
                 return false;
             }

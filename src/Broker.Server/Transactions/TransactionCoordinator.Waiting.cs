@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Transactions.Rules;
 using Given = (Broker.Protocol.ErrorCode Error, Broker.Model.ProducerId Producer, short Epoch);
 
@@ -24,7 +25,11 @@ internal sealed partial class TransactionCoordinator
     /// </summary>
     /// <param name="expected">The producer's current id and epoch, if it has any.</param>
     public async Task<Given> InitAsync(
-        string id, int timeout, (ProducerId, short)? expected, CancellationToken cancellation)
+        string id,
+        int timeout,
+        (ProducerId, short)? expected,
+        CancellationToken cancellation,
+        BudgetClient client = default)
     {
         long begun = _resources.Time.GetTimestamp();
         Given given;
@@ -33,7 +38,8 @@ internal sealed partial class TransactionCoordinator
             given = await GiveAsync(
                 id,
                 (state, fresh, now) => TransactionRules.Init(state, id, timeout, expected, fresh, now),
-                cancellation);
+                cancellation,
+                client);
         }
         while (given.Error == ErrorCode.ConcurrentTransactions && await WaitAsync(id, begun, IsSettled));
         return given;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Coordination;
 using Broker.Server.Groups;
 using Broker.Server.Partitions;
@@ -254,7 +255,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     private async Task<Given> GiveAsync(
         string id,
         Func<TransactionState?, ProducerId?, long, TransactionDecision> rule,
-        CancellationToken cancellation)
+        CancellationToken cancellation,
+        BudgetClient client = default)
     {
         ProducerId? fresh = null;
         while (true)
@@ -266,7 +268,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
                 decision = rule(state, fresh, now);
                 given = decision.Next ?? state;
                 return decision;
-            });
+            }, client);
             if (!decision.NeedsProducerId)
                 return error == ErrorCode.None ? (error, given!.Heir.Producer, given.Heir.Epoch) : Refuse(error);
 
@@ -276,7 +278,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         }
     }
 
-    private Task<ErrorCode> DecideAsync(string id, Func<TransactionState?, long, TransactionDecision> rule)
+    private Task<ErrorCode> DecideAsync(
+        string id, Func<TransactionState?, long, TransactionDecision> rule, BudgetClient client = default)
     {
         lock (_gate)
         {
@@ -292,7 +295,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
 
             return _table.Find(id) is not null
                 ? WriteAsync()
-                : _budget.AddId(id, WriteAsync) ?? Task.FromResult(ErrorCode.PolicyViolation);
+                : _budget.AddId(id, client, WriteAsync) ?? Task.FromResult(ErrorCode.PolicyViolation);
 
             Task<ErrorCode> WriteAsync()
             {

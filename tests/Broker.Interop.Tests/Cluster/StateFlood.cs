@@ -73,6 +73,10 @@ internal sealed class StateFlood(IReadOnlyList<HostAndPort> brokers, TopicId top
     /// <summary>Creates the entry of another application, whose id does not resemble those of the flood.</summary>
     public Task<ErrorCode> AddOtherAsync(StateKind kind) => CallAsync(Request(kind, ++_last, name: "payments"));
 
+    /// <summary>Creates or uses the entry with this id, under the given client id.</summary>
+    public Task<ErrorCode> AddAsAsync(string client, StateKind kind, string id) =>
+        CallAsync(Request(kind, ++_last, name: id) with { Client = client });
+
     public async Task CreateCoordinatorsAsync()
     {
         foreach (sbyte type in (sbyte[])[0, 1])
@@ -89,7 +93,7 @@ internal sealed class StateFlood(IReadOnlyList<HostAndPort> brokers, TopicId top
         using var client = new TcpClient();
         await client.ConnectAsync(broker.Host, broker.Port, limit.Token);
         NetworkStream stream = client.GetStream();
-        ValueTask sent = stream.WriteAsync(calls.SelectMany(call => call.Frame).ToArray(), limit.Token);
+        ValueTask sent = stream.WriteAsync(calls.SelectMany(call => call.Encode()).ToArray(), limit.Token);
         var errors = new ErrorCode[calls.Length];
         byte[] length = new byte[sizeof(int)];
         for (int i = 0; i < calls.Length; i++)
@@ -211,7 +215,7 @@ internal sealed class StateFlood(IReadOnlyList<HostAndPort> brokers, TopicId top
         request.TopicData.Add().Name = Topic;
         var partition = request.TopicData[0].PartitionData.Add();
         partition.Index = producer % partitions;
-        partition.Records = batch.Build(new ProducerId(1_000_000L + producer), 0, sequence);
+        partition.Records = batch.Build(new ProducerId(1_000_000L + producer), 0, sequence).ToArray();
         return Call.Of(request, 9, response => response.Responses[0].PartitionResponses[0].ErrorCode);
     }
 
@@ -236,14 +240,14 @@ internal sealed class StateFlood(IReadOnlyList<HostAndPort> brokers, TopicId top
             response.Topics[0].ErrorCode == ErrorCode.TopicAlreadyExists ? default : response.Topics[0].ErrorCode);
     }
 
-    private sealed record Call(byte[] Frame, Func<byte[], ErrorCode> ErrorOf)
+    private sealed record Call(Action<ProtocolWriter, string> Write, Func<byte[], ErrorCode> ErrorOf)
     {
+        public string Client { get; init; } = "flood";
+
         public static Call Of<T>(IRequestFor<T> request, short version, Func<T, ErrorCode> errorOf)
             where T : class, IResponse, new()
         {
-            using var writer = new ProtocolWriter();
-            Protocol.Frame.WriteRequest(writer, RequestHeader.For(request.ApiKey, version, 0, "flood"), request);
-            return new Call(writer.ToArray(), bytes =>
+            return new Call(WriteRequest, bytes =>
             {
                 var reader = new ProtocolReader(bytes);
                 ResponseHeader.Read(ref reader, ApiCatalogue.Of(request.ApiKey), version);
@@ -251,6 +255,16 @@ internal sealed class StateFlood(IReadOnlyList<HostAndPort> brokers, TopicId top
                 response.Read(ref reader, version);
                 return errorOf(response);
             });
+
+            void WriteRequest(ProtocolWriter writer, string client) =>
+                Protocol.Frame.WriteRequest(writer, RequestHeader.For(request.ApiKey, version, 0, client), request);
+        }
+
+        public byte[] Encode()
+        {
+            using var writer = new ProtocolWriter();
+            Write(writer, Client);
+            return writer.ToArray();
         }
     }
 }

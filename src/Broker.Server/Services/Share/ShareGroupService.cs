@@ -36,7 +36,7 @@ internal sealed class ShareGroupService(
             return rejection;
         if (Validate(request) is { } invalid)
             return ShareResult.Failed(group, ErrorCode.InvalidRequest, invalid);
-        return await finder.CallAsync(group, coordinator => coordinator.HeartbeatAsync(group, request));
+        return await finder.CallAsync(group, coordinator => coordinator.HeartbeatAsync(group, request, call.Client));
     }
 
     /// <summary>On the coordinator only. Also requires Describe on the subscribed topics.</summary>

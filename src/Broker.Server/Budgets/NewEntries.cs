@@ -1,10 +1,11 @@
 namespace Broker.Server.Budgets;
 
 /// <summary>
-/// Counts the producers that each client has recently added to partitions on this broker. A client that adds few may
-/// still write to a topic that another client has filled. The counts are lost in a restart. Thread-safe.
+/// Counts the producers or names that each client has recently added on this broker. A client that adds few may still
+/// use a budget that another client has filled. The counts are lost in a restart. Thread-safe.
 /// </summary>
-internal sealed class NewProducers(StateBudget budget)
+/// <param name="budgets">The smallest of them determines how many entries are few.</param>
+internal sealed class NewEntries(params StateBudget[] budgets)
 {
     public const int ProducerBytes = 320;
 
@@ -12,20 +13,20 @@ internal sealed class NewProducers(StateBudget budget)
     private const int MinAllowance = 16;
 
     private readonly Lock _gate = new();
-    private Dictionary<ProducerClient, long> _counts = [];
+    private Dictionary<BudgetClient, long> _counts = [];
     private long _sum;
 
-    private long Capacity => budget.Limit / ProducerBytes;
+    private long Capacity => budgets.Min(static budget => budget.Limit) / ProducerBytes;
 
-    public bool AreFew(ProducerClient client)
+    public bool AreFew(BudgetClient client)
     {
         lock (_gate)
             return _counts.GetValueOrDefault(KeyOf(client)) < Math.Max(MinAllowance, Capacity / 512);
     }
 
-    public void Count(ProducerClient client)
+    public void Count(BudgetClient client)
     {
-        ProducerClient key = KeyOf(client);
+        BudgetClient key = KeyOf(client);
         lock (_gate)
         {
             _counts[key] = _counts.GetValueOrDefault(key) + 1;
@@ -38,9 +39,9 @@ internal sealed class NewProducers(StateBudget budget)
         }
     }
 
-    private static ProducerClient KeyOf(ProducerClient client) =>
+    private static BudgetClient KeyOf(BudgetClient client) =>
         client with { Id = FairShare.OwnerOf(client.Id ?? "") };
 }
 
 /// <param name="Id">The client id, or the transactional id.</param>
-internal readonly record struct ProducerClient(string? Id, string? User = null, string? Address = null);
+internal readonly record struct BudgetClient(string? Id, string? User = null, string? Address = null);

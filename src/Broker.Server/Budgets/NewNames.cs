@@ -1,0 +1,57 @@
+namespace Broker.Server.Budgets;
+
+/// <summary>How a new name's client changes its share of the reserve.</summary>
+internal enum ClientShare : byte
+{
+    /// <summary>The name's owner alone decides.</summary>
+    OfOwner,
+
+    /// <summary>The name has no prefix, and the client has added few of those, so it may use the reserve.</summary>
+    Small,
+
+    /// <summary>The name has a new owner, and the client has added many of those, so it stops at the limit.</summary>
+    Large,
+}
+
+/// <summary>
+/// Distinguishes applications by their client where names cannot: random letters give one application many owners, and
+/// UUIDs give many applications one. Further names of any other owner are not counted, because applications on one host
+/// may look like one client. Thread-safe.
+/// </summary>
+/// <param name="budgets">The budgets that a name of this kind uses.</param>
+internal sealed class NewNames(params StateBudget[] budgets)
+{
+    private readonly NewEntries _owners = new(budgets);
+    private readonly NewEntries _unprefixed = new(budgets);
+
+    /// <param name="client">The default if it is unknown.</param>
+    public ClientShare ShareOf(string name, BudgetClient client)
+    {
+        if (CountsOf(name, client) is not { } counts)
+            return ClientShare.OfOwner;
+
+        bool areFew = counts.AreFew(Without(name, client));
+        if (counts == _unprefixed)
+            return areFew ? ClientShare.Small : ClientShare.OfOwner;
+        return areFew ? ClientShare.OfOwner : ClientShare.Large;
+    }
+
+    /// <summary>Counts an admitted name. Call it before the name's state is added to a budget.</summary>
+    public void Count(string name, BudgetClient client) => CountsOf(name, client)?.Count(Without(name, client));
+
+    // The Java client's default client id contains the group id or the transactional id.
+    private static BudgetClient Without(string name, BudgetClient client) =>
+        name.Length == 0 ? client : client with { Id = client.Id?.Replace(name, "*", StringComparison.Ordinal) };
+
+    private NewEntries? CountsOf(string name, BudgetClient client)
+    {
+        // Months of ordinary use must not make a client large.
+        if (client == default || !Array.Exists(budgets, static budget => budget.IsHalfUsed))
+            return null;
+
+        string owner = FairShare.OwnerOf(name);
+        if (owner == FairShare.Unprefixed)
+            return _unprefixed;
+        return Array.Exists(budgets, budget => budget.HeldBy(owner) > 0) ? null : _owners;
+    }
+}
