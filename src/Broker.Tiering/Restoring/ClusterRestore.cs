@@ -165,9 +165,15 @@ internal sealed class ClusterRestore
             return;
         }
 
+        // The own store is not read again: a record that another broker has created since must collide with this
+        // one, so that this broker joins that restore instead of superseding it.
+        RestoreRecord? origin = null;
         if (Source.Length > 0)
+        {
             await RequireUnusedAsync(claim, last, cancellation);
-        RestoreRecord? origin = await new RestoreLog(_source.Store).LatestAsync(cancellation);
+            origin = await new RestoreLog(_source.Store).LatestAsync(cancellation);
+        }
+
         DateTimeOffset now = _environment.Time.GetUtcNow();
         int generation = 1 + Math.Max(last?.Generation ?? 0, origin?.Generation ?? 0);
         var cluster = ClusterId.New(_environment.Random);

@@ -86,6 +86,10 @@ internal sealed class BackupSite : IDisposable
         ClusterRestore.PlanAsync(
             OptionsOf(name, broker, brokers, bucket), NewEnvironment(), Open(bucket), Archive.Store, request, Token);
 
+    public Task<ClusterRestore> PlanAsync(
+        string name, int broker, int brokers, RestoreRequest request, IObjectStore store) => ClusterRestore.PlanAsync(
+            OptionsOf(name, broker, brokers, Bucket), NewEnvironment(), store, store, request, Token);
+
     public async Task<TestCluster> RestoreAsync(string name, int brokers, long? point = null, string bucket = Bucket)
     {
         // All plan first, so they compete to create the restore as they would on separate hosts.

@@ -77,6 +77,38 @@ public sealed class TakeoverTests : IDisposable
         Assert.Equal(first.Plan.Record.Cluster, second.Plan.Record.Cluster);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(1L)]
+    public async Task Two_brokers_share_one_restore_however_their_requests_interleave(long? point)
+    {
+        RestoreRequest request = new() { Force = true, Point = point };
+        for (int number = 1; ; number++)
+        {
+            using TakeoverTests run = new();
+            await run.ClaimAsync(Old);
+            await run.WritePointAsync();
+            ClusterRestore? other = null;
+            using InterruptedStore store = new(run._site.Open(BackupSite.Bucket), number, async () =>
+            {
+                other = await run._site.PlanAsync("new", 2, 2, request);
+                await other.RunAsync(_ => { }, null, Token);
+            });
+
+            ClusterRestore restore = await run._site.PlanAsync("new", 1, 2, request, store);
+            await restore.RunAsync(_ => { }, null, Token);
+
+            if (!store.WasInterrupted)
+            {
+                Assert.InRange(number, 10, 100);
+                return;
+            }
+
+            Assert.Equal((number, other!.Plan.Record.Cluster), (number, restore.Plan.Record.Cluster));
+            Assert.Equal(restore.Plan.Record.Cluster, await run.OwnerAsync());
+        }
+    }
+
     [Fact]
     public async Task A_late_brokers_force_does_not_replace_the_restored_cluster()
     {
