@@ -10,7 +10,7 @@ namespace Broker.Metadata;
 public static class ImageHash
 {
     /// <summary>The last feature level that changed what a snapshot stores. Raise it only with such a change.</summary>
-    private const int LayoutLevel = 9;
+    private const int LayoutLevel = 10;
 
     /// <summary>
     /// Identifies this build's snapshot layout; hashes are comparable only between equal layouts. It is the hash of a

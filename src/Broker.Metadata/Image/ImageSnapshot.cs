@@ -24,4 +24,7 @@ public sealed record ImageSnapshot(
 
     [Key(12)]
     public RemoteStorageClaimed? RemoteStorageClaim { get; init; }
+
+    [Key(13)]
+    public ImmutableSortedDictionary<string, QueueDeletion>? QueueDeletions { get; init; }
 }

@@ -111,6 +111,9 @@ public static class FeatureLevel
     /// <summary>Brokers report full state budgets to each other, and old ids of deleted topics are dropped.</summary>
     public const int StateBudgets = 9;
 
+    /// <summary>Queues are created and deleted atomically, with write fences in logs and checkpoints.</summary>
+    public const int AtomicQueues = 10;
+
     /// <summary>Budget sizes and expiry times are dynamic configs, and brokers report who fills a budget.</summary>
     public const int DynamicBudgets = 10;
 

@@ -26,6 +26,7 @@ namespace Broker.Metadata;
 [Union(26, typeof(AccessChanged))]
 [Union(27, typeof(PartitionsPinned))]
 [Union(28, typeof(RemoteStorageClaimed))]
+[Union(32, typeof(QueueDeletionChanged))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>
