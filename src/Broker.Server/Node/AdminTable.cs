@@ -1,12 +1,28 @@
+using Broker.Protocol.Admin.Health;
+using Broker.Server.Controller;
 using Broker.Server.Routing;
+using Broker.Server.Services.Admin.Checks;
 
 namespace Broker.Server.Node;
 
 /// <summary>The list of all admin operations. One that is not listed here is not served.</summary>
 internal static class AdminTable
 {
-    public static void Start(NodeServices services, Router router, NodeWork work)
+    public static void Start(NodeServices services, NodeControl control, Router router, NodeWork work)
     {
+        AddChecks(services, router, control.Probe);
         services.Admin.Open();
+    }
+
+    private static void AddChecks(NodeServices services, Router router, IBrokerProbe probe)
+    {
+        var inspection = new ClusterInspection(
+            services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
+        var health = new HealthCheck(services.Cluster, inspection, probe, services.Authorizer);
+        var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
+        services.Admin.Add(HealthOperations.Check, health.RunAsync);
+        services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);
+        services.Admin.Add(HealthOperations.DescribeLinks, inspection.DescribeLinksAsync);
+        services.Admin.Add(HealthOperations.DescribeReplicas, inspection.DescribeReplicasAsync);
     }
 }
