@@ -1,6 +1,8 @@
+using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Controller;
 using Broker.Server.Routing;
+using Broker.Server.Services.Admin;
 using Broker.Server.Services.Admin.Checks;
 
 namespace Broker.Server.Node;
@@ -11,7 +13,18 @@ internal static class AdminTable
     public static void Start(NodeServices services, NodeControl control, Router router, NodeWork work)
     {
         AddChecks(services, router, control.Probe);
+        AddDrains(services, control);
         services.Admin.Open();
+    }
+
+    private static void AddDrains(NodeServices services, NodeControl control)
+    {
+        var drains = new BrokerDrains(
+            services.Cluster, control.Client, control.Probe, services.Voters, services.LiveOptions, services.Authorizer,
+            services.Audit);
+        services.Admin.Add(DrainOperations.Start, drains.StartAsync);
+        services.Admin.Add(DrainOperations.Cancel, drains.CancelAsync);
+        services.Admin.Add(DrainOperations.Describe, drains.DescribeAsync);
     }
 
     private static void AddChecks(NodeServices services, Router router, IBrokerProbe probe)

@@ -25,6 +25,7 @@ internal sealed class NodeControl
     private readonly ControllerService _service;
     private readonly ReplicaRebuilder _rebuilder;
     private readonly Balancer _balancer;
+    private readonly Drainer _drainer;
     private readonly VoterRepair? _voterRepair;
 
     public NodeControl(
@@ -53,6 +54,8 @@ internal sealed class NodeControl
             _voterRepair = new VoterRepair(decisions, log, voters, disks, balancing, time, logger);
         Probe = sight.Within(SurveyTimeout);
         _balancer = new Balancer(decisions, log, Probe, disks, _voterRepair, balancing, time, logger);
+        _drainer = new Drainer(decisions, log, Probe, balancing, time, logger);
+        parts.Health.Add("drain_stuck", Severity.Warning, _drainer.DescribeStuck);
         _service = new ControllerService(
             decisions, log, image => LiveOptions.At(image).TopicDefaults, sight, timings, time, logger, new(Budgets))
         {
@@ -152,6 +155,7 @@ internal sealed class NodeControl
     public void StartBalancer(NodeWork work)
     {
         work.Add(_balancer.RunAsync);
+        work.Add(_drainer.RunAsync);
         if (_voterRepair is not null)
             work.Add(_voterRepair.RunAsync);
     }
