@@ -34,7 +34,7 @@ public sealed record ClusterImage
     public static readonly ClusterImage Empty = new();
 
     /// <summary>The broker config that is "true" in maintenance mode.</summary>
-    internal const string MaintenanceConfig = "broker.maintenance";
+    public const string MaintenanceConfig = "broker.maintenance";
 
     private const int MaxDeletedTopics = 20_000;
 
@@ -50,7 +50,7 @@ public sealed record ClusterImage
     public int Level { get; init; }
 
     /// <summary>The cluster was created at a level that has the balancer, and not upgraded to it.</summary>
-    internal bool BalancesByDefault { get; init; }
+    public bool BalancesByDefault { get; init; }
 
     public ImmutableSortedDictionary<BrokerId, BrokerRegistration> Brokers { get; init; } =
         ImmutableSortedDictionary<BrokerId, BrokerRegistration>.Empty;
