@@ -1,10 +1,10 @@
 using Broker.Client.Health;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.RaftState;
+using Broker.HttpApi.Subjects;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
-using Broker.SchemaRegistry;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Security;
@@ -44,7 +44,7 @@ internal static class ClusterEndpoints
             call.OperationsOn(Resource.Cluster),
             authorizer.Allows(call.Context, AclOperation.Create, Resource.Cluster)
             || authorizer.AllowsAnyTopic(call.Context, AclOperation.Create),
-            RegistryService.Of(call.Node) is not null, ProductVersion.Number);
+            RegistryAccess.Find(call) is not null, ProductVersion.Number);
     }
 
     internal static ClusterInfo DescribeCluster(ApiCall call)

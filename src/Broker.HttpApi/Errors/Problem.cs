@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 using Broker.Client;
 using Broker.HttpApi.Subjects;
 using Broker.Protocol;
-using Broker.SchemaRegistry;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Schemas;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
@@ -29,7 +29,7 @@ internal sealed record Problem(string Title, int Status, string Code, string Det
         },
         AdminException failed => From(KafkaErrors.Of(failed.Code, failed.Message)),
         RequestException refused => From(KafkaErrors.Of(refused.Code, refused.Message)),
-        RegistryException registry => RegistryAccess.ProblemOf(registry),
+        SchemaRequestException registry => RegistryAccess.ProblemOf(registry),
         UnreachableException => Of(503, "BROKER_NOT_AVAILABLE", failure.Message, KafkaErrors.UnavailableRemedy),
         BadHttpRequestException bad => Of(bad.StatusCode, "INVALID_REQUEST", bad.Message, KafkaErrors.InvalidRemedy),
         _ => null,
