@@ -110,7 +110,7 @@ internal sealed partial class ImageAudit(QuorumOptions options, QuorumEnvironmen
     {
         byte[] request = PeerCodec.Write(3, (ref MessagePackWriter writer) =>
         {
-            writer.Write((int)PeerQuestion.ImageHash);
+            writer.Write((int)QuorumRequest.ImageHash);
             writer.Write(index);
             writer.Write(ImageHash.Layout);
         });

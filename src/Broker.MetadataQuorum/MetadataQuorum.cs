@@ -15,11 +15,11 @@ public sealed class MetadataQuorum
     private readonly QuorumOptions _options;
     private readonly QuorumEnvironment _environment;
     private readonly ImageFeed _feed;
-    private readonly Foundation _foundation;
-    private readonly Seat _seat;
-    private readonly SeatSurvey _survey;
+    private readonly QuorumBootstrap _foundation;
+    private readonly LocalVoter _seat;
+    private readonly VoterSurvey _survey;
     private readonly VoterChanges _changes;
-    private readonly VoterDesk _desk;
+    private readonly QuorumAdmin _desk;
     private readonly ImageAudit _audit;
     private readonly Task _auditing;
     private readonly VoterSuspension _suspension;
@@ -38,20 +38,20 @@ public sealed class MetadataQuorum
         _options = options;
         _environment = environment;
         _feed = new ImageFeed(options.FollowedBytes);
-        _foundation = new Foundation(options, environment, () => _seat!.Roll);
-        _seat = new Seat(options, environment, _feed, _foundation);
-        _survey = new SeatSurvey(environment, _seat);
+        _foundation = new QuorumBootstrap(options, environment, () => _seat!.Roll);
+        _seat = new LocalVoter(options, environment, _feed, _foundation);
+        _survey = new VoterSurvey(environment, _seat);
         _changes = new VoterChanges(options, environment, _feed, _seat, _survey);
         _suspension = new VoterSuspension(options, environment, _seat, _survey);
         _monitor = new VoterMonitor(options, environment, _feed, _seat, _survey, _suspension);
-        _desk = new VoterDesk(options, environment, _feed, _seat, _survey, _changes, _suspension);
+        _desk = new QuorumAdmin(options, environment, _feed, _seat, _survey, _changes, _suspension);
         _audit = new ImageAudit(options, environment, _feed);
         _feed.Subscribe(_audit);
         _auditing = _audit.RunAsync(_stopping.Token);
         _suspending = _suspension.RunAsync(_stopping.Token);
         _announcements = new VoterAnnouncements(options, environment, _feed, _seat, _survey);
         _announcing = _announcements.RunAsync(_stopping.Token);
-        _succeeding = _seat.Succession.RunAsync(_stopping.Token);
+        _succeeding = _seat.EarlyElection.RunAsync(_stopping.Token);
     }
 
     public MetadataLeadership Leadership => _feed.Leadership;
@@ -114,11 +114,11 @@ public sealed class MetadataQuorum
     }
 
     public ValueTask ResignAsync(CancellationToken cancellation) =>
-        _seat.Voter?.ResignAsync(_seat.Succession, cancellation) ?? ValueTask.CompletedTask;
+        _seat.Voter?.ResignAsync(_seat.EarlyElection, cancellation) ?? ValueTask.CompletedTask;
 
     public void AvoidLeaders(IReadOnlySet<BrokerId> brokers) => _suspension.Avoid(brokers);
 
-    public void PeerGone(BrokerId broker) => _seat.Succession.PeerGone(broker);
+    public void PeerGone(BrokerId broker) => _seat.EarlyElection.PeerGone(broker);
 
     public void Subscribe(IMetadataSubscriber subscriber) => _feed.Subscribe(subscriber);
 
@@ -181,19 +181,19 @@ public sealed class MetadataQuorum
         {
             return PeerCodec.KindOf(request) switch
             {
-                PeerQuestion.Standing => DescribeStanding(),
-                PeerQuestion.ImageHash => await _audit.RespondAsync(request, cancellation),
-                PeerQuestion.Follow when _seat.IsActive || _follower?.RelaysFor(peer) is not null =>
+                QuorumRequest.BootstrapState => DescribeStanding(),
+                QuorumRequest.ImageHash => await _audit.RespondAsync(request, cancellation),
+                QuorumRequest.Follow when _seat.IsActive || _follower?.RelaysFor(peer) is not null =>
                     await NewsAsync(peer, PeerCodec.ReadPoint(request), cancellation),
-                PeerQuestion.Barrier when IsVoter => PeerCodec.Barrier(await LeaderBarrierAsync(cancellation)),
-                PeerQuestion.Seat => await ReportAsync(SeatCodec.ReadQuestion(request), cancellation),
-                PeerQuestion.Offer when _follower is not null => SeatCodec.Taken(
-                    await _seat.PrepareAsync(SeatCodec.ReadOffer(request), cancellation)),
-                PeerQuestion.Change => SeatCodec.Outcome(
-                    await _changes.ChangeAsync(SeatCodec.ReadChange(request), cancellation)),
-                (PeerQuestion.Resigned or PeerQuestion.Campaign) and var question =>
-                    await _seat.Succession.RespondAsync(
-                        peer, PeerCodec.ReadPoint(request).Leadership.Term, question == PeerQuestion.Campaign),
+                QuorumRequest.Barrier when IsVoter => PeerCodec.Barrier(await LeaderBarrierAsync(cancellation)),
+                QuorumRequest.LocalVoter => await ReportAsync(VoterCodec.ReadQuestion(request), cancellation),
+                QuorumRequest.Offer when _follower is not null => VoterCodec.Taken(
+                    await _seat.PrepareAsync(VoterCodec.ReadOffer(request), cancellation)),
+                QuorumRequest.Change => VoterCodec.Outcome(
+                    await _changes.ChangeAsync(VoterCodec.ReadChange(request), cancellation)),
+                (QuorumRequest.Resigned or QuorumRequest.Campaign) and var question =>
+                    await _seat.EarlyElection.RespondAsync(
+                        peer, PeerCodec.ReadPoint(request).Leadership.Term, question == QuorumRequest.Campaign),
                 _ => ReadOnlyMemory<byte>.Empty,
             };
         }
@@ -228,17 +228,17 @@ public sealed class MetadataQuorum
     // new disks would bootstrap a second cluster.
     private byte[] DescribeStanding()
     {
-        Standing standing = _foundation.Standing;
+        BootstrapState standing = _foundation.BootstrapState;
         ClusterId cluster = _options.Cluster.IsEmpty ? _feed.Image.ClusterId : _options.Cluster;
-        return standing.Kind == StandingKind.Empty && !cluster.IsEmpty
+        return standing.Kind == BootstrapRole.Empty && !cluster.IsEmpty
             ? []
-            : PeerCodec.Standing(standing with { Cluster = cluster });
+            : PeerCodec.BootstrapState(standing with { Cluster = cluster });
     }
 
-    private async ValueTask<byte[]> ReportAsync(VoterRoll told, CancellationToken cancellation)
+    private async ValueTask<byte[]> ReportAsync(VoterList told, CancellationToken cancellation)
     {
         await _seat.LearnAsync(told, cancellation);
-        return SeatCodec.Report(_desk.Report());
+        return VoterCodec.Report(_desk.Report());
     }
 
     private ValueTask<long> LeaderBarrierAsync(CancellationToken cancellation) =>
@@ -258,7 +258,7 @@ public sealed class MetadataQuorum
         }
 
         ReadOnlyMemory<byte>? answer = await _environment.Channel.CallAsync(
-            leader, PeerCodec.Question(PeerQuestion.Barrier), _options.RequestTimeout, cancellation);
+            leader, PeerCodec.Question(QuorumRequest.Barrier), _options.RequestTimeout, cancellation);
         return answer is { IsEmpty: false } bytes ? PeerCodec.ReadBarrier(bytes) : -1;
     }
 
@@ -291,8 +291,8 @@ public sealed class MetadataQuorum
 
         (MetadataLeadership leadership, int relays) = LeadershipFor(observer);
         return (known.Index >= _feed.Image.Index ? [] : _feed.EntriesAfter(known.Index)) is { } entries
-            ? PeerCodec.News(leadership, relays, entries)
-            : PeerCodec.News(leadership, relays, _feed.Image);
+            ? PeerCodec.FeedResponse(leadership, relays, entries)
+            : PeerCodec.FeedResponse(leadership, relays, _feed.Image);
     }
 
     // A broker names a leader only while it is receiving the log from that leader, directly or through others.

@@ -219,7 +219,7 @@ public sealed class BrokerNode
         _metadataChannel = peers.Channel;
         NodeLog.JoiningMetadata(_logger, _options.Id);
         IMetadataLog log = await _environment.OpenMetadataLog(
-            MetadataSeat.For(_options, directory, storage.RootReserve) with { DiskActivity = Disk.Activity },
+            QuorumSetup.For(_options, directory, storage.RootReserve) with { DiskActivity = Disk.Activity },
             peers.Channel, Fail, stop);
         try
         {

@@ -45,7 +45,7 @@ public sealed class ImageAuditTests
         long index = await quorum.CommitAsync(Records.Numbered(1));
         byte[] request = PeerCodec.Write(3, (ref MessagePackWriter writer) =>
         {
-            writer.Write((int)PeerQuestion.ImageHash);
+            writer.Write((int)QuorumRequest.ImageHash);
             writer.Write(index);
             writer.Write(ImageHash.Layout ^ difference);
         });

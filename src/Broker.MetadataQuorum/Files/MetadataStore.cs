@@ -33,8 +33,8 @@ public sealed class MetadataStore(IFileSystem files, TimeProvider time) : IMetad
             Create(directory, metadata);
 
         // This also flushes the parent directory.
-        new FounderFile(files, new QuorumOptions(directory, self, incarnation, metadata.Voters))
-            .Write(new FounderNote(votes ? NoteStage.Begun : NoteStage.Left, incarnation, []));
+        new BootstrapFile(files, new QuorumOptions(directory, self, incarnation, metadata.Voters))
+            .Write(new BootstrapRecord(votes ? VoterStage.Begun : VoterStage.Left, incarnation, []));
     }
 
     private void Create(string directory, StoredMetadata metadata)

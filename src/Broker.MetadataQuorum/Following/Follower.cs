@@ -17,15 +17,15 @@ internal sealed class Follower : IAsyncDisposable
     private readonly QuorumOptions _options;
     private readonly QuorumEnvironment _environment;
     private readonly ImageFeed _feed;
-    private readonly Seat _seat;
-    private readonly SeatSurvey _survey;
+    private readonly LocalVoter _seat;
+    private readonly VoterSurvey _survey;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _following;
     private volatile Upstream? _upstream;
     private long? _lostAt;
 
     public Follower(
-        QuorumOptions options, QuorumEnvironment environment, ImageFeed feed, Seat seat, SeatSurvey survey)
+        QuorumOptions options, QuorumEnvironment environment, ImageFeed feed, LocalVoter seat, VoterSurvey survey)
     {
         _options = options;
         _environment = environment;
@@ -38,7 +38,7 @@ internal sealed class Follower : IAsyncDisposable
     /// <summary>A leader that is missing for this long is not just being elected.</summary>
     private TimeSpan ElectionTime => 2 * (_seat.Voter?.Links.LongestElectionTimeout ?? _options.LongestElectionTimeout);
 
-    /// <summary>The <see cref="News.Relays"/> to report to a peer; null if it must fetch elsewhere.</summary>
+    /// <summary>The <see cref="FeedResponse.Relays"/> to report to a peer; null if it must fetch elsewhere.</summary>
     public int? RelaysFor(BrokerId peer) =>
         _upstream is { Relays: <= MaxRelays } upstream && upstream.Source != peer ? upstream.Relays : null;
 
@@ -116,13 +116,13 @@ internal sealed class Follower : IAsyncDisposable
         BrokerId fallback = BrokerId.None;
         foreach (BrokerId[] brokers in (BrokerId[][])[voters, others])
         {
-            List<Task<(BrokerId, SeatReport?)>> pending =
+            List<Task<(BrokerId, MemberReport?)>> pending =
                 [.. brokers.Except([_options.Self, .. failed]).Select(AskAsync)];
             while (pending.Count > 0)
             {
-                Task<(BrokerId, SeatReport?)> first = await Task.WhenAny(pending);
+                Task<(BrokerId, MemberReport?)> first = await Task.WhenAny(pending);
                 pending.Remove(first);
-                (BrokerId broker, SeatReport? report) = await first;
+                (BrokerId broker, MemberReport? report) = await first;
                 if (report is null)
                     continue;
                 _seat.Learn(report.Roll);
@@ -135,7 +135,7 @@ internal sealed class Follower : IAsyncDisposable
 
         return fallback;
 
-        async Task<(BrokerId, SeatReport?)> AskAsync(BrokerId broker) =>
+        async Task<(BrokerId, MemberReport?)> AskAsync(BrokerId broker) =>
             (broker, await _survey.AskAsync(broker, _options.RequestTimeout, stopping));
     }
 
@@ -175,11 +175,12 @@ internal sealed class Follower : IAsyncDisposable
     private bool IsCurrent(MetadataLeadership reported) =>
         reported.Leader != BrokerId.None && reported.Leader != _options.Self && reported.Term >= _feed.LeaderTerm;
 
-    private async ValueTask<News?> FetchAsync(BrokerId source, MetadataLeadership reported, CancellationToken stopping)
+    private async ValueTask<FeedResponse?> FetchAsync(
+        BrokerId source, MetadataLeadership reported, CancellationToken stopping)
     {
         // A source that has not reported a leader yet must not hold the request for long.
         TimeSpan poll = _upstream is null && ElectionTime < _options.LongestPoll ? ElectionTime : _options.LongestPoll;
-        byte[] request = PeerCodec.Question(PeerQuestion.Follow, new FollowedPoint(reported, _feed.Image.Index, poll));
+        byte[] request = PeerCodec.Question(QuorumRequest.Follow, new FollowedPoint(reported, _feed.Image.Index, poll));
         ReadOnlyMemory<byte>? response = await _environment.Channel.CallAsync(
             source, request, _options.LongestPoll + _options.RequestTimeout, stopping);
         try
@@ -193,7 +194,7 @@ internal sealed class Follower : IAsyncDisposable
         }
     }
 
-    private void Apply(News news)
+    private void Apply(FeedResponse news)
     {
         if (_seat.HearsLeader)
         {

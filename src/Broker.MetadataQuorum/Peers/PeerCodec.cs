@@ -12,14 +12,14 @@ internal static class PeerCodec
     private const int IdentitySize = 16;
 
     /// <summary>The request type, which is the first value of every request.</summary>
-    public static PeerQuestion KindOf(ReadOnlyMemory<byte> bytes)
+    public static QuorumRequest KindOf(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);
         Expect(ref reader, 1);
-        return (PeerQuestion)reader.ReadInt32();
+        return (QuorumRequest)reader.ReadInt32();
     }
 
-    public static byte[] Question(PeerQuestion question, FollowedPoint known = default) =>
+    public static byte[] Question(QuorumRequest question, FollowedPoint known = default) =>
         Write(5, (ref MessagePackWriter writer) =>
         {
             writer.Write((int)question);
@@ -39,36 +39,37 @@ internal static class PeerCodec
         return new FollowedPoint(leadership, index, TimeSpan.FromMilliseconds(patience));
     }
 
-    public static byte[] Standing(Standing standing) => Write(4, (ref MessagePackWriter writer) =>
+    public static byte[] BootstrapState(BootstrapState standing) => Write(4, (ref MessagePackWriter writer) =>
     {
         writer.Write((int)standing.Kind);
         WriteGuid(ref writer, standing.Incarnation.Value);
         WriteGuid(ref writer, standing.Cluster.Value);
         writer.WriteArrayHeader(standing.Founders.Length * 2);
-        foreach (Founder founder in standing.Founders)
+        foreach (InitialVoter founder in standing.Founders)
         {
             writer.Write(founder.Broker.Value);
             WriteGuid(ref writer, founder.Incarnation.Value);
         }
     });
 
-    public static Standing ReadStanding(ReadOnlyMemory<byte> bytes)
+    public static BootstrapState ReadStanding(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);
         Expect(ref reader, 4);
-        var kind = (StandingKind)reader.ReadInt32();
+        var kind = (BootstrapRole)reader.ReadInt32();
         var incarnation = new Incarnation(ReadGuid(ref reader));
         var cluster = new ClusterId(ReadGuid(ref reader));
-        var founders = new Founder[reader.ReadArrayHeader() / 2];
+        var founders = new InitialVoter[reader.ReadArrayHeader() / 2];
         for (int i = 0; i < founders.Length; i++)
         {
-            founders[i] = new Founder(new BrokerId(reader.ReadInt32()), new Incarnation(ReadGuid(ref reader)));
+            founders[i] = new InitialVoter(new BrokerId(reader.ReadInt32()), new Incarnation(ReadGuid(ref reader)));
         }
 
-        return new Standing(kind, incarnation, cluster, [.. founders]);
+        return new BootstrapState(kind, incarnation, cluster, [.. founders]);
     }
 
-    public static byte[] News(MetadataLeadership leadership, int relays, IReadOnlyList<FollowedEntry> entries) =>
+    public static byte[] FeedResponse(
+        MetadataLeadership leadership, int relays, IReadOnlyList<FollowedEntry> entries) =>
         Write(5, (ref MessagePackWriter writer) =>
         {
             WriteLeadership(ref writer, leadership);
@@ -83,7 +84,7 @@ internal static class PeerCodec
             writer.Write(relays);
         });
 
-    public static byte[] News(MetadataLeadership leadership, int relays, ClusterImage image) =>
+    public static byte[] FeedResponse(MetadataLeadership leadership, int relays, ClusterImage image) =>
         Write(5, (ref MessagePackWriter writer) =>
         {
             WriteLeadership(ref writer, leadership);
@@ -92,7 +93,7 @@ internal static class PeerCodec
             writer.Write(relays);
         });
 
-    public static News ReadNews(ReadOnlyMemory<byte> bytes)
+    public static FeedResponse ReadNews(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);
         int values = Expect(ref reader, 4);
@@ -104,7 +105,7 @@ internal static class PeerCodec
             entries[i] = new FollowedEntry(reader.ReadInt64(), reader.ReadBytes().GetValueOrDefault().ToArray());
         }
 
-        return new News(leadership, image, [.. entries], values > 4 ? reader.ReadInt32() : 0);
+        return new FeedResponse(leadership, image, [.. entries], values > 4 ? reader.ReadInt32() : 0);
     }
 
     /// <summary>The barrier's index, or −1 from a broker that does not lead.</summary>

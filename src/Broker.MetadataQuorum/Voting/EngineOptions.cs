@@ -27,7 +27,7 @@ internal static class EngineOptions
         VoterConnector connector,
         CancellationToken stopping)
     {
-        (TimeSpan shortest, TimeSpan longest) = VoterPatience.Of(
+        (TimeSpan shortest, TimeSpan longest) = ElectionTimeouts.Of(
             options.Self, voters.Roll.Voters, options.ShortestElectionTimeout, options.LongestElectionTimeout);
         return new RaftCluster.CustomTransportConfiguration(VoterAddress.Of(options.Self), listener, connector)
         {

@@ -23,7 +23,7 @@ internal sealed class Voter : IAsyncDisposable
     private readonly QuorumLog _log;
     private readonly RaftNode _cluster;
     private readonly ImageRenewal _renewal;
-    private readonly CommitNews _news;
+    private readonly CommitNotifier _news;
     private readonly SemaphoreSlim _proposing = new(1, 1);
     private readonly Lock _publishing = new();
     private readonly CancellationTokenSource _stopping = new();
@@ -39,7 +39,7 @@ internal sealed class Voter : IAsyncDisposable
         QuorumOptions options,
         QuorumEnvironment environment,
         ImageFeed feed,
-        Action<VoterRoll, VoterRoll> votersSaved)
+        Action<VoterList, VoterList> votersSaved)
     {
         _options = options;
         _environment = environment;
@@ -73,10 +73,10 @@ internal sealed class Voter : IAsyncDisposable
         };
         _cluster.LeaderChanged += OnLeaderChanged;
         _cluster.ReplicationCompleted += OnHeartbeat;
-        _news = new CommitNews(_cluster);
+        _news = new CommitNotifier(_cluster);
         Timer = new ElectionTimer(
             _cluster,
-            () => VoterPatience.Of(
+            () => ElectionTimeouts.Of(
                 options.Self, Roll.Voters, Links.ShortestElectionTimeout, Links.LongestElectionTimeout),
             environment.Random.Next());
         _log.Campaigning = OnCampaigning;
@@ -94,7 +94,7 @@ internal sealed class Voter : IAsyncDisposable
     public bool IsDiskFull => _log.IsFull;
 
     /// <summary>The voter set that this voter has stored.</summary>
-    public VoterRoll Roll => _voters.Roll;
+    public VoterList Roll => _voters.Roll;
 
     public bool HasVote => Roll.Voters.Contains(_options.Self);
 
@@ -113,7 +113,7 @@ internal sealed class Voter : IAsyncDisposable
     /// Starts on a new, empty log after a membership offer. It records a vote for the leader in the offer's term,
     /// because this broker may have voted in that term before it lost or deleted its log.
     /// </summary>
-    public async Task StartAsync(SeatOffer offer, CancellationToken cancellation)
+    public async Task StartAsync(VoterOffer offer, CancellationToken cancellation)
     {
         await _log.FollowAsync(offer.Term, offer.Leader, cancellation);
         await StartAsync(cancellation);
@@ -221,7 +221,7 @@ internal sealed class Voter : IAsyncDisposable
         }
     }
 
-    public async ValueTask ResignAsync(Succession succession, CancellationToken cancellation)
+    public async ValueTask ResignAsync(EarlyElection succession, CancellationToken cancellation)
     {
         if (_feed.Leadership.Leader != _options.Self || Roll.Voters.Count == 1)
         {
@@ -276,7 +276,7 @@ internal sealed class Voter : IAsyncDisposable
     public Task<bool> RemoveAsync(BrokerId broker, CancellationToken cancellation) =>
         _cluster.RemoveMemberAsync(VoterAddress.Of(broker), cancellation);
 
-    public ValueTask<bool> AdoptAsync(VoterRoll roll, CancellationToken cancellation) =>
+    public ValueTask<bool> AdoptAsync(VoterList roll, CancellationToken cancellation) =>
         _voters.AdoptAsync(roll, cancellation);
 
     /// <summary>

@@ -14,15 +14,15 @@ internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfi
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
     private volatile VoterSet? _set;
-    private volatile VoterRoll? _roll;
+    private volatile VoterList? _roll;
 
     public event Func<IClusterConfiguration<EndPoint>, CancellationToken, ValueTask>? ConfigurationChanged;
 
     /// <summary>Called after each save with the previous and the new voter set. Must not block.</summary>
-    public Action<VoterRoll, VoterRoll>? Saved { get; init; }
+    public Action<VoterList, VoterList>? Saved { get; init; }
 
     /// <summary>The active voter set. Call <see cref="Load"/> first.</summary>
-    public VoterRoll Roll => _roll ?? throw new InvalidOperationException("The voter set is not loaded.");
+    public VoterList Roll => _roll ?? throw new InvalidOperationException("The voter set is not loaded.");
 
     public VoterSet Load()
     {
@@ -31,7 +31,7 @@ internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfi
             byte[] content = SealedFile.Read(files, path)
                 ?? throw new MetadataLogDamagedException($"{path} is missing");
             _set = set = VoterSet.Decode(content.AsSpan(sizeof(long)));
-            _roll = new VoterRoll(BinaryPrimitives.ReadInt64LittleEndian(content), set.Voters);
+            _roll = new VoterList(BinaryPrimitives.ReadInt64LittleEndian(content), set.Voters);
         }
 
         return set;
@@ -44,11 +44,11 @@ internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfi
         voters.Bytes.Span.CopyTo(content.AsSpan(sizeof(long)));
         SealedFile.Replace(files, path, content);
         _set = voters;
-        _roll = new VoterRoll(version, voters.Voters);
+        _roll = new VoterList(version, voters.Voters);
     }
 
     /// <summary>Saves a committed voter set that another broker reported. False if it is not newer.</summary>
-    public ValueTask<bool> AdoptAsync(VoterRoll roll, CancellationToken token) =>
+    public ValueTask<bool> AdoptAsync(VoterList roll, CancellationToken token) =>
         SaveAsync(new VoterSet(roll.Voters), roll.Version, token);
 
     public ValueTask<IClusterConfiguration<EndPoint>> LoadConfigurationAsync(CancellationToken token) =>
@@ -78,7 +78,7 @@ internal sealed class VoterStore(IFileSystem files, string path) : IClusterConfi
                 return false;
             }
 
-            VoterRoll before = Roll;
+            VoterList before = Roll;
             Save(voters, version);
             if (ConfigurationChanged is { } handler)
             {

@@ -22,7 +22,7 @@ internal sealed class CompactionLane : IDisposable
     private readonly ILogger _log;
     private readonly TimeSpan _interval;
     private readonly TimeSpan _shortInterval;
-    private readonly CatchUpPace _pace;
+    private readonly ByteThrottle _pace;
     private readonly ILoop _loop;
     private readonly ITimer _wake;
     private readonly CancellationTokenSource _ended = new();
@@ -48,7 +48,7 @@ internal sealed class CompactionLane : IDisposable
         _log = log;
         _interval = options.CompactionInterval;
         _shortInterval = _interval < options.FullDiskRetry ? _interval : options.FullDiskRetry;
-        _pace = new CatchUpPace(options.CompactionBytesPerSecond, services.Time);
+        _pace = new ByteThrottle(options.CompactionBytesPerSecond, services.Time);
         _restedAt = services.Time.GetTimestamp();
         _loop = scheduler.CreateLoop("compaction", LoopKind.Disk, Round);
         _wake = services.Time.CreateTimer(_ => _loop.Signal(), null, _interval, Timeout.InfiniteTimeSpan);

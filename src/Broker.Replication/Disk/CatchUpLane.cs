@@ -15,7 +15,7 @@ internal sealed class CatchUpLane : IDisposable
     private readonly PeerMesh _mesh;
     private readonly ILogger _log;
     private readonly LaneServices _services;
-    private readonly CatchUpPace _pace;
+    private readonly ByteThrottle _pace;
     private readonly int _most;
     private readonly ILoop _loop;
     private readonly ITimer _wake;
@@ -30,7 +30,7 @@ internal sealed class CatchUpLane : IDisposable
         _log = log;
         _services = services;
         _most = options.MaxCatchUpReads;
-        _pace = new CatchUpPace(options.CatchUpBytesPerSecond, services.Time);
+        _pace = new ByteThrottle(options.CatchUpBytesPerSecond, services.Time);
         Quota = new ReplicationQuota(services.Time);
         _loop = scheduler.CreateLoop("catch-up", LoopKind.Disk, Round);
         _wake = services.Time.CreateTimer(

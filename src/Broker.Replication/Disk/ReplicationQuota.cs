@@ -11,8 +11,8 @@ public sealed class ReplicationQuota(TimeProvider time)
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<BrokerId, CatchUpPace> _leaders = [];
-    private readonly Dictionary<BrokerId, CatchUpPace> _followers = [];
+    private readonly Dictionary<BrokerId, ByteThrottle> _leaders = [];
+    private readonly Dictionary<BrokerId, ByteThrottle> _followers = [];
 
     /// <summary>The bytes per second for a replica that leads; null if it is not throttled.</summary>
     public Func<PartitionId, BrokerId, long?> LeaderRate { get; set; } = (_, _) => null;
@@ -26,8 +26,8 @@ public sealed class ReplicationQuota(TimeProvider time)
         (long? leaderRate, long? followerRate) = (LeaderRate(partition, leader), FollowerRate(partition, follower));
         lock (_gate)
         {
-            CatchUpPace? sending = BudgetOf(_leaders, leader, leaderRate);
-            CatchUpPace? receiving = BudgetOf(_followers, follower, followerRate);
+            ByteThrottle? sending = BudgetOf(_leaders, leader, leaderRate);
+            ByteThrottle? receiving = BudgetOf(_followers, follower, followerRate);
             if (sending?.Wait > TimeSpan.Zero || receiving?.Wait > TimeSpan.Zero)
                 return false;
 
@@ -45,12 +45,12 @@ public sealed class ReplicationQuota(TimeProvider time)
             await Task.Delay(RetryInterval, time, token);
     }
 
-    private CatchUpPace? BudgetOf(Dictionary<BrokerId, CatchUpPace> budgets, BrokerId broker, long? rate)
+    private ByteThrottle? BudgetOf(Dictionary<BrokerId, ByteThrottle> budgets, BrokerId broker, long? rate)
     {
         if (rate is not { } bytesPerSecond)
             return null;
-        if (!budgets.TryGetValue(broker, out CatchUpPace? budget))
-            budgets[broker] = budget = new CatchUpPace(bytesPerSecond, time);
+        if (!budgets.TryGetValue(broker, out ByteThrottle? budget))
+            budgets[broker] = budget = new ByteThrottle(bytesPerSecond, time);
         budget.BytesPerSecond = bytesPerSecond;
         return budget;
     }

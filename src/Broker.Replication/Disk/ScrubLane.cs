@@ -30,7 +30,7 @@ internal sealed class ScrubLane : IDisposable
     private readonly LaneServices _services;
     private readonly ILogger _log;
     private readonly TimeSpan _interval;
-    private readonly CatchUpPace _pace;
+    private readonly ByteThrottle _pace;
     private readonly ILoop _loop;
     private readonly ITimer _wake;
     private long _begun;
@@ -53,7 +53,7 @@ internal sealed class ScrubLane : IDisposable
         _services = services;
         _log = log;
         _interval = options.ScrubInterval;
-        _pace = new CatchUpPace(options.ScrubBytesPerSecond, services.Time);
+        _pace = new ByteThrottle(options.ScrubBytesPerSecond, services.Time);
         _begun = services.Time.GetTimestamp();
         _rest = _interval < FirstDelay ? _interval : FirstDelay;
         _loop = scheduler.CreateLoop("scrub", LoopKind.Disk, Round);

@@ -21,13 +21,13 @@ internal sealed partial class GroupOwner
     private readonly EntrySender _sender;
     private readonly InSyncReplicas _inSync;
     private readonly LeaderlessTime _leaderless;
-    private readonly DiskRoom _room;
+    private readonly GroupDiskSpace _room;
     private readonly LeaderAvoidance _avoidance;
     private readonly PendingReads _reads = new();
     private readonly PendingTransfers _transfers = new();
     private readonly GroupProposals _proposals;
     private readonly Checkpoints _checkpoints;
-    private readonly BeginningAnew _beginningAnew;
+    private readonly SnapshotInstaller _beginningAnew;
     private readonly int _uncertainTicks;
     private readonly int _retryTicks;
     private readonly int _markTicks;
@@ -50,7 +50,7 @@ internal sealed partial class GroupOwner
         _inSync = new InSyncReplicas(
             _core, context.Options.InTicks(context.Options.LagLimit), 3 * context.Options.Raft.HeartbeatTicks);
         _leaderless = new LeaderlessTime(_core, LeaderlessElections * context.Options.Raft.ElectionTicks);
-        _room = new DiskRoom(_core, context.Reserve, _leaderless, loop.Beats);
+        _room = new GroupDiskSpace(_core, context.Reserve, _leaderless, loop.Beats);
         _avoidance = new LeaderAvoidance(_core, context, _room, _leaderless, loop.Random);
         _core.DeclinesLeadership = _avoidance.DeclinesLeadership;
         _core.IsOffline = peer => !loop.Beats.IsHeard(peer);
@@ -60,7 +60,7 @@ internal sealed partial class GroupOwner
         _core.AdmitsAppend = (peer, bytes) =>
             !_inSync.MayThrottle(peer) || context.CatchUp.Quota.TryCharge(Id, context.Self, peer, bytes);
         _checkpoints = new Checkpoints(this, context.Options);
-        _beginningAnew = new BeginningAnew(this, _core, context);
+        _beginningAnew = new SnapshotInstaller(this, _core, context);
         LostState = new LostState(this, _core, _beginningAnew, _leaderless, context);
         _uncertainTicks = context.Options.InTicks(context.Options.UncertainLimit);
         _retryTicks = context.Options.InTicks(context.Options.FullDiskRetry);
@@ -88,7 +88,7 @@ internal sealed partial class GroupOwner
 
     public RaftCore Core => _core;
 
-    public DiskRoom Room => _room;
+    public GroupDiskSpace Room => _room;
 
     public LogStarts LogStarts { get; }
 
@@ -247,7 +247,7 @@ internal sealed partial class GroupOwner
             LogStarts.Fetched(index, offset);
     }
 
-    public void BaseCame(in ReceivedBase received)
+    public void BaseCame(in FetchedSnapshot received)
     {
         if (!_stopped)
             _beginningAnew.Came(received);

@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// leader without them. Nothing here needs the local disk. OWNER only.
 /// </summary>
 internal sealed class LeaderAvoidance(
-    RaftCore core, GroupContext context, DiskRoom room, LeaderlessTime leaderless, Random random)
+    RaftCore core, GroupContext context, GroupDiskSpace room, LeaderlessTime leaderless, Random random)
 {
     private const int MaxBackoffShift = 6;
 

@@ -295,7 +295,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     {
         var parts = new OwnerLoopParts(
             new PeerOutbox(_environment.Mesh),
-            new PeerBeats(_options.Raft.ElectionTicks, _stalls.GraceTicks),
+            new PeerHeartbeats(_options.Raft.ElectionTicks, _stalls.GraceTicks),
             new ElectionHistory(_environment.Time),
             new Random(_environment.Random.Next()));
         return new OwnerLoop(name, _environment.Scheduler, parts, Fail);

@@ -25,7 +25,7 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
     /// <summary>The activity of each peer's inbound main connection, which carries its replication traffic.</summary>
     public ConcurrentDictionary<BrokerId, PeerActivity> Inbound { get; } = [];
 
-    public ToldRefusals Refusals { get; } = new();
+    public LoggedRejections Refusals { get; } = new();
 
     public PeerMetrics Metrics { get; } = new(self.Broker, environment.NewMeter("Broker.Replication"));
 

@@ -25,7 +25,7 @@ internal sealed class OwnerLoop : IDisposable
 
     public OwnerLoop(string name, IScheduler scheduler, OwnerLoopParts parts, Action<Exception> fatal)
     {
-        (PeerOutbox outbox, PeerBeats beats, ElectionHistory elections, Random random) = parts;
+        (PeerOutbox outbox, PeerHeartbeats beats, ElectionHistory elections, Random random) = parts;
         Beats = beats;
         Elections = elections;
         Random = random;
@@ -37,7 +37,7 @@ internal sealed class OwnerLoop : IDisposable
     public PeerOutbox Outbox => _outbox;
 
     /// <summary>OWNER.</summary>
-    public PeerBeats Beats { get; }
+    public PeerHeartbeats Beats { get; }
 
     /// <summary>OWNER.</summary>
     public ElectionHistory Elections { get; }

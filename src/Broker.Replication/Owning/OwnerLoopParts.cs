@@ -2,4 +2,4 @@ namespace Broker.Replication;
 
 /// <summary>The components that each owner loop has for itself.</summary>
 internal sealed record OwnerLoopParts(
-    PeerOutbox Outbox, PeerBeats Beats, ElectionHistory Elections, Random Random);
+    PeerOutbox Outbox, PeerHeartbeats Beats, ElectionHistory Elections, Random Random);

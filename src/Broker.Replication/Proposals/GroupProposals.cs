@@ -23,7 +23,7 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
     /// Appends the queued proposals if this replica leads. They wait during a leadership transfer, and until the leader
     /// has appended the first entry of its term.
     /// </summary>
-    public void Append(DiskRoom room, int inSync)
+    public void Append(GroupDiskSpace room, int inSync)
     {
         if (_waiting.Count == 0)
             return;

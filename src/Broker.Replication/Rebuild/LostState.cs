@@ -10,7 +10,7 @@ namespace Broker.Replication;
 /// the leader or, without one, from any member, and then reopens. OWNER only.
 /// </summary>
 internal sealed class LostState(
-    GroupOwner owner, RaftCore core, BeginningAnew repair, LeaderlessTime leaderless, GroupContext context)
+    GroupOwner owner, RaftCore core, SnapshotInstaller repair, LeaderlessTime leaderless, GroupContext context)
 {
     /// <summary>An unused acceptance expires, so that it cannot beat a copy that returns much later.</summary>
     private static readonly TimeSpan AcceptanceTimeout = TimeSpan.FromSeconds(30);

@@ -9,7 +9,7 @@ namespace Broker.Replication;
 // 1. The leader repeatedly notifies the replica that it needs a snapshot (Ready.BeginAnew).
 // 2. The replica requests the leader's log start and applied state. A few groups do this at a time.
 // 3. If the log is compacted, it fetches the compacted segments in chunks, which the leader's CatchUpLane reads.
-// 4. It stops acknowledging entries, and stores the snapshot beside its log (BeginningAnew, BaseFile).
+// 4. It stops acknowledging entries, and stores the snapshot beside its log (SnapshotInstaller, SnapshotFile).
 // 5. The broker reopens it, as after corruption, and its log starts after the snapshot.
 // 6. It catches up like any lagging follower: from disk, throttled, on the bulk lane (CatchUpLane).
 //
@@ -41,7 +41,7 @@ internal sealed class Rebuilds
         _reads = reads;
         _log = log;
         mesh.Handle(GiveBase, (_, body, token) => GiveAsync(find(PartitionMessage.Read(body)), token));
-        mesh.Handle(GivePiece, (_, body, token) => GiveAsync(find, PieceRequest.Read(body), token));
+        mesh.Handle(GivePiece, (_, body, token) => GiveAsync(find, ChunkRequest.Read(body), token));
     }
 
     /// <summary>Requests the leader's snapshot, and posts the result to the owner exactly once.</summary>
@@ -68,7 +68,7 @@ internal sealed class Rebuilds
             // The broker is stopping.
         }
 
-        var received = new ReceivedBase(found, leader, IsWhole: found?.Segments.IsEmpty ?? true);
+        var received = new FetchedSnapshot(found, leader, IsWhole: found?.Segments.IsEmpty ?? true);
         owner.Replica.Tell(told => told.BaseCame(received));
     }
 
@@ -98,7 +98,7 @@ internal sealed class Rebuilds
         }
 
         // After a failure, the fetched chunks are kept for the retry that the leader soon triggers.
-        var received = new ReceivedBase(isWhole ? begin : null, from, isWhole);
+        var received = new FetchedSnapshot(isWhole ? begin : null, from, isWhole);
         owner.Replica.Tell(told => told.BaseCame(received));
     }
 
@@ -116,7 +116,7 @@ internal sealed class Rebuilds
             long have = await owner.Lane.RunAsync(() => owner.IsClosed ? 0 : owner.Log.Log.StagedBytes(segment));
             while (have < segment.Length)
             {
-                byte[] request = new PieceRequest(owner.Id, segment, have).ToBytes();
+                byte[] request = new ChunkRequest(owner.Id, segment, have).ToBytes();
                 PeerReply reply = await _mesh.CallInBulkAsync(from, GivePiece, request, Patience, _ended.Token);
                 long position = have;
                 if (reply.Status != PeerCallStatus.Ok
@@ -146,7 +146,7 @@ internal sealed class Rebuilds
 
     // A replica keeps serving chunks after it loses leadership, because all of their data is committed.
     private async ValueTask<ReadOnlyMemory<byte>> GiveAsync(
-        Func<PartitionId, Replica?> find, PieceRequest request, CancellationToken token)
+        Func<PartitionId, Replica?> find, ChunkRequest request, CancellationToken token)
     {
         if (find(request.Id) is not { } replica)
             return default;

@@ -11,7 +11,7 @@ namespace Broker.Server.Controller;
 internal sealed class ClusterView(
     BrokerId self,
     MetadataWatch watch,
-    GoneProcesses gone,
+    EndedProcesses gone,
     SilentBrokers silent,
     LeaderSettling settling,
     Func<PartitionId, LeaderView?> ownReplica,

@@ -19,7 +19,7 @@ internal sealed class ControllerService
     private readonly DecisionQueue _decisions;
     private readonly Func<ClusterImage, TopicDefaults> _defaults;
     private readonly MetadataBudget _budget;
-    private readonly IBrokerSight _sight;
+    private readonly IBrokerProbe _sight;
     private readonly ControllerTimings _timings;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -35,7 +35,7 @@ internal sealed class ControllerService
         DecisionQueue decisions,
         IMetadataLog log,
         Func<ClusterImage, TopicDefaults> defaults,
-        IBrokerSight sight,
+        IBrokerProbe sight,
         ControllerTimings timings,
         TimeProvider time,
         ILogger logger,

@@ -17,7 +17,7 @@ namespace Broker.Server.Controller;
 internal sealed class ReplicaRebuilder(
     DecisionQueue decisions,
     IMetadataLog log,
-    IBrokerSight sight,
+    IBrokerProbe sight,
     Func<RebuildOptions> options,
     TimeProvider time,
     ILogger logger)

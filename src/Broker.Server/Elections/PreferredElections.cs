@@ -10,7 +10,7 @@ namespace Broker.Server.Elections;
 internal sealed class PreferredElections(
     IClusterView view,
     MetadataWatch watch,
-    LedHere led,
+    LocalTransfers led,
     IElectionTransport transport,
     StateLossElections stateLoss,
     TimeProvider time) : IElections

@@ -90,7 +90,7 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         isExisting: true) is null;
 
     /// <summary>Null if the heartbeat is admitted, and otherwise the reason.</summary>
-    public string? Admit(string group, BudgetClient client, HeartbeatAsk request, out long growth)
+    public string? Admit(string group, BudgetClient client, HeartbeatArgs request, out long growth)
     {
         growth = 0;
         ConsumerGroup? stored = table.ConsumerOf(group);

@@ -15,37 +15,37 @@ internal sealed partial class GroupCoordinator
     private readonly TopicWatch _topics;
 
     /// <summary>Completes when the state in the response is durable.</summary>
-    public Task<HeartbeatAnswer> HeartbeatAsync(string group, HeartbeatAsk ask, BudgetClient client = default)
+    public Task<HeartbeatResult> HeartbeatAsync(string group, HeartbeatArgs ask, BudgetClient client = default)
     {
         lock (_gate)
         {
             if (Check() is var error && error != ErrorCode.None)
-                return Task.FromResult(HeartbeatAnswer.Refuse(error, ask.MemberId));
+                return Task.FromResult(HeartbeatResult.Refuse(error, ask.MemberId));
             if (_shares.Contains(group))
             {
                 string message = $"Group '{group}' is a share group, not a consumer group; use another group id.";
-                return Task.FromResult(HeartbeatAnswer.Refuse(ErrorCode.GroupIdNotFound, ask.MemberId, message));
+                return Task.FromResult(HeartbeatResult.Refuse(ErrorCode.GroupIdNotFound, ask.MemberId, message));
             }
 
             if (_budget.Admit(group, client, ask, out long growth) is { } full)
-                return Task.FromResult(HeartbeatAnswer.Refuse(ErrorCode.PolicyViolation, ask.MemberId, full));
+                return Task.FromResult(HeartbeatResult.Refuse(ErrorCode.PolicyViolation, ask.MemberId, full));
 
             ConsumerGroup? moved = null;
             if (_groups.Find(group) is { } classic)
             {
                 (error, string? why, moved) = Move(classic, ask);
                 if (error != ErrorCode.None)
-                    return Task.FromResult(HeartbeatAnswer.Refuse(error, ask.MemberId, why));
+                    return Task.FromResult(HeartbeatResult.Refuse(error, ask.MemberId, why));
                 _groups.Release(classic);
             }
 
-            Task<HeartbeatAnswer> answer = _consumers.AskAsync(group, ask, moved);
+            Task<HeartbeatResult> answer = _consumers.AskAsync(group, ask, moved);
             return growth > 0 ? _resources.Budgets.Members.HoldAsync(FairShare.OwnerOf(group), growth, answer) : answer;
         }
     }
 
     /// <summary>Converts a classic group to the consumer protocol, if allowed. An idle group yields null.</summary>
-    private (ErrorCode Error, string? Why, ConsumerGroup? Moved) Move(LiveGroup live, HeartbeatAsk ask)
+    private (ErrorCode Error, string? Why, ConsumerGroup? Moved) Move(LiveGroup live, HeartbeatArgs ask)
     {
         ClassicGroup group = live.Group;
         if (!group.IsIdle && (!ask.IsJoin || group.ProtocolType is not (null or Subscriptions.ProtocolType)))
@@ -75,7 +75,7 @@ internal sealed partial class GroupCoordinator
     {
         if (!group.Members.TryGetValue(claim.MemberId, out ConsumerMember? member))
             return ErrorCode.UnknownMemberId;
-        if (claim.Generation == member.Holding.Epoch)
+        if (claim.Generation == member.Current.Epoch)
             return ErrorCode.None;
         return member.Subscription.Classic is null ? ErrorCode.StaleMemberEpoch : ErrorCode.IllegalGeneration;
     }
@@ -86,9 +86,9 @@ internal sealed partial class GroupCoordinator
     /// </summary>
     private bool OwnsSinceClaimedEpoch(ConsumerGroup group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets) =>
         group.Members.TryGetValue(claim.MemberId, out ConsumerMember? member)
-        && claim.Generation < member.Holding.Epoch
+        && claim.Generation < member.Current.Epoch
         && offsets.All(offset => _topics.Current.Shapes.TryGetValue(offset.Partition.Topic, out TopicShape topic)
-            && member.Holding.EpochOf(new PartitionId(topic.Id, offset.Partition.Partition)) <= claim.Generation);
+            && member.Current.EpochOf(new PartitionId(topic.Id, offset.Partition.Partition)) <= claim.Generation);
 
     private void Expire(LiveConsumerGroup live)
     {

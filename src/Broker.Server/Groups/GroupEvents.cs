@@ -36,7 +36,7 @@ internal sealed partial class GroupEvents(ILogger logger)
     {
         foreach (string member in expired)
         {
-            bool isRevoking = before.Members.GetValueOrDefault(member)?.Holding.State == MemberState.Revoking;
+            bool isRevoking = before.Members.GetValueOrDefault(member)?.Current.State == MemberState.Revoking;
             Expired(after.Id, member, isRevoking ? "session or rebalance" : "session");
         }
 

@@ -109,7 +109,9 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
     {
         CallContext call = context.Call with
         {
-            Timeout = request.Acks == -1 ? Patience.Of(request.TimeoutMs) : Patience.AtLeastDefault(request.TimeoutMs),
+            Timeout = request.Acks == -1
+                ? RequestTimeouts.Of(request.TimeoutMs)
+                : RequestTimeouts.AtLeastDefault(request.TimeoutMs),
         };
         var wanted = TopicRef.Of(topic.Name, topic.TopicId, context.Version >= FirstById);
         ProduceService.Target target = produce.Open(call, wanted, part.Index, request.TransactionalId);

@@ -93,9 +93,9 @@ internal sealed class MetadataHandler(
         entry.IsInternal = InternalTopics.IsInternal(topic.Name);
         for (int i = 0; i < topic.Partitions.Count; i++)
         {
-            PartitionShown shown = search is null
-                ? PartitionShown.Of(cluster, topic, i, electedLeadersOnly: true)
-                : PartitionShown.Of(cluster, topic, i, search, time);
+            PartitionListing shown = search is null
+                ? PartitionListing.Of(cluster, topic, i, electedLeadersOnly: true)
+                : PartitionListing.Of(cluster, topic, i, search, time);
             named.Add(shown.Leader.Leader);
             MetadataResponse.MetadataResponsePartition partition = entry.Partitions.Add();
             partition.PartitionIndex = i;

@@ -21,7 +21,7 @@ internal sealed class ListPartitionReassignmentsHandler(ReassignmentService reas
     protected override async ValueTask<bool> AnswerAsync(Listing exchange, RequestContext context)
     {
         ListPartitionReassignmentsResponse response = exchange.Response;
-        CallContext call = context.Call with { Timeout = Patience.AtLeastDefault(exchange.Request.TimeoutMs) };
+        CallContext call = context.Call with { Timeout = RequestTimeouts.AtLeastDefault(exchange.Request.TimeoutMs) };
         ((response.ErrorCode, response.ErrorMessage), List<(TopicImage, int[])> moving) = await reassignments.ListAsync(
             call, exchange.Request.Topics?.Select(topic => (topic.Name, topic.PartitionIndexes.AsEnumerable())));
         foreach ((TopicImage topic, int[] partitions) in moving)

@@ -74,7 +74,7 @@ internal sealed class DescribeQuorumHandler(ClusterService admin, PartitionServi
 
         if (view is not null)
         {
-            var quorum = new QuorumShown(view, self);
+            var quorum = new QuorumEncoding(view, self);
             quorum.FillOwn(shown.Raft = new DescribeQuorumResponse.RaftState());
             if (view.Status.IsLeader)
                 quorum.FillMembers(shown, shown.Raft);

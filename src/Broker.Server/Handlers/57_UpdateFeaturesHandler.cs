@@ -26,7 +26,7 @@ internal sealed class UpdateFeaturesHandler(ClusterService admin)
         }
 
         bool allOrNothing = context.Version >= FirstWithoutResults;
-        HashSet<string> twice = NamedTwice.In(request.FeatureUpdates.Select(update => update.Feature));
+        HashSet<string> twice = DuplicateNames.In(request.FeatureUpdates.Select(update => update.Feature));
         bool raises = !allOrNothing || request.FeatureUpdates.All(update => Objection(update, twice) is null);
         foreach (UpdateFeaturesRequest.FeatureUpdateKey update in request.FeatureUpdates)
         {

@@ -93,7 +93,7 @@ internal sealed class DescribeTopicPartitionsHandler(
     private void FillPartition(
         DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition entry, TopicImage topic, int index)
     {
-        var shown = PartitionShown.Of(cluster, topic, index);
+        var shown = PartitionListing.Of(cluster, topic, index);
         entry.PartitionIndex = index;
         entry.ErrorCode = shown.Error;
         entry.LeaderId = shown.Leader.Leader;

@@ -37,12 +37,12 @@ internal sealed class SequenceGaps
     /// The batches that failed here with NOT_LEADER_OR_FOLLOWER, even if they were forwarded.
     /// </param>
     public async ValueTask SettleAsync(
-        ProduceRequest request, ProduceResponse response, List<AnsweredBatch> unled, RequestContext context)
+        ProduceRequest request, ProduceResponse response, List<ProduceEntry> unled, RequestContext context)
     {
         // Waits for the outcomes of the earlier requests. That also serializes a connection's access to its gaps.
         await context.Session.UntilNextAsync(context.Frame);
         Dictionary<(string Topic, int Partition), Gap> gaps = _gaps.GetOrCreateValue(context.Session);
-        foreach (AnsweredBatch batch in AnsweredBatch.Of(request, response))
+        foreach (ProduceEntry batch in ProduceEntry.Of(request, response))
         {
             bool isOutOfOrder = batch.Answer.ErrorCode == ErrorCode.OutOfOrderSequenceNumber;
             bool isUnled = unled.Contains(batch);

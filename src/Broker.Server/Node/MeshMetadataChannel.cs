@@ -6,7 +6,7 @@ using Broker.Replication;
 namespace Broker.Server.Node;
 
 /// <summary>Carries the metadata quorum's streams and calls over the peer mesh.</summary>
-internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerBook book) : IMetadataPeerChannel
+internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerRoutes book) : IMetadataPeerChannel
 {
     private static readonly PeerMethod Question = PeerMethods.MetadataQuorum;
 

@@ -39,7 +39,7 @@ internal sealed class NodeControl
         TimeProvider time = environment.Time;
         ILogger logger = environment.Loggers.CreateLogger("Broker.Controller");
         LiveOptions = new LiveOptions(options);
-        var sight = new MeshBrokerSight(
+        var sight = new MeshBrokerProbe(
             peers.Mesh, identity.Broker, identity.Process, () => DiskOf(parts, hosted()), timings.Call);
         Watch = new MetadataWatch(log, time);
         Elections = new MetadataElections(time);

@@ -16,7 +16,7 @@ internal sealed class NodePeers : IAsyncDisposable
     private static readonly TimeSpan TeardownPoll = TimeSpan.FromMilliseconds(2);
 
     private readonly TimeProvider _time;
-    private readonly PeerBook _book;
+    private readonly PeerRoutes _book;
     private readonly PeerDiscovery _discovery;
     private readonly HostAndPort _advertised;
 
@@ -34,12 +34,12 @@ internal sealed class NodePeers : IAsyncDisposable
                 Authenticator = Admission,
             });
         _time = environment.Time;
-        Gone = new GoneProcesses();
+        Gone = new EndedProcesses();
         Silent = new SilentBrokers(environment.Time, options.Raft.BrokerSession);
         Mesh.Observe(Gone);
         Mesh.Observe(Silent);
         Mesh.Handle(Presence, (_, _, _) => ValueTask.FromResult(ReadOnlyMemory<byte>.Empty));
-        _book = new PeerBook(Mesh, options.MetadataVoters);
+        _book = new PeerRoutes(Mesh, options.MetadataVoters);
         _discovery = new PeerDiscovery(Mesh, _book, Admission, environment.Time);
         _advertised = options.PeerAdvertised;
         Channel = new MeshMetadataChannel(Mesh, _book);
@@ -50,7 +50,7 @@ internal sealed class NodePeers : IAsyncDisposable
     /// <summary>Null if peers are not challenged.</summary>
     public PeerAdmission? Admission { get; }
 
-    public GoneProcesses Gone { get; }
+    public EndedProcesses Gone { get; }
 
     public SilentBrokers Silent { get; }
 

@@ -242,7 +242,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         NodeParts parts, NodeControl control, BrokerOptions options, BrokerEnvironment environment)
     {
         var markers = new MeshMarkerTransport(
-            parts.Identity.Broker, parts.Peers.Mesh, new MarkersHere(Partitions, environment.Time));
+            parts.Identity.Broker, parts.Peers.Mesh, new LocalMarkers(Partitions, environment.Time));
         markers.Serve();
         return new TransactionCoordinators(control.View, new TransactionResources
         {
@@ -305,7 +305,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     private PreferredElections NewElections(PeerMesh mesh, NodeControl control)
     {
-        var led = new LedHere(_host.Find);
+        var led = new LocalTransfers(_host.Find);
         var transfers = new MeshElectionTransport(mesh, MeshElectionTransport.Transfer);
         var losses = new MeshElectionTransport(mesh, MeshElectionTransport.AcceptStateLoss);
         var stateLoss = new StateLossElections(control.View, _host.Find, losses, _time);

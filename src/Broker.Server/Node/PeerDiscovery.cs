@@ -18,14 +18,14 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly PeerMesh _mesh;
-    private readonly PeerBook _book;
+    private readonly PeerRoutes _book;
     private readonly PeerAdmission? _admission;
     private readonly TimeProvider _time;
     private readonly SortedSet<BrokerId> _unconfirmed = [];
     private volatile byte[] _announcement = [];
     private ITimer? _timer;
 
-    public PeerDiscovery(PeerMesh mesh, PeerBook book, PeerAdmission? admission, TimeProvider time)
+    public PeerDiscovery(PeerMesh mesh, PeerRoutes book, PeerAdmission? admission, TimeProvider time)
     {
         (_mesh, _book, _admission, _time) = (mesh, book, admission, time);
         mesh.Handle(Method, (caller, body, _) => ValueTask.FromResult(Respond(caller.Broker, body.Span)));

@@ -29,7 +29,7 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
 
     private int LoopKey => partition.Id.Topic.Value.GetHashCode() + partition.Id.Index;
 
-    public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, in ProduceTerms terms)
+    public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, in AppendOptions terms)
     {
         bool isInline = resources.Decompression is not null;
         if (Volatile.Read(ref _queued) == 0
@@ -43,7 +43,7 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
             : QueueAsync(resources.Decompression!, batch, terms);
     }
 
-    private async ValueTask<ProduceOutcome> WaitInLineAsync(ProduceBatch batch, ProduceTerms terms)
+    private async ValueTask<ProduceOutcome> WaitInLineAsync(ProduceBatch batch, AppendOptions terms)
     {
         Interlocked.Increment(ref _queued);
         var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -84,7 +84,7 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
         }
     }
 
-    private async ValueTask<ProduceOutcome> QueueAsync(DiskReads loop, ProduceBatch batch, ProduceTerms terms)
+    private async ValueTask<ProduceOutcome> QueueAsync(DiskReads loop, ProduceBatch batch, AppendOptions terms)
     {
         Interlocked.Increment(ref _queued);
         return await await loop.RunInOrderAsync(LoopKey, () =>
@@ -105,7 +105,7 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
 
     /// <summary>Unless it returns None, the batch is unchanged and has no outcome.</summary>
     private IntakeNeed TryProduce(
-        in ProduceBatch batch, in ProduceTerms terms, bool isInline, bool isCurrent,
+        in ProduceBatch batch, in AppendOptions terms, bool isInline, bool isCurrent,
         out ValueTask<ProduceOutcome> outcome)
     {
         outcome = default;
@@ -170,7 +170,7 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
     }
 
     private ValueTask<ProduceOutcome> ProduceRecoded(
-        in ProduceBatch batch, CompressionType codec, TopicSettings settings, in BatchRules rules, ProduceTerms terms)
+        in ProduceBatch batch, CompressionType codec, TopicSettings settings, in BatchRules rules, AppendOptions terms)
     {
         ProduceBatch recoded;
         try

@@ -187,14 +187,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             return ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader));
 
         CountClientBytes(batch.Length);
-        return _intake.ProduceAsync(batch, new ProduceTerms(acks, deadline));
+        return _intake.ProduceAsync(batch, new AppendOptions(acks, deadline));
     }
 
     public void CountClientBytes(long bytes) => Interlocked.Add(ref _clientBytes, bytes);
 
     /// <summary>Proposes a validated batch. A transactional one must have passed the gate.</summary>
     internal ValueTask<ProduceOutcome> Begin(
-        in ProduceBatch batch, in RecordBatchHeader header, in ProduceTerms terms) =>
+        in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms) =>
         _resources.Proposals.Rent().Begin(this, batch, header, terms);
 
     /// <summary>Obtains a token for appending a coordinator's own records within a transaction.</summary>
@@ -273,7 +273,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public Task<ProducersOutcome> ProducersAsync() =>
         _replica is { } replica
-            ? new ProducersQuestion(Producers).AskAsync(replica)
+            ? new ProducersQuery(Producers).AskAsync(replica)
             : Task.FromResult(new ProducersOutcome(PartitionFault.NotLeader, []));
 
     public async ValueTask<GroupView?> ViewAsync(CancellationToken cancellation) =>
@@ -294,7 +294,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     /// <summary>Proposes a validated batch, after verifying its transaction if it has one.</summary>
     internal ValueTask<ProduceOutcome> Enter(
-        in ProduceBatch batch, in RecordBatchHeader header, in ProduceTerms terms)
+        in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms)
     {
         if (!header.Attributes.IsTransactional)
             return Begin(batch, header, terms);

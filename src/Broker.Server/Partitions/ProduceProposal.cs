@@ -55,7 +55,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     /// Frames and proposes a validated batch: in place if it is alone in its request, and otherwise in a copy.
     /// </summary>
     public ValueTask<ProduceOutcome> Begin(
-        Partition partition, in ProduceBatch batch, in RecordBatchHeader header, in ProduceTerms terms)
+        Partition partition, in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms)
     {
         if (!_pool.Memory.TryReserve(batch.Length))
         {

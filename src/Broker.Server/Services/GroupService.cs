@@ -68,7 +68,7 @@ internal sealed class GroupService(
         return error;
     }
 
-    public string AssignorOf(ConsumerGroup group) => Sharing.AssignorOf(group, Options.Assignors);
+    public string AssignorOf(ConsumerGroup group) => TargetAssignment.AssignorOf(group, Options.Assignors);
 
     /// <summary>A consumer protocol group in the terms of the classic protocol.</summary>
     public GroupMetadata ClassicForm(ConsumerGroup group) => new(
@@ -87,7 +87,7 @@ internal sealed class GroupService(
                 RebalanceTimeout = member.Subscription.RebalanceTimeout,
                 SessionTimeout = Options.SessionTimeout,
                 Subscription = default,
-                Assignment = Subscriptions.Write(member.Holding.Assigned, group.Topics),
+                Assignment = Subscriptions.Write(member.Current.Assigned, group.Topics),
             }),
         ]);
 
@@ -98,12 +98,12 @@ internal sealed class GroupService(
             return group;
         foreach (ConsumerMember member in group.Members.Values)
         {
-            Holding holding = member.Holding with
+            CurrentAssignment holding = member.Current with
             {
-                Assigned = member.Holding.Assigned.Where(IsVisible),
-                Revoking = member.Holding.Revoking.Where(IsVisible),
+                Assigned = member.Current.Assigned.Where(IsVisible),
+                Revoking = member.Current.Revoking.Where(IsVisible),
             };
-            group = group.With(member with { Target = member.Target.Where(IsVisible), Holding = holding });
+            group = group.With(member with { Target = member.Target.Where(IsVisible), Current = holding });
         }
 
         IEnumerable<string> hidden = group.Topics.Keys.Where(topic => !authorizer.CanSeeTopic(call, topic));

@@ -72,10 +72,10 @@ internal sealed class MembershipService(
 
     /// <summary>A heartbeat of the consumer protocol (KIP-848). An empty member id is replaced by a new one.</summary>
     /// <param name="validate">The adapter's checks, given the enabled assignors. Runs after authorization.</param>
-    public async Task<HeartbeatAnswer> HeartbeatAsync(
+    public async Task<HeartbeatResult> HeartbeatAsync(
         CallContext call,
         string group,
-        HeartbeatAsk request,
+        HeartbeatArgs request,
         Func<IReadOnlyList<string>, (ErrorCode, string?)> validate)
     {
         (ErrorCode error, string? message) = Rejection(call, group, request) ?? validate(Options.Assignors);
@@ -83,9 +83,9 @@ internal sealed class MembershipService(
         if (error == ErrorCode.None)
             error = groups.Find(group, out coordinator);
         if (coordinator is null)
-            return HeartbeatAnswer.Refuse(error, request.MemberId, message);
+            return HeartbeatResult.Refuse(error, request.MemberId, message);
 
-        HeartbeatAnswer result = await coordinator.HeartbeatAsync(
+        HeartbeatResult result = await coordinator.HeartbeatAsync(
             group,
             request.MemberId.Length > 0 ? request : request with { MemberId = groups.NewMemberId() },
             call.Client);
@@ -97,7 +97,7 @@ internal sealed class MembershipService(
             cluster.Image.FindTopic(id.Topic) is not { } topic || authorizer.CanSeeTopic(call, topic.Name);
     }
 
-    private (ErrorCode, string?)? Rejection(CallContext call, string group, HeartbeatAsk request)
+    private (ErrorCode, string?)? Rejection(CallContext call, string group, HeartbeatArgs request)
     {
         if (cluster.Image.Level < FeatureLevel.ConsumerGroups)
         {

@@ -57,7 +57,7 @@ internal sealed class ProduceService(PartitionFinder finder, Authorizer authoriz
         if (found is not Partition { IsAttached: true } partition)
             return ErrorCode.NotLeaderOrFollower;
 
-        var terms = new ProduceTerms(-1, deadlines.After(call.Timeout)) { ExpectedOffset = expected };
+        var terms = new AppendOptions(-1, deadlines.After(call.Timeout)) { ExpectedOffset = expected };
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Buffer.Span[batch.Start..]);
         PartitionFault fault = (await partition.Begin(batch, header, terms)).Fault;
         return fault == PartitionFault.OffsetOutOfRange ? ErrorCode.OffsetOutOfRange : FaultCode.OfProduce(fault);

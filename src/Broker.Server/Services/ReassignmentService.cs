@@ -19,7 +19,7 @@ internal sealed class ReassignmentService(
         if (!allowFactorChange && !await cluster.BarrierAsync(call.Timeout, call.Cancellation))
             return (RefusalCode.Of(ControllerFault.NoController, null), []);
 
-        HashSet<(string, int)> twice = NamedTwice.In(targets.Select(each => (each.Topic, each.Partition)));
+        HashSet<(string, int)> twice = DuplicateNames.In(targets.Select(each => (each.Topic, each.Partition)));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             targets, Validate, valid => controller.ReassignAsync(valid, call.Timeout, AuditLog.Uncancelled));
         foreach ((ReassignmentWish target, ChangeResult result) in targets.Zip(results))

@@ -24,7 +24,7 @@ internal sealed class TopicService(
     /// <summary>Assigns the topic ids, and returns when all partitions have leaders.</summary>
     public async Task<ChangeResult[]> CreateAsync(CallContext call, IReadOnlyList<TopicWish> topics, bool validateOnly)
     {
-        HashSet<string> twice = NamedTwice.In(topics.Select(topic => topic.Name));
+        HashSet<string> twice = DuplicateNames.In(topics.Select(topic => topic.Name));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
             topic => Denial(call, AclOperation.Create, topic.Name) ?? Rejection(topic, twice)
@@ -42,7 +42,7 @@ internal sealed class TopicService(
     public async Task<ChangeResult[]> CreatePartitionsAsync(
         CallContext call, IReadOnlyList<PartitionsWish> topics, bool validateOnly)
     {
-        HashSet<string> twice = NamedTwice.In(topics.Select(each => each.Topic));
+        HashSet<string> twice = DuplicateNames.In(topics.Select(each => each.Topic));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
             each => twice.Contains(each.Topic)
@@ -65,7 +65,7 @@ internal sealed class TopicService(
         // Names are resolved in an image that has every topic created before this call.
         bool isCurrent = await cluster.BarrierAsync(call.Timeout, call.Cancellation);
         Deletion[] deletions = [.. topics.Select(topic => Resolve(call, topic, isCurrent))];
-        HashSet<TopicId> twice = NamedTwice.In(deletions.Select(each => each.Topic.Id).Where(id => !id.IsEmpty));
+        HashSet<TopicId> twice = DuplicateNames.In(deletions.Select(each => each.Topic.Id).Where(id => !id.IsEmpty));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             deletions,
             each => twice.Contains(each.Topic.Id)

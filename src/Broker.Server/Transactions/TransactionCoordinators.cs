@@ -56,7 +56,7 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
     }
 
     /// <summary>Handles the verification request of a local or remote partition leader.</summary>
-    public async Task<VerificationReply> VerifyAsync(VerificationAsk ask)
+    public async Task<VerificationReply> VerifyAsync(VerificationRequest ask)
     {
         ErrorCode error = Find(ask.Id, out TransactionCoordinator? coordinator);
         if (coordinator is null)

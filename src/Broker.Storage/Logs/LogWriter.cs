@@ -28,7 +28,7 @@ internal sealed class LogWriter
     public LogWriter(
         LogFiles files, LogState state, LogMarks marks, LogOptions options, LogResources resources, CacheTrim trim)
     {
-        Room = new RecordRoom(resources);
+        Room = new SpaceCheck(resources);
         _files = files;
         _state = state;
         _marks = marks;
@@ -39,7 +39,7 @@ internal sealed class LogWriter
 
     public LogOptions Options { get; set; }
 
-    public RecordRoom Room { get; }
+    public SpaceCheck Room { get; }
 
     private long SegmentBytes => Math.Min(Options.SegmentBytes, Room.MaxSegmentBytes);
 
@@ -251,7 +251,7 @@ internal sealed class LogWriter
             WriteIndex(segment, all: false, flush: false);
         }
 
-        return count == _batch.Count ? bytes : throw RecordRoom.Full(_files.Directory);
+        return count == _batch.Count ? bytes : throw SpaceCheck.Full(_files.Directory);
     }
 
     private bool Fits(Segment segment, in IndexRecord end, in LogEntry entry) => segment.Header.Cleaned is null

@@ -155,7 +155,7 @@ public sealed partial class PartitionLog
     public void SetCheckpointAside()
     {
         _resources.Logger.CheckpointDamaged(Group);
-        new DamagedFiles(_resources.FileSystem, _resources.OpenFiles, _files.Directory).Move(CheckpointFile.Name);
+        new CorruptFiles(_resources.FileSystem, _resources.OpenFiles, _files.Directory).Move(CheckpointFile.Name);
     }
 
     private void DeleteBelow(LogIndex start)

@@ -26,7 +26,7 @@ public sealed partial class PartitionLog : IDisposable
     private readonly LogScrub _scrub;
     private readonly LogMarks _marks;
     private readonly CheckpointFile _checkpoint;
-    private readonly BaseFile _base;
+    private readonly SnapshotFile _base;
     private readonly StagedSegments _staged;
     private readonly SegmentPieces _pieces;
     private readonly uint _writerTag;
@@ -49,7 +49,7 @@ public sealed partial class PartitionLog : IDisposable
         _marks = new LogMarks(resources.Journal, group, resources.Time);
         _checkpoint = new CheckpointFile(resources.FileSystem, directory);
         _staged = new StagedSegments(resources, _files);
-        _base = new BaseFile(resources, _files, _staged);
+        _base = new SnapshotFile(resources, _files, _staged);
         _base.CarryOut(group, incarnation, _checkpoint);
         long started = resources.Time.GetTimestamp();
         Recovery = new LogRecovery(resources, _files, _state, group, incarnation).Run();

@@ -31,7 +31,7 @@ internal sealed class StagedSegments(LogResources resources, LogFiles files)
             ? resources.Reserve.TryTakeForProgress(piece.Length, freesSpace: false)
             : resources.Reserve.TryTake(piece.Length, fromReserve: false);
         if (!fits)
-            throw RecordRoom.Full(files.Directory);
+            throw SpaceCheck.Full(files.Directory);
 
         using IFile file = _fileSystem.Open(PathOf(segment), FileMode.OpenOrCreate);
         try

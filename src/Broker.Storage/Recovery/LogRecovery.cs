@@ -19,7 +19,7 @@ internal sealed class LogRecovery
     private readonly uint _writer;
     private readonly GroupState _known;
     private readonly SegmentChain _chain;
-    private readonly DamagedFiles _damaged;
+    private readonly CorruptFiles _damaged;
     private readonly TailCheck _tail;
     private long _scannedEntries;
     private long _scannedBytes;
@@ -40,7 +40,7 @@ internal sealed class LogRecovery
         _writer = WriterMark.TagOf(incarnation);
         _known = resources.Journal.Get(group);
         _mark = _known.Mark;
-        _damaged = new DamagedFiles(resources.FileSystem, resources.OpenFiles, files.Directory);
+        _damaged = new CorruptFiles(resources.FileSystem, resources.OpenFiles, files.Directory);
         _tail = new TailCheck(resources.Journal, group);
         _chain = new SegmentChain(resources, files.Directory, group, incarnation);
     }

@@ -20,7 +20,7 @@ public sealed class ClusterViewTests
 
     private readonly FakeTimeProvider _time = new();
     private readonly MetadataGroupFake _group = new();
-    private readonly GoneProcesses _gone = new();
+    private readonly EndedProcesses _gone = new();
     private readonly Reach _reach = new();
     private readonly SilentBrokers _silent;
     private readonly ClusterView _view;

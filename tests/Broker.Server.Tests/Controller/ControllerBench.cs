@@ -14,7 +14,7 @@ namespace Broker.Server.Tests.Controller;
 
 /// <summary>The controllers of three brokers over a metadata group in memory; calls between them travel as
 /// bytes.</summary>
-internal sealed class ControllerBench : IControllerTransport, IBrokerSight
+internal sealed class ControllerBench : IControllerTransport, IBrokerProbe
 {
     public static readonly BrokerId[] Brokers = [new(1), new(2), new(3)];
 
@@ -159,10 +159,10 @@ internal sealed class ControllerBench : IControllerTransport, IBrokerSight
         return ControllerJson.DecodeReply(ControllerJson.Encode(reply));
     }
 
-    ProcessIncarnation? IBrokerSight.Seen(BrokerId broker) =>
+    ProcessIncarnation? IBrokerProbe.Seen(BrokerId broker) =>
         Unreachable.Contains(broker) ? null : Details[broker].Process;
 
-    Task<DiskSurvey> IBrokerSight.AskDisksAsync(IEnumerable<BrokerId> brokers, CancellationToken cancellation)
+    Task<DiskSurvey> IBrokerProbe.AskDisksAsync(IEnumerable<BrokerId> brokers, CancellationToken cancellation)
     {
         DisksAsked++;
         return Task.FromResult(new DiskSurvey(

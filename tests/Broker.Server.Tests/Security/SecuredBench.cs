@@ -89,7 +89,7 @@ internal static class SecuredBench
         {
             byte[] envelope = ForwardingEnvelope.Wrap(bench.Session.Client, frame.Memory.Span);
             frame.Release();
-            var peer = new PassedOnRequests(bench.Dispatcher, NullLogger.Instance);
+            var peer = new ForwardedRequests(bench.Dispatcher, NullLogger.Instance);
             bytes = (await peer.AnswerAsync(new BrokerId(2), envelope)).ToArray();
         }
         else

@@ -10,7 +10,7 @@ internal sealed class FakeMarkers : IMarkerTransport
 {
     private readonly Queue<TaskCompletionSource<ImmutableArray<EndOutcome>?>> _calls = new();
 
-    public List<MarkerWish> Wishes { get; } = [];
+    public List<MarkerRequest> Wishes { get; } = [];
 
     public int Waiting => _calls.Count;
 
@@ -19,7 +19,7 @@ internal sealed class FakeMarkers : IMarkerTransport
         _calls.Dequeue().SetResult(outcomes is null ? null : [.. outcomes]);
 
     public async ValueTask<ImmutableArray<EndOutcome>?> CallAsync(
-        BrokerId leader, ImmutableArray<MarkerWish> wishes, TimeSpan patience, CancellationToken cancellation)
+        BrokerId leader, ImmutableArray<MarkerRequest> wishes, TimeSpan patience, CancellationToken cancellation)
     {
         var call = new TaskCompletionSource<ImmutableArray<EndOutcome>?>(
             TaskCreationOptions.RunContinuationsAsynchronously);

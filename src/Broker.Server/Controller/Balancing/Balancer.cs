@@ -19,7 +19,7 @@ namespace Broker.Server.Controller.Balancing;
 internal sealed class Balancer(
     DecisionQueue decisions,
     IMetadataLog log,
-    IBrokerSight sight,
+    IBrokerProbe sight,
     DiskLevels disks,
     VoterRepair? voters,
     Func<ClusterImage, BalancerOptions> options,

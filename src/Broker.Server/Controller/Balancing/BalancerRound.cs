@@ -21,7 +21,7 @@ internal sealed class BalancerRound
     private TimeSpan? _unevenSince;
     private MoveQueue? _preview;
 
-    public BalancerRound(long term, IBrokerSight sight, ILogger logger)
+    public BalancerRound(long term, IBrokerProbe sight, ILogger logger)
     {
         (Term, _logger) = (term, logger);
         Survey = new LoadSurvey(sight);

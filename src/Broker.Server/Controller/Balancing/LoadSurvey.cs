@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Server.Controller.Balancing;
 
 /// <summary>The brokers' latest disk reports, and the traffic between reports. One caller at a time.</summary>
-internal sealed class LoadSurvey(IBrokerSight sight)
+internal sealed class LoadSurvey(IBrokerProbe sight)
 {
     /// <summary>The time constant of the traffic average, which hides short bursts.</summary>
     private static readonly TimeSpan Smoothing = TimeSpan.FromSeconds(30);

@@ -9,7 +9,7 @@ namespace Broker.Server.Groups.Classic;
 internal sealed class Admission(
     GroupOptions options,
     MemberTable members,
-    PromisedIds promised,
+    PendingMemberIds promised,
     Rebalance rebalance,
     GroupDeadlines deadlines,
     GroupWrites writes,

@@ -30,7 +30,7 @@ public sealed class ClassicGroup
     private const string RestoredReason = "the group changed its protocol or exceeds group.max.size";
 
     private readonly MemberTable _members = new();
-    private readonly PromisedIds _promised = new();
+    private readonly PendingMemberIds _promised = new();
     private readonly GroupDeadlines _deadlines = new();
     private readonly GroupWrites _writes = new();
     private readonly Rebalance _rebalance;

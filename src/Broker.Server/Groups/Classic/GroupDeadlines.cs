@@ -43,7 +43,7 @@ internal sealed class GroupDeadlines
         Note(end);
     }
 
-    public void Recount(MemberTable members, PromisedIds promised)
+    public void Recount(MemberTable members, PendingMemberIds promised)
     {
         Next = promised.Earliest;
         Note(_join);

@@ -11,7 +11,7 @@ internal sealed class Rebalance(
     string groupId,
     TimeSpan initialDelay,
     MemberTable members,
-    PromisedIds promised,
+    PendingMemberIds promised,
     GroupDeadlines deadlines,
     GroupWrites writes)
 {

@@ -8,8 +8,8 @@ internal static class Admission
     private const string Rejoin = "The member must abandon its partitions and rejoin.";
 
     /// <summary>Returns the group with the member added, updated or removed; or unchanged, with an error.</summary>
-    public static (ConsumerGroup Group, HeartbeatAnswer? Refusal) Admit(
-        ConsumerGroup group, HeartbeatAsk ask, int maxSize)
+    public static (ConsumerGroup Group, HeartbeatResult? Refusal) Admit(
+        ConsumerGroup group, HeartbeatArgs ask, int maxSize)
     {
         ConsumerMember? member = group.Members.GetValueOrDefault(ask.MemberId);
         ConsumerMember? instance = ask.InstanceId is { } name ? group.FindInstance(name) : null;
@@ -31,21 +31,22 @@ internal static class Admission
 
         if (ask.IsLeave)
             return (Leave(group, member, ask.Epoch), null);
-        return IsKnownEpoch(member.Holding, ask)
+        return IsKnownEpoch(member.Current, ask)
             ? (Update(group, member, ask), null)
             : (group, Refuse(
                 ask,
                 ErrorCode.FencedMemberEpoch,
-                $"The member epoch is {member.Holding.Epoch}, not {ask.Epoch}. {Rejoin}"));
+                $"The member epoch is {member.Current.Epoch}, not {ask.Epoch}. {Rejoin}"));
     }
 
-    private static (ConsumerGroup Group, HeartbeatAnswer? Refusal) Join(
-        ConsumerGroup group, HeartbeatAsk ask, ConsumerMember? member, ConsumerMember? instance, int maxSize)
+    private static (ConsumerGroup Group, HeartbeatResult? Refusal) Join(
+        ConsumerGroup group, HeartbeatArgs ask, ConsumerMember? member, ConsumerMember? instance, int maxSize)
     {
         if (instance is not null && instance.Id != ask.MemberId)
         {
             // A static member of the classic protocol restarts without leaving first.
-            if (instance.Holding.Epoch != Holding.Away && ask.Classic is null && instance.Subscription.Classic is null)
+            if (instance.Current.Epoch != CurrentAssignment.Away && ask.Classic is null
+                && instance.Subscription.Classic is null)
             {
                 return (group, Refuse(
                     ask,
@@ -56,7 +57,7 @@ internal static class Admission
 
             // The static member is back under a new member id, and takes over its old assignment.
             group = group.Without(instance.Id);
-            member = instance with { Id = ask.MemberId, Holding = Anew(instance.Holding) };
+            member = instance with { Id = ask.MemberId, Current = Anew(instance.Current) };
         }
 
         if (member is null && group.Members.Count >= maxSize)
@@ -71,14 +72,14 @@ internal static class Admission
         // Classic members rejoin at every rebalance, so they keep their epoch.
         member ??= new ConsumerMember(ask.MemberId);
         if (ask.Classic is null)
-            member = member with { Holding = Anew(member.Holding) };
+            member = member with { Current = Anew(member.Current) };
         return (Update(group, member, ask), null);
     }
 
-    private static Holding Anew(Holding holding) =>
+    private static CurrentAssignment Anew(CurrentAssignment holding) =>
         holding with { Epoch = 0, PreviousEpoch = 0, Since = AssignmentEpochs.None };
 
-    private static ConsumerGroup Update(ConsumerGroup group, ConsumerMember member, HeartbeatAsk ask)
+    private static ConsumerGroup Update(ConsumerGroup group, ConsumerMember member, HeartbeatArgs ask)
     {
         Subscription said = ask.Change(member.Subscription);
         ConsumerMember now = said.Equals(member.Subscription) ? member : member with { Subscription = said };
@@ -86,10 +87,10 @@ internal static class Admission
     }
 
     private static ConsumerGroup Leave(ConsumerGroup group, ConsumerMember member, int epoch) =>
-        epoch == Holding.Away && member.Subscription.InstanceId is not null
+        epoch == CurrentAssignment.Away && member.Subscription.InstanceId is not null
             ? group.With(member with
             {
-                Holding = member.Holding with
+                Current = member.Current with
                 {
                     Epoch = epoch,
                     Since = AssignmentEpochs.None,
@@ -103,11 +104,11 @@ internal static class Admission
     /// Accepts the current epoch. Accepts the previous one, in case a response was lost, if the member owns only
     /// partitions that are still assigned to it.
     /// </summary>
-    private static bool IsKnownEpoch(Holding holding, HeartbeatAsk ask) =>
+    private static bool IsKnownEpoch(CurrentAssignment holding, HeartbeatArgs ask) =>
         ask.Epoch == holding.Epoch
         || (ask.Epoch < holding.Epoch && ask.Epoch == holding.PreviousEpoch
             && ask.Owned is { } owned && owned.IsWithin(holding.Assigned));
 
-    private static HeartbeatAnswer Refuse(HeartbeatAsk ask, ErrorCode error, string why) =>
-        HeartbeatAnswer.Refuse(error, ask.MemberId, why);
+    private static HeartbeatResult Refuse(HeartbeatArgs ask, ErrorCode error, string why) =>
+        HeartbeatResult.Refuse(error, ask.MemberId, why);
 }

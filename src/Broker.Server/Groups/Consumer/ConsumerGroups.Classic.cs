@@ -54,7 +54,7 @@ internal sealed partial class ConsumerGroups
         if (leaving.MemberId.Length > 0 && leaving.MemberId != member.Id)
             return ErrorCode.FencedInstanceId;
 
-        HeartbeatAnswer result = await AskAsync(id, new HeartbeatAsk
+        HeartbeatResult result = await AskAsync(id, new HeartbeatArgs
         {
             MemberId = member.Id,
             Epoch = -1,
@@ -64,6 +64,6 @@ internal sealed partial class ConsumerGroups
         return result.Error;
     }
 
-    private static async Task<JoinAnswer> AnswerAsync(Task<HeartbeatAnswer> answer, JoinAsk ask) =>
+    private static async Task<JoinAnswer> AnswerAsync(Task<HeartbeatResult> answer, JoinAsk ask) =>
         ClassicDialect.AnswerOf(await answer, ask);
 }

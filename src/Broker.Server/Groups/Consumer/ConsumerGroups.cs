@@ -62,9 +62,9 @@ internal sealed partial class ConsumerGroups(
 
     /// <summary>Queues a heartbeat. Completes when the state in the response is durable.</summary>
     /// <param name="moved">The converted state of a classic group that this heartbeat upgrades.</param>
-    public Task<HeartbeatAnswer> AskAsync(string id, HeartbeatAsk ask, ConsumerGroup? moved = null)
+    public Task<HeartbeatResult> AskAsync(string id, HeartbeatArgs ask, ConsumerGroup? moved = null)
     {
-        var answer = new TaskCompletionSource<HeartbeatAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answer = new TaskCompletionSource<HeartbeatResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         LiveConsumerGroup live = Get(id);
         live.Moved = moved ?? live.Moved;
         live.Waiting.Enqueue((ask, answer.SetResult));
@@ -134,13 +134,13 @@ internal sealed partial class ConsumerGroups(
 
     private void Decide(LiveConsumerGroup live, IReadOnlyList<string> lost)
     {
-        var asks = new List<(HeartbeatAsk Ask, Action<HeartbeatAnswer> Answer)>();
-        while (asks.Count < AsksAtOnce && live.Waiting.TryDequeue(out (HeartbeatAsk, Action<HeartbeatAnswer>) next))
+        var asks = new List<(HeartbeatArgs Ask, Action<HeartbeatResult> Answer)>();
+        while (asks.Count < AsksAtOnce && live.Waiting.TryDequeue(out (HeartbeatArgs, Action<HeartbeatResult>) next))
             asks.Add(next);
 
         KnownTopics known = topics.Current;
         ConsumerGroup before = table.ConsumerOf(live.Id) ?? new ConsumerGroup(live.Id);
-        (ConsumerGroup after, IReadOnlyList<HeartbeatAnswer> answers) = Round.Decide(
+        (ConsumerGroup after, IReadOnlyList<HeartbeatResult> answers) = Round.Decide(
             live.Moved ?? before,
             lost,
             [.. asks.Select(each => each.Ask)],
@@ -220,11 +220,11 @@ internal sealed partial class ConsumerGroups(
     }
 
     /// <summary>Builds the response. It repeats the assignment until the member reports owning exactly that.</summary>
-    private HeartbeatAnswer Told(
-        LiveConsumerGroup live, HeartbeatAsk ask, HeartbeatAnswer answer, ErrorCode error)
+    private HeartbeatResult Told(
+        LiveConsumerGroup live, HeartbeatArgs ask, HeartbeatResult answer, ErrorCode error)
     {
         if (error != ErrorCode.None)
-            return HeartbeatAnswer.Refuse(error, ask.MemberId);
+            return HeartbeatResult.Refuse(error, ask.MemberId);
         if (answer.Error != ErrorCode.None)
             return answer;
 
@@ -235,11 +235,11 @@ internal sealed partial class ConsumerGroups(
 
     private void Refuse(LiveConsumerGroup live, ErrorCode error)
     {
-        while (live.Waiting.TryDequeue(out (HeartbeatAsk Ask, Action<HeartbeatAnswer> Answer) next))
+        while (live.Waiting.TryDequeue(out (HeartbeatArgs Ask, Action<HeartbeatResult> Answer) next))
         {
             // The member is alive, and the failure is not its fault, so its session is renewed.
             live.Sessions.Heard(next.Ask.MemberId, null, Now);
-            next.Answer(HeartbeatAnswer.Refuse(error, next.Ask.MemberId));
+            next.Answer(HeartbeatResult.Refuse(error, next.Ask.MemberId));
         }
     }
 

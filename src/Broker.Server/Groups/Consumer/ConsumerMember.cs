@@ -9,12 +9,12 @@ internal sealed record ConsumerMember(string Id)
 
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
-    public Holding Holding { get; init; } = Holding.Nothing;
+    public CurrentAssignment Current { get; init; } = CurrentAssignment.Nothing;
 
     /// <summary>Whether the partition is assigned or pending revocation, so no other member may get it.</summary>
     public bool Holds(PartitionId partition) =>
-        Holding.Assigned.Contains(partition) || Holding.Revoking.Contains(partition);
+        Current.Assigned.Contains(partition) || CurrentAssignment.Revoking.Contains(partition);
 
     /// <summary>Whether the member has reached the target assignment of that epoch.</summary>
-    public bool IsSettledIn(int epoch) => Holding.State == MemberState.Stable && Holding.Epoch == epoch;
+    public bool IsSettledIn(int epoch) => Current.State == MemberState.Stable && Current.Epoch == epoch;
 }

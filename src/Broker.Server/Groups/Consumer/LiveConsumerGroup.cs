@@ -11,7 +11,7 @@ internal sealed class LiveConsumerGroup(string id, TimeSpan sessionTimeout, Acti
     public Sessions Sessions { get; } = new(sessionTimeout);
 
     /// <summary>Heartbeats that arrive while a round is being written. The next round handles them together.</summary>
-    public Queue<(HeartbeatAsk Ask, Action<HeartbeatAnswer> Answer)> Waiting { get; } = new();
+    public Queue<(HeartbeatArgs Ask, Action<HeartbeatResult> Answer)> Waiting { get; } = new();
 
     /// <summary>A round's records are in flight, and the table still has the state from before that round.</summary>
     public bool IsWriting { get; set; }

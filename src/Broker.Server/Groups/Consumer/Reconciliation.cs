@@ -19,9 +19,10 @@ internal static class Reconciliation
     /// <param name="owned">The partitions that the member reports owning; null if the heartbeat omits them.</param>
     /// <param name="epoch">The epoch of the target assignment.</param>
     /// <param name="isFree">Whether no other member owns a partition.</param>
-    public static Holding Next(ConsumerMember member, PartitionSet? owned, int epoch, Predicate<PartitionId> isFree)
+    public static CurrentAssignment Next(
+        ConsumerMember member, PartitionSet? owned, int epoch, Predicate<PartitionId> isFree)
     {
-        Holding holding = member.Holding;
+        CurrentAssignment holding = member.Current;
         if (member.IsSettledIn(epoch))
             return holding;
 

@@ -16,26 +16,26 @@ internal static class Round
     /// <param name="topics">The cluster's topics.</param>
     /// <param name="areTopicsNew">The topics may have changed since the last round.</param>
     /// <param name="options">The broker's group settings.</param>
-    public static (ConsumerGroup Group, IReadOnlyList<HeartbeatAnswer> Answers) Decide(
+    public static (ConsumerGroup Group, IReadOnlyList<HeartbeatResult> Answers) Decide(
         ConsumerGroup group,
         IReadOnlyList<string> lost,
-        IReadOnlyList<HeartbeatAsk> asks,
+        IReadOnlyList<HeartbeatArgs> asks,
         KnownTopics topics,
         bool areTopicsNew,
         ConsumerGroupOptions options)
     {
         ConsumerGroup now = lost.Aggregate(group, (left, member) => left.Without(member));
-        var answers = new HeartbeatAnswer?[asks.Count];
+        var answers = new HeartbeatResult?[asks.Count];
         for (int i = 0; i < answers.Length; i++)
         {
             (now, answers[i]) = Admission.Admit(now, asks[i], options.MaxSize);
             if (asks[i].IsLeave)
-                answers[i] ??= new HeartbeatAnswer(ErrorCode.None, null, asks[i].MemberId, asks[i].Epoch, null);
+                answers[i] ??= new HeartbeatResult(ErrorCode.None, null, asks[i].MemberId, asks[i].Epoch, null);
         }
 
         bool mustShare = HasNewWishes(group, now);
         if (mustShare || areTopicsNew)
-            now = Sharing.Share(now, topics, mustShare, options.Assignors);
+            now = TargetAssignment.Share(now, topics, mustShare, options.Assignors);
 
         var holders = new Holders(now);
         for (int i = 0; i < answers.Length; i++)
@@ -47,21 +47,21 @@ internal static class Round
         return (now, answers!);
     }
 
-    private static (ConsumerGroup Group, HeartbeatAnswer Answer) Reconcile(
-        ConsumerGroup group, HeartbeatAsk ask, Holders holders)
+    private static (ConsumerGroup Group, HeartbeatResult Answer) Reconcile(
+        ConsumerGroup group, HeartbeatArgs ask, Holders holders)
     {
         // A later heartbeat of the same round may have replaced or removed the member.
         if (!group.Members.TryGetValue(ask.MemberId, out ConsumerMember? member))
-            return (group, HeartbeatAnswer.Refuse(ErrorCode.UnknownMemberId, ask.MemberId));
+            return (group, HeartbeatResult.Refuse(ErrorCode.UnknownMemberId, ask.MemberId));
 
-        Holding next = Reconciliation.Next(
+        CurrentAssignment next = Reconciliation.Next(
             member, ask.Owned, group.TargetEpoch, partition => holders.IsFreeFor(partition, member.Id));
-        var answer = new HeartbeatAnswer(ErrorCode.None, null, member.Id, next.Epoch, next.Assigned);
-        if (next.Equals(member.Holding))
+        var answer = new HeartbeatResult(ErrorCode.None, null, member.Id, next.Epoch, next.Assigned);
+        if (next.Equals(member.Current))
             return (group, answer);
 
-        holders.Change(member.Id, member.Holding, next);
-        return (group.With(member with { Holding = next }), answer);
+        holders.Change(member.Id, member.Current, next);
+        return (group.With(member with { Current = next }), answer);
     }
 
     private static bool HasNewWishes(ConsumerGroup before, ConsumerGroup after)
@@ -86,12 +86,12 @@ internal static class Round
         public bool IsFreeFor(PartitionId partition, string member)
         {
             _members ??= group.Members.Values
-                .SelectMany(each => each.Holding.Assigned.Concat(each.Holding.Revoking).Select(held => (held, each.Id)))
+                .SelectMany(each => each.Current.Assigned.Concat(each.Current.Revoking).Select(held => (held, each.Id)))
                 .ToDictionary(each => each.held, each => each.Id);
             return !_members.TryGetValue(partition, out string? holder) || holder == member;
         }
 
-        public void Change(string member, Holding before, Holding after)
+        public void Change(string member, CurrentAssignment before, CurrentAssignment after)
         {
             if (_members is null)
                 return;

@@ -32,7 +32,7 @@ internal sealed class Sessions(TimeSpan timeout)
                 _members.Add(member.Id, session = new Session { End = Note(now + own) });
             session.Timeout = own;
 
-            int? revokesIn = member.Holding.State == MemberState.Revoking ? member.Holding.Epoch : null;
+            int? revokesIn = member.Current.State == MemberState.Revoking ? member.Current.Epoch : null;
             if (session.RevokesIn == revokesIn)
                 continue;
             session.RevokesIn = revokesIn;

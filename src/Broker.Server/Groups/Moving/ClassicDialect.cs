@@ -11,7 +11,7 @@ namespace Broker.Server.Groups.Moving;
 internal static class ClassicDialect
 {
     /// <summary>Converts JoinGroup to a full heartbeat. Returns null if the subscription cannot be parsed.</summary>
-    public static HeartbeatAsk? AskOf(JoinAsk ask, string memberId, KnownTopics topics)
+    public static HeartbeatArgs? AskOf(JoinAsk ask, string memberId, KnownTopics topics)
     {
         if (ask.ProtocolType != Subscriptions.ProtocolType || ask.Protocols.Count == 0
             || Subscriptions.Read(ask.Protocols[0].Metadata) is not { } said)
@@ -19,7 +19,7 @@ internal static class ClassicDialect
             return null;
         }
 
-        return new HeartbeatAsk
+        return new HeartbeatArgs
         {
             MemberId = memberId,
             Epoch = 0,
@@ -37,7 +37,7 @@ internal static class ClassicDialect
         };
     }
 
-    public static JoinAnswer AnswerOf(HeartbeatAnswer answer, JoinAsk ask) => answer.Error != ErrorCode.None
+    public static JoinAnswer AnswerOf(HeartbeatResult answer, JoinAsk ask) => answer.Error != ErrorCode.None
         ? JoinAnswer.Refuse(answer.Error, answer.MemberId)
         : new JoinAnswer
         {
@@ -61,15 +61,15 @@ internal static class ClassicDialect
 
         if (named?.Subscription.Classic is null)
             return ErrorCode.UnknownMemberId;
-        return claim.Generation == named.Holding.Epoch ? ErrorCode.None : ErrorCode.IllegalGeneration;
+        return claim.Generation == named.Current.Epoch ? ErrorCode.None : ErrorCode.IllegalGeneration;
     }
 
     /// <summary>Whether the member has an old epoch, or partitions to revoke or to receive.</summary>
-    public static bool MustJoinAgain(ConsumerGroup group, ConsumerMember member) => member.Holding.State switch
+    public static bool MustJoinAgain(ConsumerGroup group, ConsumerMember member) => member.Current.State switch
     {
-        MemberState.Stable => member.Holding.Epoch < group.Epoch,
+        MemberState.Stable => member.Current.Epoch < group.Epoch,
         MemberState.Revoking => true,
-        _ => member.Holding.Epoch < group.Epoch || member.Target.Except(member.Holding.Assigned).Any(
+        _ => member.Current.Epoch < group.Epoch || member.Target.Except(member.Current.Assigned).Any(
             partition => group.Members.Values.All(other => other.Id == member.Id || !other.Holds(partition))),
     };
 
@@ -79,15 +79,15 @@ internal static class ClassicDialect
         ErrorCode error = Check(group, ask.Claim, out ConsumerMember member);
         if (error == ErrorCode.None && ask.ProtocolType is not (null or Subscriptions.ProtocolType))
             error = ErrorCode.InconsistentGroupProtocol;
-        bool isBehind = error == ErrorCode.None && member.Holding.Epoch < group.Epoch;
-        if (isBehind && member.Holding.State != MemberState.Revoking)
+        bool isBehind = error == ErrorCode.None && member.Current.Epoch < group.Epoch;
+        if (isBehind && member.Current.State != MemberState.Revoking)
             error = ErrorCode.RebalanceInProgress;
         return error != ErrorCode.None ? SyncAnswer.Refuse(error) : new SyncAnswer
         {
             Error = ErrorCode.None,
             ProtocolType = Subscriptions.ProtocolType,
             ProtocolName = ask.ProtocolName ?? member.Subscription.Classic!.Protocols[0].Name,
-            Assignment = Subscriptions.Write(member.Holding.Assigned, group.Topics),
+            Assignment = Subscriptions.Write(member.Current.Assigned, group.Topics),
         };
     }
 }

@@ -42,7 +42,7 @@ internal static class Migration
                         member.SessionTimeout, [new MemberProtocol(group.ProtocolName ?? "", member.Subscription)]),
                 },
                 Target = assigned,
-                Holding = new Holding(
+                Current = new CurrentAssignment(
                     group.Generation, group.Generation, MemberState.Stable, assigned, PartitionSet.Empty),
             });
         }
@@ -61,7 +61,7 @@ internal static class Migration
         string protocol = ProtocolOf(group)!;
         return new GroupMetadata(
             group.Id,
-            group.Members.Values.Max(member => member.Holding.Epoch),
+            group.Members.Values.Max(member => member.Current.Epoch),
             Subscriptions.ProtocolType,
             protocol,
             LeaderId: null,
@@ -75,7 +75,7 @@ internal static class Migration
                     RebalanceTimeout = member.Subscription.RebalanceTimeout,
                     SessionTimeout = member.Subscription.Classic!.SessionTimeout,
                     Subscription = member.Subscription.Classic.Protocols.First(each => each.Name == protocol).Metadata,
-                    Assignment = Subscriptions.Write(member.Holding.Assigned, group.Topics),
+                    Assignment = Subscriptions.Write(member.Current.Assigned, group.Topics),
                 }),
             ]);
     }

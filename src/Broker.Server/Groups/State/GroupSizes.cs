@@ -45,7 +45,7 @@ internal static class GroupSizes
 
     public static long Consumer(string group, ConsumerMember? member)
     {
-        if (member is not { Subscription: var subscription, Holding: var holding })
+        if (member is not { Subscription: var subscription, Current: var holding })
             return 0;
 
         long text = (2 * (SizeOf(group) + SizeOf(member.Id))) + SizeOf(subscription.InstanceId)

@@ -11,7 +11,7 @@ using Broker.Server.Partitions;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Storage;
-using Late = Broker.Server.Handlers.AnsweredBatch;
+using Late = Broker.Server.Handlers.ProduceEntry;
 
 namespace Broker.Server.Handlers.Departing;
 
@@ -111,12 +111,12 @@ internal sealed class LateBatches(
             return [];
         try
         {
-            ReadOnlyMemory<byte> body = PassedOnBatches.Write(batches, request, context);
+            ReadOnlyMemory<byte> body = ForwardedBatches.Write(batches, request, context);
             ClientIdentity client = context.Session.Client;
             if (cluster.Image.Level >= FeatureLevel.AccessControl || client.Principal != Principal.Anonymous)
                 body = ForwardingEnvelope.Wrap(client, body.Span);
             PeerReply reply = await others.AskAsync(leader, body, shutdown.Options.RequestTimeout);
-            return PassedOnBatches.TryRead(reply, batches, context) ? late : [];
+            return ForwardedBatches.TryRead(reply, batches, context) ? late : [];
         }
         finally
         {

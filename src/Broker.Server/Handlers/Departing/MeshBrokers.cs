@@ -13,7 +13,7 @@ internal sealed class MeshBrokers(PeerMesh mesh) : IOtherBrokers
     /// <summary>Starts serving the requests that other brokers forward.</summary>
     public static void Serve(PeerMesh mesh, IRequestDispatcher dispatcher, ILogger logger)
     {
-        var passedOn = new PassedOnRequests(dispatcher, logger);
+        var passedOn = new ForwardedRequests(dispatcher, logger);
         mesh.Handle(Method, (caller, body, _) => passedOn.AnswerAsync(caller.Broker, body));
     }
 

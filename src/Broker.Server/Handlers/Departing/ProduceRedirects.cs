@@ -33,9 +33,9 @@ internal sealed class ProduceRedirects(
         return new(true);
     }
 
-    private static bool IsNotLeader(AnsweredBatch batch) => batch.Answer.ErrorCode == ErrorCode.NotLeaderOrFollower;
+    private static bool IsNotLeader(ProduceEntry batch) => batch.Answer.ErrorCode == ErrorCode.NotLeaderOrFollower;
 
-    private static bool AffectsSequence(AnsweredBatch batch) =>
+    private static bool AffectsSequence(ProduceEntry batch) =>
         batch.Answer.ErrorCode == ErrorCode.OutOfOrderSequenceNumber || SequenceGaps.LeavesGap(batch.Answer.ErrorCode);
 
     private async ValueTask<bool> CompleteFailedAsync(
@@ -44,8 +44,8 @@ internal sealed class ProduceRedirects(
         // A forwarded request is never forwarded again.
         bool isFromClient = !context.Session.Client.IsBroker;
         bool supportsHints = context.Version >= FirstWithHints && request.Acks != 0;
-        List<AnsweredBatch> batches = [.. AnsweredBatch.Of(request, response)];
-        List<AnsweredBatch> moved = batches.FindAll(IsNotLeader);
+        List<ProduceEntry> batches = [.. ProduceEntry.Of(request, response)];
+        List<ProduceEntry> moved = batches.FindAll(IsNotLeader);
         bool isForwarded = isFromClient && moved.Count > 0 && await late.PassOnAsync(request, response, context);
         if (moved.Count > 0 || batches.Exists(AffectsSequence))
             await _gaps.SettleAsync(request, response, moved, context);
@@ -60,7 +60,7 @@ internal sealed class ProduceRedirects(
         }
 
         bool hintsSuccess = isForwarded && shutdown.RedirectForwarded(context.Session, supportsHints);
-        foreach (AnsweredBatch batch in batches)
+        foreach (ProduceEntry batch in batches)
         {
             ErrorCode error = batch.Answer.ErrorCode;
             if (error != ErrorCode.None)
@@ -71,11 +71,11 @@ internal sealed class ProduceRedirects(
 
         return true;
 
-        bool HasNewLeader(AnsweredBatch batch) =>
+        bool HasNewLeader(ProduceEntry batch) =>
             finder.IsLedElsewhere(cluster.Image.FindTopic(batch.Topic), batch.Data.Index, context.Listener);
     }
 
-    private void AddHint(ProduceResponse response, AnsweredBatch batch, string listener)
+    private void AddHint(ProduceResponse response, ProduceEntry batch, string listener)
     {
         TopicImage? topic = cluster.Image.FindTopic(batch.Topic);
         if (!finder.TryFindHint(

@@ -23,7 +23,7 @@ internal readonly record struct RequestContext(
     /// <summary>Null if no quota can apply to this request.</summary>
     public QuotaLimiter? Quotas { get; init; }
 
-    public CallContext CallWithin(int timeoutMs) => Call with { Timeout = Patience.Of(timeoutMs) };
+    public CallContext CallWithin(int timeoutMs) => Call with { Timeout = RequestTimeouts.Of(timeoutMs) };
 
     /// <summary>Records usage, and mutes the connection if the client is now over its quota.</summary>
     public void Charge(string quota, double amount)

@@ -19,7 +19,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         ConsumerGroupHeartbeatRequest request = exchange.Request;
-        HeartbeatAnswer answer = await members.HeartbeatAsync(
+        HeartbeatResult answer = await members.HeartbeatAsync(
             context.Call,
             request.GroupId,
             AskOf(request, context),
@@ -28,7 +28,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
         return true;
     }
 
-    private static HeartbeatAsk AskOf(ConsumerGroupHeartbeatRequest request, in RequestContext context) => new()
+    private static HeartbeatArgs AskOf(ConsumerGroupHeartbeatRequest request, in RequestContext context) => new()
     {
         MemberId = request.MemberId,
         Epoch = request.MemberEpoch,
@@ -46,7 +46,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
             : null,
     };
 
-    private void Fill(ConsumerGroupHeartbeatResponse response, string group, HeartbeatAnswer answer)
+    private void Fill(ConsumerGroupHeartbeatResponse response, string group, HeartbeatResult answer)
     {
         (response.ErrorCode, response.ErrorMessage) = (answer.Error, answer.Message);
         (response.MemberId, response.MemberEpoch) = (answer.MemberId, answer.Epoch);

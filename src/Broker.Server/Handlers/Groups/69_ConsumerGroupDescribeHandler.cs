@@ -55,13 +55,13 @@ internal sealed class ConsumerGroupDescribeHandler(GroupService groups, ICluster
         {
             ConsumerGroupDescribeResponse.Member told = entry.Members.Add();
             Subscription said = member.Subscription;
-            (told.MemberId, told.MemberEpoch) = (member.Id, member.Holding.Epoch);
+            (told.MemberId, told.MemberEpoch) = (member.Id, member.Current.Epoch);
             told.MemberType = said.Classic is null ? SpeaksThisProtocol : SpeaksClassic;
             (told.InstanceId, told.RackId) = (said.InstanceId, said.RackId);
             (told.ClientId, told.ClientHost) = (said.ClientId, said.ClientHost);
             told.SubscribedTopicNames.AddRange(said.Topics);
             told.SubscribedTopicRegex = said.Pattern;
-            foreach ((TopicId topic, string name, IEnumerable<int> partitions) in Named(member.Holding.Assigned))
+            foreach ((TopicId topic, string name, IEnumerable<int> partitions) in Named(member.Current.Assigned))
             {
                 ConsumerGroupDescribeResponse.CurrentPartitions has = told.Assignment.TopicPartitions.Add();
                 (has.TopicId, has.TopicName) = (topic, name);

@@ -8,12 +8,12 @@ internal sealed class TransactionalProduce
     private readonly Partition _partition;
     private readonly ProduceBatch _batch;
     private readonly RecordBatchHeader _header;
-    private readonly ProduceTerms _terms;
+    private readonly AppendOptions _terms;
     private readonly TaskCompletionSource<ProduceOutcome> _answer =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public TransactionalProduce(
-        Partition partition, in ProduceBatch batch, in RecordBatchHeader header, in ProduceTerms terms)
+        Partition partition, in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms)
     {
         (_partition, _batch, _header, _terms) = (partition, batch, header, terms);
         batch.Buffer.Retain();

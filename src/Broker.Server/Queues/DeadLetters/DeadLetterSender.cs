@@ -62,7 +62,7 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
         Memory<byte> bytes = batch.Buffer.Memory.Slice(batch.Start, batch.Length);
         if (partition.Settings.LogAppendTime)
             RecordBatchStamp.StampLogAppendTime(bytes.Span, deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        var terms = new ProduceTerms(-1, deadlines.After(Timeout));
+        var terms = new AppendOptions(-1, deadlines.After(Timeout));
         return (await partition.Begin(batch, RecordBatchHeader.Read(bytes.Span), terms)).Fault;
     }
 }

@@ -37,7 +37,8 @@ internal sealed class ConfigAlteration(
         // levels need no image: they are local, and are needed most when the metadata quorum is down.
         bool isCurrent = resources.All(resource => resource.Type == ConfigResource.BrokerLogger)
             || await cluster.BarrierAsync(Limit, cancellation);
-        HashSet<(sbyte, string)> twice = NamedTwice.In(resources.Select(resource => (resource.Type, resource.Name)));
+        HashSet<(sbyte, string)> twice =
+            DuplicateNames.In(resources.Select(resource => (resource.Type, resource.Name)));
         var answers = new (ErrorCode, string?)[resources.Count];
         var wishes = ImmutableArray.CreateBuilder<TopicConfigWish>();
         var asked = new List<int>();

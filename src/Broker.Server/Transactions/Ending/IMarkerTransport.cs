@@ -9,5 +9,5 @@ internal interface IMarkerTransport
 {
     /// <summary>Returns one outcome per request, or null if no valid response arrived.</summary>
     ValueTask<ImmutableArray<EndOutcome>?> CallAsync(
-        BrokerId leader, ImmutableArray<MarkerWish> wishes, TimeSpan patience, CancellationToken cancellation);
+        BrokerId leader, ImmutableArray<MarkerRequest> wishes, TimeSpan patience, CancellationToken cancellation);
 }

@@ -5,18 +5,18 @@ using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Transactions.Ending;
 
-[JsonSerializable(typeof(ImmutableArray<MarkerWish>))]
+[JsonSerializable(typeof(ImmutableArray<MarkerRequest>))]
 [JsonSerializable(typeof(ImmutableArray<EndOutcome>))]
 internal sealed partial class MarkerJson : JsonSerializerContext
 {
-    public static byte[] Encode(ImmutableArray<MarkerWish> wishes) =>
+    public static byte[] Encode(ImmutableArray<MarkerRequest> wishes) =>
         JsonSerializer.SerializeToUtf8Bytes(wishes, Default.ImmutableArrayMarkerWish);
 
     public static byte[] Encode(ImmutableArray<EndOutcome> outcomes) =>
         JsonSerializer.SerializeToUtf8Bytes(outcomes, Default.ImmutableArrayEndOutcome);
 
     /// <exception cref="JsonException">The bytes are not a list of marker requests.</exception>
-    public static ImmutableArray<MarkerWish> DecodeWishes(ReadOnlySpan<byte> bytes) =>
+    public static ImmutableArray<MarkerRequest> DecodeWishes(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize(bytes, Default.ImmutableArrayMarkerWish);
 
     /// <exception cref="JsonException">The bytes are not a list of outcomes.</exception>

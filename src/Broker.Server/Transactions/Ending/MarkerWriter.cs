@@ -37,7 +37,7 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
         Term coordinator,
         CancellationToken cancellation)
     {
-        var calls = new SortedDictionary<BrokerId, List<(TopicPartition Partition, MarkerWish Wish)>>();
+        var calls = new SortedDictionary<BrokerId, List<(TopicPartition Partition, MarkerRequest Wish)>>();
         var gone = new List<TopicPartition>();
         bool numbers = cluster.Image.Level >= FeatureLevel.OverlappingTransactions;
         foreach (TopicPartition partition in partitions)
@@ -69,7 +69,7 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
 
     private async Task<IReadOnlyList<TopicPartition>> CallAsync(
         BrokerId leader,
-        List<(TopicPartition Partition, MarkerWish Wish)> wishes,
+        List<(TopicPartition Partition, MarkerRequest Wish)> wishes,
         CancellationToken cancellation)
     {
         ImmutableArray<EndOutcome>? outcomes = await transport.CallAsync(
@@ -99,7 +99,7 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
             ? topic
             : null;
 
-    private static MarkerWish WishOf(
+    private static MarkerRequest WishOf(
         TransactionState state, TopicImage topic, TopicPartition partition, LeaderView leader, Term coordinator) => new(
         new PartitionId(topic.Id, partition.Partition),
         leader.Epoch.Value,

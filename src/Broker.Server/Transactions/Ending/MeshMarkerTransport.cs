@@ -8,7 +8,7 @@ namespace Broker.Server.Transactions.Ending;
 
 /// <summary>Sends markers as peer calls, over the replication connections.</summary>
 /// <param name="here">Writes the markers of partitions that this broker leads.</param>
-internal sealed class MeshMarkerTransport(BrokerId self, PeerMesh mesh, MarkersHere here) : IMarkerTransport
+internal sealed class MeshMarkerTransport(BrokerId self, PeerMesh mesh, LocalMarkers here) : IMarkerTransport
 {
     private static readonly PeerMethod Method = PeerMethods.WriteMarkers;
 
@@ -18,7 +18,7 @@ internal sealed class MeshMarkerTransport(BrokerId self, PeerMesh mesh, MarkersH
         async (_, body, _) => MarkerJson.Encode(await here.WriteAsync(MarkerJson.DecodeWishes(body.Span))));
 
     public async ValueTask<ImmutableArray<EndOutcome>?> CallAsync(
-        BrokerId leader, ImmutableArray<MarkerWish> wishes, TimeSpan patience, CancellationToken cancellation)
+        BrokerId leader, ImmutableArray<MarkerRequest> wishes, TimeSpan patience, CancellationToken cancellation)
     {
         if (leader == self)
             return await here.WriteAsync(wishes);

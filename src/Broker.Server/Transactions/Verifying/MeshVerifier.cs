@@ -13,7 +13,7 @@ namespace Broker.Server.Transactions.Verifying;
 /// <inheritdoc cref="ITransactionVerifier"/>
 /// <param name="here">Verifies the transactional ids that this broker coordinates.</param>
 internal sealed class MeshVerifier(
-    IClusterView cluster, PeerMesh mesh, Func<VerificationAsk, Task<VerificationReply>> here) : ITransactionVerifier
+    IClusterView cluster, PeerMesh mesh, Func<VerificationRequest, Task<VerificationReply>> here) : ITransactionVerifier
 {
     private static readonly PeerMethod Method = PeerMethods.VerifyTransaction;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -32,7 +32,7 @@ internal sealed class MeshVerifier(
             return Verification.Refuse(PartitionFault.Busy);
         }
 
-        var ask = new VerificationAsk(
+        var ask = new VerificationRequest(
             claim.Id, claim.Producer.Value, claim.Epoch, topic.Name, partition.Index, claim.Joins);
         BrokerId leader = cluster.LeaderOf(
             coordinators, KeyPartitions.Of(claim.Id, coordinators.Partitions.Count)).Leader;
@@ -47,7 +47,7 @@ internal sealed class MeshVerifier(
             };
     }
 
-    private async Task<VerificationReply?> AskAsync(BrokerId leader, VerificationAsk ask)
+    private async Task<VerificationReply?> AskAsync(BrokerId leader, VerificationRequest ask)
     {
         PeerReply reply = await mesh.CallAsync(
             leader, Method, VerificationJson.Encode(ask), Patience, CancellationToken.None);

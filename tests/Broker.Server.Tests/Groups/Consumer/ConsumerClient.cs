@@ -24,7 +24,7 @@ internal sealed class ConsumerClient(string name, string? instance)
 
     public IReadOnlyList<string> Topics { get; set; } = ["a", "b"];
 
-    public HeartbeatAsk Beat() => new()
+    public HeartbeatArgs Beat() => new()
     {
         MemberId = Id,
         Epoch = Epoch,
@@ -36,9 +36,9 @@ internal sealed class ConsumerClient(string name, string? instance)
         Owned = Owned,
     };
 
-    public HeartbeatAsk Leave(bool isBack = false)
+    public HeartbeatArgs Leave(bool isBack = false)
     {
-        HeartbeatAsk ask = Beat() with { Epoch = isBack && Instance is not null ? -2 : -1 };
+        HeartbeatArgs ask = Beat() with { Epoch = isBack && Instance is not null ? -2 : -1 };
         Restart();
         return ask;
     }
@@ -57,7 +57,7 @@ internal sealed class ConsumerClient(string name, string? instance)
     public void Follow() => Owned = Told;
 
     /// <summary>Null: the answer was lost.</summary>
-    public void Hear(HeartbeatAnswer? answer)
+    public void Hear(HeartbeatResult? answer)
     {
         switch (answer?.Error)
         {

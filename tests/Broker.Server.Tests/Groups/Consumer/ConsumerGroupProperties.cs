@@ -62,7 +62,7 @@ public sealed class ConsumerGroupProperties
         Quieten(world, well);
         Assert.Equal(ConsumerGroupState.Stable, world.Group.State);
         Assert.Equal(well.Select(client => client.Id).Order(), world.Group.Members.Keys.Order());
-        Assert.All(well, client => Assert.Equal(world.Group.Members[client.Id].Holding.Assigned, client.Owned));
+        Assert.All(well, client => Assert.Equal(world.Group.Members[client.Id].Current.Assigned, client.Owned));
         AssertAllIsRead(world, well);
 
         // Nobody comes or goes any more, and what is new is read all the same.

@@ -81,17 +81,17 @@ internal sealed class ConsumerWorld
 
     // One that did not hear of the last epoch is fenced with its next heartbeat, if it reads what is not its own.
     private bool IsMember(ConsumerClient client) =>
-        Group.Members.GetValueOrDefault(client.Id)?.Holding is { } holding
+        Group.Members.GetValueOrDefault(client.Id)?.Current is { } holding
         && (client.Epoch == holding.Epoch
             || (client.Epoch == holding.PreviousEpoch && client.Owned.IsWithin(holding.Assigned)));
 
     private void Decide(
         IReadOnlyList<string> lost,
-        IReadOnlyList<HeartbeatAsk> asks,
+        IReadOnlyList<HeartbeatArgs> asks,
         IReadOnlyList<ConsumerClient> clients,
         double faults)
     {
-        (ConsumerGroup after, IReadOnlyList<HeartbeatAnswer> answers) =
+        (ConsumerGroup after, IReadOnlyList<HeartbeatResult> answers) =
             Round.Decide(Group, lost, asks, Topics, _areTopicsNew, Options);
         bool isWritten = _random.NextDouble() >= faults;
         if (isWritten)
@@ -108,9 +108,9 @@ internal sealed class ConsumerWorld
 
         for (int i = 0; i < clients.Count; i++)
         {
-            HeartbeatAnswer answer = isWritten
+            HeartbeatResult answer = isWritten
                 ? answers[i]
-                : HeartbeatAnswer.Refuse(ErrorCode.CoordinatorNotAvailable, clients[i].Id);
+                : HeartbeatResult.Refuse(ErrorCode.CoordinatorNotAvailable, clients[i].Id);
             clients[i].Hear(_random.NextDouble() < faults ? null : answer);
         }
     }

@@ -89,7 +89,7 @@ public sealed class ShareCoordinatorTests : IDisposable
     {
         await BeatAsync("a", 0);
         await _bench.StoreAsync("consumers", 1);
-        var join = new HeartbeatAsk { MemberId = "c", Epoch = 0, ClientId = "", ClientHost = "" };
+        var join = new HeartbeatArgs { MemberId = "c", Epoch = 0, ClientId = "", ClientHost = "" };
 
         Assert.Equal(ErrorCode.GroupIdNotFound, (await Send("a", 0, "consumers")).Error);
         Assert.Equal(ErrorCode.GroupIdNotFound, (await _bench.Coordinator.HeartbeatAsync("g", join)).Error);

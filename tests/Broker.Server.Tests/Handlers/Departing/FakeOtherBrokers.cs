@@ -25,7 +25,7 @@ internal sealed class FakeOtherBrokers : IOtherBrokers
             return new PeerReply(PeerCallStatus.Unavailable, default);
 
         LastVersion = BinaryPrimitives.ReadInt16BigEndian(request.Span[sizeof(short)..]);
-        var passedOn = new PassedOnRequests(bench.Dispatcher, NullLogger.Instance);
+        var passedOn = new ForwardedRequests(bench.Dispatcher, NullLogger.Instance);
         ReadOnlyMemory<byte> body = await passedOn.AnswerAsync(Caller, request);
         return LosesAnswers ? new PeerReply(PeerCallStatus.Lost, default) : new PeerReply(PeerCallStatus.Ok, body);
     }

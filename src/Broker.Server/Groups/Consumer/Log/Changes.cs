@@ -16,7 +16,7 @@ internal static class Changes
         string group = after.Id;
         foreach (string gone in before.Members.Keys.Where(id => !after.Members.ContainsKey(id)))
         {
-            yield return new HoldingRecord(group, gone, null);
+            yield return new AssignmentRecord(group, gone, null);
             yield return new TargetRecord(group, gone, null);
             yield return new SubscriptionRecord(group, gone, null);
         }
@@ -47,8 +47,8 @@ internal static class Changes
             yield return new TargetEpochRecord(group, after.TargetEpoch);
         foreach ((ConsumerMember? old, ConsumerMember member) in changed)
         {
-            if (!member.Holding.Equals(old?.Holding))
-                yield return new HoldingRecord(group, member.Id, member.Holding);
+            if (!member.Current.Equals(old?.Current))
+                yield return new AssignmentRecord(group, member.Id, member.Current);
         }
     }
 }

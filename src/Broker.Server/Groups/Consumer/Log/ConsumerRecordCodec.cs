@@ -11,7 +11,7 @@ internal static class ConsumerRecordCodec
     private const short Subscription = 5;
     private const short TargetEpoch = 6;
     private const short Target = 7;
-    private const short Holding = 8;
+    private const short Current = 8;
 
     /// <summary>Returns the key's version, the key and the value, which is null for a tombstone.</summary>
     public static (short Version, IMessagePart Key, IMessagePart? Value) Encode(ConsumerGroupRecord record) =>
@@ -25,10 +25,10 @@ internal static class ConsumerRecordCodec
                 : new ConsumerGroupTargetAssignmentMetadataValue { AssignmentEpoch = epoch.Epoch }),
             TopicsRecord topics => (Topics, KeyOf(record), topics.Topics.IsEmpty
                 ? null
-                : MemberForms.ValueOf(topics.Topics)),
-            SubscriptionRecord member => (Subscription, KeyOf(member), MemberForms.ValueOf(member.Subscription)),
-            TargetRecord member => (Target, KeyOf(member), MemberForms.ValueOf(member.Target)),
-            HoldingRecord member => (Holding, KeyOf(member), MemberForms.ValueOf(member.Holding)),
+                : MemberCodec.ValueOf(topics.Topics)),
+            SubscriptionRecord member => (Subscription, KeyOf(member), MemberCodec.ValueOf(member.Subscription)),
+            TargetRecord member => (Target, KeyOf(member), MemberCodec.ValueOf(member.Target)),
+            AssignmentRecord member => (Current, KeyOf(member), MemberCodec.ValueOf(member.Current)),
             _ => throw new InvalidOperationException($"{record} cannot be serialized."),
         };
 
@@ -36,7 +36,7 @@ internal static class ConsumerRecordCodec
     /// <exception cref="ProtocolException">The record is malformed, or its value has an unknown version.</exception>
     public static ConsumerGroupRecord? Decode(short version, ref ProtocolReader key, ReadOnlyMemory<byte>? value)
     {
-        if (version is Subscription or Target or Holding)
+        if (version is Subscription or Target or Current)
             return DecodeMember(version, ref key, value);
         if (version is not (Epoch or Topics or TargetEpoch))
             return null;
@@ -48,7 +48,7 @@ internal static class ConsumerRecordCodec
             Epoch => EpochOf(of.Group, Read<ConsumerGroupMetadataValue>(value)),
             TargetEpoch => new TargetEpochRecord(
                 of.Group, Read<ConsumerGroupTargetAssignmentMetadataValue>(value)?.AssignmentEpoch ?? 0),
-            _ => new TopicsRecord(of.Group, MemberForms.TopicsOf(Read<ConsumerGroupPartitionMetadataValue>(value))),
+            _ => new TopicsRecord(of.Group, MemberCodec.TopicsOf(Read<ConsumerGroupPartitionMetadataValue>(value))),
         };
     }
 
@@ -59,11 +59,11 @@ internal static class ConsumerRecordCodec
         return version switch
         {
             Subscription => new SubscriptionRecord(
-                of.Group, of.Member, MemberForms.SubscriptionOf(Read<ConsumerGroupMemberMetadataValue>(value))),
+                of.Group, of.Member, MemberCodec.SubscriptionOf(Read<ConsumerGroupMemberMetadataValue>(value))),
             Target => new TargetRecord(
-                of.Group, of.Member, MemberForms.TargetOf(Read<ConsumerGroupTargetAssignmentMemberValue>(value))),
-            _ => new HoldingRecord(
-                of.Group, of.Member, MemberForms.HoldingOf(Read<ConsumerGroupCurrentMemberAssignmentValue>(value))),
+                of.Group, of.Member, MemberCodec.TargetOf(Read<ConsumerGroupTargetAssignmentMemberValue>(value))),
+            _ => new AssignmentRecord(
+                of.Group, of.Member, MemberCodec.AssignmentOf(Read<ConsumerGroupCurrentMemberAssignmentValue>(value))),
         };
     }
 

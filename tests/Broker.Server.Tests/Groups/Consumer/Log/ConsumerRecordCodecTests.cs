@@ -21,7 +21,7 @@ public sealed class ConsumerRecordCodecTests
 
     [Fact]
     public void What_a_member_has_is_told_with_what_it_gives_up() => Check(
-        new HoldingRecord("g", "m", new Holding(
+        new AssignmentRecord("g", "m", new CurrentAssignment(
             5, 4, MemberState.Revoking, PartitionSet.Of([Partition]), PartitionSet.Empty)),
         "0008" + "000167" + "00016D",
         "0000" + "00000005" + "00000004" + "01" + "02" + Topic + "02" + "00000003" + "00" + "01" + "00");

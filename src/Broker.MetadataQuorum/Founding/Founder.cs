@@ -1,6 +1,0 @@
-using Broker.Model;
-
-namespace Broker.MetadataQuorum;
-
-/// <summary>A voter of the initial configuration, and the incarnation with which it took part.</summary>
-internal readonly record struct Founder(BrokerId Broker, Incarnation Incarnation);
