@@ -364,6 +364,8 @@ public sealed class AdminClient : IAdminClient
     /// <summary>What the broker may take; less than this side waits, so that its answer still arrives.</summary>
     internal int TimeoutMs => (int)(_options.RequestTimeout.TotalMilliseconds * 0.8);
 
+    internal AdminOperations Operations => field ??= new(_options, _metadata, this);
+
     /// <summary>For questions only: several brokers may get it. Changes go by <see cref="TellAsync"/>.</summary>
     internal async Task<TResponse> AskAnyAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
         where TResponse : class, IResponse, new()
@@ -426,7 +428,7 @@ public sealed class AdminClient : IAdminClient
     private Task DiscoverAsync(CancellationToken token) =>
         _metadata.Current.Brokers.Count == 0 ? _metadata.RefreshAsync(token) : Task.CompletedTask;
 
-    private async Task<BrokerConnection> ConnectToControllerAsync(CancellationToken token)
+    internal async Task<BrokerConnection> ConnectToControllerAsync(CancellationToken token)
     {
         // A former controller that is cut off from its peers still accepts connections, and lets every change time out.
         ClusterSnapshot snapshot = _metadata.Current;

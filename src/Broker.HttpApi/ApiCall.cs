@@ -6,6 +6,7 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Replication;
 using Broker.Server;
 using Broker.Server.Http;
@@ -82,6 +83,11 @@ public sealed class ApiCall
 
     internal T Resolve<T>()
         where T : notnull => Http.RequestServices.GetRequiredService<T>();
+
+    internal Task<TResponse> RunAsync<TRequest, TResponse>(
+        AdminOperation<TRequest, TResponse> operation, TRequest request)
+        where TRequest : class
+        where TResponse : class => Services.Admin.RunAsync(Context, operation, request);
 
     internal void RequireCluster(AclOperation operation) => Require(operation, Resource.Cluster);
 

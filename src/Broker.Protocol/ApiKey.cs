@@ -92,4 +92,7 @@ public enum ApiKey : short
     DescribeShareGroupOffsets = 90,
     AlterShareGroupOffsets = 91,
     DeleteShareGroupOffsets = 92,
+
+    /// <summary>This broker's own API. The key is far from those of Kafka and of other vendors.</summary>
+    Admin = 1700,
 }

@@ -141,7 +141,7 @@ internal sealed class ScriptedBroker : IAsyncDisposable
     private ApiVersionsResponse Versions()
     {
         var response = new ApiVersionsResponse();
-        foreach (ApiDescription api in ApiCatalogue.All.Where(each => each.Key != ApiKey.SaslHandshake))
+        foreach (ApiDescription api in ApiCatalogue.All.Where(a => a.Key is not (ApiKey.SaslHandshake or ApiKey.Admin)))
         {
             ApiVersionsResponse.ApiVersion served = response.ApiKeys.Add();
             (served.ApiKey, served.MinVersion) = ((short)api.Key, api.MinVersion);

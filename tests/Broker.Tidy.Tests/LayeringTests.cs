@@ -8,6 +8,9 @@ public sealed class LayeringTests
 {
     private const string Root = "Broker.Server";
 
+    /// <summary>Admin operations span brokers, so they are above the routing layer.</summary>
+    private const string Admin = "Services/Admin";
+
     /// <summary>Top-level namespaces, lowest first. Child namespaces belong to their parent.</summary>
     private static readonly string[] Order =
     [
@@ -16,7 +19,7 @@ public sealed class LayeringTests
         "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Queues", "Groups",
         "Transactions",
         "Monitoring", "Services",
-        "Network", "Handlers", "Routing",
+        "Network", "Handlers", "Routing", Admin,
         "Environment", "Recovery", "Node", "Http",
     ];
 
@@ -56,7 +59,7 @@ public sealed class LayeringTests
     [Fact]
     public void Services_do_not_know_Kafka_messages() => Report.None(
         from file in Files
-        where LayerOf(file) == "Services" && Imports(file).Contains("Broker.Protocol.Messages")
+        where (LayerOf(file) is "Services" or Admin) && Imports(file).Contains("Broker.Protocol.Messages")
         select file.Path,
         "services are protocol-neutral");
 
@@ -78,7 +81,8 @@ public sealed class LayeringTests
     private static string NamespaceOf(SourceFile file) => file.FolderInRoom.Replace('/', '.');
 
     private static string LayerOf(SourceFile file) =>
-        Pinned.GetValueOrDefault(file.Stem) ?? file.FolderInRoom.Split('/').ElementAtOrDefault(1) ?? "";
+        file.FolderInRoom.StartsWith($"{Root}/{Admin}", StringComparison.Ordinal) ? Admin
+        : Pinned.GetValueOrDefault(file.Stem) ?? file.FolderInRoom.Split('/').ElementAtOrDefault(1) ?? "";
 
     private static int RankOf(SourceFile file) => Array.IndexOf(Order, LayerOf(file));
 

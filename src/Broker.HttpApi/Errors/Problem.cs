@@ -5,6 +5,7 @@ using Broker.HttpApi.Subjects;
 using Broker.Protocol;
 using Broker.SchemaRegistry;
 using Broker.Server.Routing;
+using Broker.Server.Services;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -26,6 +27,7 @@ internal sealed record Problem(string Title, int Status, string Code, string Det
         {
             Results = known.Results,
         },
+        AdminException failed => From(KafkaErrors.Of(failed.Code, failed.Message)),
         RequestException refused => From(KafkaErrors.Of(refused.Code, refused.Message)),
         RegistryException registry => RegistryAccess.ProblemOf(registry),
         UnreachableException => Of(503, "BROKER_NOT_AVAILABLE", failure.Message, KafkaErrors.UnavailableRemedy),

@@ -42,7 +42,9 @@ internal sealed class ApiVersionsHandler : ApiHandler
         var answer = new ApiVersionsResponse();
         if (Api.CanRead(version))
         {
-            Fill(answer, _apis);
+            // Some clients fail on a key that Kafka does not define.
+            bool isSdk = context.Session.IsOfSdk;
+            Fill(answer, _apis.Where(api => isSdk || api.Key != ApiKey.Admin));
             FillFeatures(answer, _cluster.Image);
         }
         else

@@ -17,9 +17,17 @@ public sealed record ClientIdentity(string Listener, string Address)
     /// <summary>An HTTP caller. The broker that received its request charges its byte-rate quotas.</summary>
     internal bool IsTunneled { get; private init; }
 
+    /// <summary>The broker that opened the tunnel has checked the ACLs.</summary>
+    internal bool IsAuthorized { get; private init; }
+
     internal static ClientIdentity Of(string listener, IClientTransport transport) =>
         transport is TunnelTransport tunnel
-            ? new(listener, tunnel.RemoteAddress) { Principal = tunnel.Principal, IsTunneled = true }
+            ? new(listener, tunnel.RemoteAddress)
+            {
+                Principal = tunnel.Principal,
+                IsTunneled = true,
+                IsAuthorized = tunnel.IsAuthorized,
+            }
             : new(listener, transport.RemoteAddress);
 
     public static ClientIdentity Of(BrokerId broker) =>

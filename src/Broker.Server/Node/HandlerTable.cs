@@ -149,6 +149,7 @@ internal static class HandlerTable
         },
         new UnregisterBrokerHandler(services.ClusterService),
         new ListConfigResourcesHandler(services.ConfigService),
+        new AdminHandler(services.Admin),
     ];
 
     private static ApiHandler[] OfSecurity(NodeServices services) =>

@@ -4,6 +4,7 @@ using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Lanes;
 using Broker.Server.Routing.Reading;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Routing.Writing;
 
@@ -26,7 +27,7 @@ internal static class NodeRouting
             services.Loggers.CreateLogger("Broker.Handlers"));
         var checks = new EntryChecks(services.Options.Security.RequiresAuthentication, services.Authorizer.IsEnabled);
         var lanes = new PeerLanes(mesh, services.Cluster, checks, services.Options.Resources.LaneBytes, services.Time);
-        var pool = new TunnelPool(tunnels, services.Time);
+        var pool = new TunnelPool(tunnels, checks.Authorizes, services.Time);
         var fallback = new TunnelCalls(services.Cluster, pool, mesh);
         var leaders = new LeaderCalls(services.Cluster, local, lanes, fallback, services.Deadlines);
         var subscriptions =
@@ -34,6 +35,7 @@ internal static class NodeRouting
         var router = new Router(lanes, pool)
         {
             Leaders = leaders,
+            Requests = new BrokerRequests(leaders, pool, services.CoordinatorTopics.Offsets),
             Authorizer = services.Authorizer,
             Quotas = services.QuotaLimiter,
             Metadata = services.MetadataService,

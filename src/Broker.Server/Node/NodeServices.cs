@@ -68,6 +68,9 @@ internal sealed class NodeServices
 
     public TimeProvider Time => Deadlines.Time;
 
+    /// <summary><see cref="AdminTable"/> adds the operations, once the routing layer exists.</summary>
+    public AdminService Admin { get; } = new();
+
     public AuditLog Audit => field ??= new(Loggers.CreateLogger(AuditLog.Category));
 
     public Authorizer Authorizer =>

@@ -7,6 +7,7 @@ using Broker.Server.Partitions.Reading;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Lanes;
 using Broker.Server.Routing.Reading;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
@@ -28,6 +29,8 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
     private uint _sessions;
 
     public required LeaderCalls Leaders { get; init; }
+
+    public required BrokerRequests Requests { get; init; }
 
     public required Authorizer Authorizer { get; init; }
 

@@ -103,7 +103,9 @@ public sealed class ApiAuthorizationTests : IDisposable
         _bench.Partitions.Host(_topic, 0).Producers = new(PartitionFault.None, []);
     }
 
-    public static TheoryData<ApiKey> Apis => [.. ApiCatalogue.All.Select(api => api.Key).Except(NeedNoAcl)];
+    // Each admin operation has its own ACLs, which AdminAuthorizationTests checks.
+    public static TheoryData<ApiKey> Apis =>
+        [.. ApiCatalogue.All.Select(api => api.Key).Except([.. NeedNoAcl, ApiKey.Admin])];
 
     public void Dispose() => _bench.Dispose();
 

@@ -18,7 +18,10 @@ internal readonly record struct RequestContext(
     public string Listener => Session.Client.Listener;
 
     public CallContext Call =>
-        new(Session.Client.Principal, Session.Client.Address, Header.ClientId ?? "", Listener, Session.Closed);
+        new(Session.Client.Principal, Session.Client.Address, Header.ClientId ?? "", Listener, Session.Closed)
+        {
+            IsAuthorized = Session.Client.IsAuthorized,
+        };
 
     /// <summary>Null if no quota can apply to this request.</summary>
     public QuotaLimiter? Quotas { get; init; }

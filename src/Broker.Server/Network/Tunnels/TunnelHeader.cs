@@ -4,7 +4,8 @@ using Broker.Server.Security;
 namespace Broker.Server.Network.Tunnels;
 
 /// <summary>The caller, which the opening broker sends first. Later versions may append fields.</summary>
-internal sealed record TunnelHeader(Principal Principal, string Address)
+/// <param name="IsAuthorized">The opening broker has checked the ACLs. Release 1.0.0 ignores this field.</param>
+internal sealed record TunnelHeader(Principal Principal, string Address, bool IsAuthorized = false)
 {
     private const int MaxBytes = 128 << 10;
 
@@ -24,7 +25,8 @@ internal sealed record TunnelHeader(Principal Principal, string Address)
             List<string> roles = [];
             for (int left = reader.ReadInt32(); left > 0; left--)
                 roles.Add(reader.ReadString());
-            return new TunnelHeader(new Principal(name) { Roles = [.. roles] }, address);
+            bool isAuthorized = reader.BaseStream.Position < length && reader.ReadBoolean();
+            return new TunnelHeader(new Principal(name) { Roles = [.. roles] }, address, isAuthorized);
         }
         catch (FormatException malformed)
         {
@@ -42,6 +44,8 @@ internal sealed record TunnelHeader(Principal Principal, string Address)
         writer.Write(Principal.Roles.Length);
         foreach (string role in Principal.Roles)
             writer.Write(role);
+        if (IsAuthorized)
+            writer.Write(true);
         byte[] bytes = buffer.ToArray();
         BinaryPrimitives.WriteInt32LittleEndian(bytes, bytes.Length - sizeof(int));
         return bytes;

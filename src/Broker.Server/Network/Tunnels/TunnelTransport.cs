@@ -11,6 +11,8 @@ internal sealed class TunnelTransport(Stream stream, TunnelHeader header) : ICli
 
     public Principal Principal => header.Principal;
 
+    public bool IsAuthorized => header.IsAuthorized;
+
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {
         try

@@ -9,8 +9,9 @@ using Broker.Server.Services;
 
 namespace Broker.Server.Routing.Calls;
 
-/// <summary>The tunnels of <see cref="TunnelCalls"/>. Each carries one request at a time. Thread-safe.</summary>
-internal sealed class TunnelPool(ClientTunnels tunnels, TimeProvider time)
+/// <summary>Sends Kafka requests over tunnels. Each tunnel carries one request at a time. Thread-safe.</summary>
+/// <param name="authorizes">Whether this broker checks ACLs. If not, the receiver must still do so.</param>
+internal sealed class TunnelPool(ClientTunnels tunnels, bool authorizes, TimeProvider time)
 {
     /// <summary>
     /// Limits the tunnels in use per broker, so a hung broker delays no other, and the idle ones in total.
@@ -30,7 +31,7 @@ internal sealed class TunnelPool(ClientTunnels tunnels, TimeProvider time)
         BrokerRegistration broker, CallContext caller, IRequestFor<TResponse> request, short version)
         where TResponse : class, IResponse, new()
     {
-        var header = new TunnelHeader(caller.Principal, caller.Address);
+        var header = new TunnelHeader(caller.Principal, caller.Address, authorizes && caller.IsAuthorized);
         string key = $"{broker.Id} {broker.Process} {Convert.ToBase64String(header.ToBytes())}";
         Stream? stream = null;
         Turns? entered = null;

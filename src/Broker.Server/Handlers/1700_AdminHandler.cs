@@ -1,0 +1,33 @@
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Services;
+
+namespace Broker.Server.Handlers;
+
+/// <summary>Admin, version 0, at any broker. An unknown operation gets UNSUPPORTED_VERSION.</summary>
+internal sealed class AdminHandler(AdminService admin) : MessageHandler<AdminRequest, AdminResponse>(ApiKey.Admin)
+{
+    /// <summary>Decoded JSON is much larger than its text, and is decoded before the caller is authorized.</summary>
+    private const int MaxBodyBytes = 256 << 10;
+
+    protected override void TakeBytes(AdminRequest request) => request.Body = request.Body.ToArray();
+
+    protected override async ValueTask<bool> AnswerAsync(
+        Exchange<AdminRequest, AdminResponse> exchange, RequestContext context)
+    {
+        (AdminRequest request, AdminResponse response) = (exchange.Request, exchange.Response);
+        try
+        {
+            response.Body = request.Body.Length <= MaxBodyBytes
+                ? await admin.RunAsync(context.CallWithin(request.TimeoutMs), request.Operation, request.Body)
+                : throw new AdminException(ErrorCode.InvalidRequest, $"The request exceeds {MaxBodyBytes} bytes.");
+        }
+        catch (AdminException failure)
+        {
+            (response.ErrorCode, response.ErrorMessage) = (failure.Code, failure.Message);
+        }
+
+        return true;
+    }
+}

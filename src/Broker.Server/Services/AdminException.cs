@@ -1,0 +1,20 @@
+using Broker.Protocol;
+
+namespace Broker.Server.Services;
+
+/// <summary>Ends an admin operation with an error for its caller.</summary>
+/// <param name="message">The cause and the remedy. Null uses the code's standard text.</param>
+internal sealed class AdminException(ErrorCode code, string? message) : Exception(message ?? ErrorText.MessageFor(code))
+{
+    public ErrorCode Code => code;
+
+    public static void ThrowIfFailed(ErrorCode code, string? message = null)
+    {
+        if (code != ErrorCode.None)
+            throw new AdminException(code, message);
+    }
+
+    /// <param name="result">Such as a denial of the authorizer. Null is a success.</param>
+    public static void ThrowIfFailed((ErrorCode Code, string? Message)? result) =>
+        ThrowIfFailed(result?.Code ?? ErrorCode.None, result?.Message);
+}
