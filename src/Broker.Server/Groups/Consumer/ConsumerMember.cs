@@ -13,7 +13,7 @@ internal sealed record ConsumerMember(string Id)
 
     /// <summary>Whether the partition is assigned or pending revocation, so no other member may get it.</summary>
     public bool Holds(PartitionId partition) =>
-        Current.Assigned.Contains(partition) || CurrentAssignment.Revoking.Contains(partition);
+        Current.Assigned.Contains(partition) || Current.Revoking.Contains(partition);
 
     /// <summary>Whether the member has reached the target assignment of that epoch.</summary>
     public bool IsSettledIn(int epoch) => Current.State == MemberState.Stable && Current.Epoch == epoch;

@@ -10,14 +10,14 @@ namespace Broker.Server.Transactions.Ending;
 internal sealed partial class MarkerJson : JsonSerializerContext
 {
     public static byte[] Encode(ImmutableArray<MarkerRequest> wishes) =>
-        JsonSerializer.SerializeToUtf8Bytes(wishes, Default.ImmutableArrayMarkerWish);
+        JsonSerializer.SerializeToUtf8Bytes(wishes, Default.ImmutableArrayMarkerRequest);
 
     public static byte[] Encode(ImmutableArray<EndOutcome> outcomes) =>
         JsonSerializer.SerializeToUtf8Bytes(outcomes, Default.ImmutableArrayEndOutcome);
 
     /// <exception cref="JsonException">The bytes are not a list of marker requests.</exception>
     public static ImmutableArray<MarkerRequest> DecodeWishes(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, Default.ImmutableArrayMarkerWish);
+        JsonSerializer.Deserialize(bytes, Default.ImmutableArrayMarkerRequest);
 
     /// <exception cref="JsonException">The bytes are not a list of outcomes.</exception>
     public static ImmutableArray<EndOutcome> DecodeOutcomes(ReadOnlySpan<byte> bytes) =>

@@ -5,5 +5,5 @@ internal sealed record AssignmentRecord(string Group, string Member, CurrentAssi
     : MemberRecord(Group, Member)
 {
     protected override ConsumerMember ApplyTo(ConsumerMember member) =>
-        member with { Current = CurrentAssignment ?? Consumer.Current.Nothing };
+        member with { Current = Current ?? CurrentAssignment.Nothing };
 }
