@@ -12,21 +12,6 @@ public static class QueueOperations
         };
 }
 
-/// <summary>Null selects the broker's default.</summary>
-/// <param name="MaxBytes">The backlog limit per partition; -1 for none.</param>
-/// <param name="Configs">Group and topic configs.</param>
-/// <param name="ConvertTopic">Turns an existing topic into the queue.</param>
-public sealed record CreateQueueRequest(
-    string Name,
-    int? Partitions = null,
-    short? ReplicationFactor = null,
-    long? MaxBytes = null,
-    IReadOnlyDictionary<string, string?>? Configs = null,
-    bool ConvertTopic = false);
-
-/// <param name="Created">False if the queue already existed.</param>
-public sealed record CreateQueueResponse(bool Created);
-
 [JsonSourceGenerationOptions(
     GenerationMode = JsonSourceGenerationMode.Metadata,
     RespectNullableAnnotations = true,

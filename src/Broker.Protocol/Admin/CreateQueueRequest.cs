@@ -1,0 +1,13 @@
+namespace Broker.Protocol.Admin;
+
+/// <summary>Null selects the broker's default.</summary>
+/// <param name="MaxBytes">The backlog limit per partition; -1 for none.</param>
+/// <param name="Configs">Group and topic configs.</param>
+/// <param name="ConvertTopic">Turns an existing topic into the queue.</param>
+public sealed record CreateQueueRequest(
+    string Name,
+    int? Partitions = null,
+    short? ReplicationFactor = null,
+    long? MaxBytes = null,
+    IReadOnlyDictionary<string, string?>? Configs = null,
+    bool ConvertTopic = false);
