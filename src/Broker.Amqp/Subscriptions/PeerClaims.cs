@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using Broker.Replication;
 using Broker.Server.Controller;
 
@@ -11,35 +10,38 @@ namespace Broker.Amqp.Subscriptions;
 /// </summary>
 internal sealed class PeerClaims(PeerMesh mesh, IClusterView cluster)
 {
-    private static readonly PeerMethod Method = PeerMethods.SubscriptionClaim;
+    public static readonly PeerCall<string, Claim> Call = new(
+        PeerMethods.SubscriptionClaim, PeerCodec.Text, new(Write, body => Read(body.Span)));
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    public void Serve(SubscriptionClaims claims) => mesh.Handle(Method, (_, body, _) =>
-    {
-        Claim claim = claims.Describe(Encoding.UTF8.GetString(body.Span));
-        byte[] response = new byte[1 + sizeof(long)];
-        response[0] = (byte)((claim.IsChanging ? 1 : 0) | (claim.Definition is null ? 0 : 2));
-        BinaryPrimitives.WriteInt64BigEndian(response.AsSpan(1), claim.Definition ?? 0);
-        return new(response);
-    });
+    public void Serve(SubscriptionClaims claims) => mesh.Serve(Call, (_, group) => claims.Describe(group));
 
     public async Task<Claim[]?> AskAsync(string group)
     {
-        byte[] request = Encoding.UTF8.GetBytes(group);
-        Task<PeerReply>[] calls = [.. cluster.Image.Brokers.Keys.Where(id => id != cluster.Self && cluster.IsAlive(id))
-            .Select(id => mesh.CallAsync(id, Method, request, Timeout, CancellationToken.None).AsTask())];
+        Task<PeerResult<Claim>>[] calls = [.. cluster.Image.Brokers.Keys
+            .Where(id => id != cluster.Self && cluster.IsAlive(id))
+            .Select(id => mesh.SendAsync(id, Call, group, Timeout, CancellationToken.None).AsTask())];
         List<Claim> claims = [];
-        foreach (Task<PeerReply> call in calls)
+        foreach (Task<PeerResult<Claim>> call in calls)
         {
             // A broker without an AMQP listener does not know the method, and has no claims.
-            PeerReply reply = await call;
+            PeerResult<Claim> reply = await call;
             if (reply.IsOk)
-                claims.Add(Read(reply.Body.Span));
+                claims.Add(reply.Value);
             else if (reply.Status != PeerCallStatus.UnknownMethod)
                 return null;
         }
 
         return [.. claims];
+    }
+
+    private static ReadOnlyMemory<byte> Write(Claim claim)
+    {
+        byte[] response = new byte[1 + sizeof(long)];
+        response[0] = (byte)((claim.IsChanging ? 1 : 0) | (claim.Definition is null ? 0 : 2));
+        BinaryPrimitives.WriteInt64BigEndian(response.AsSpan(1), claim.Definition ?? 0);
+        return response;
     }
 
     private static Claim Read(ReadOnlySpan<byte> response) => new(

@@ -5,10 +5,10 @@ public enum PeerCallStatus
 {
     Ok = 0,
 
-    /// <summary>The peer has no handler for the method.</summary>
+    /// <summary>The peer has no handler for the method, or the feature level is too low for the call.</summary>
     UnknownMethod = 1,
 
-    /// <summary>The handler threw; the peer has logged it. The outcome is unknown.</summary>
+    /// <summary>The handler threw or a body was malformed, which is logged. The outcome is unknown.</summary>
     Failed = 2,
 
     /// <summary>The peer has too many calls in flight; nothing was done.</summary>

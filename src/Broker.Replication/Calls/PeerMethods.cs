@@ -2,7 +2,7 @@ namespace Broker.Replication;
 
 /// <summary>
 /// The numbers of all calls between brokers. They are part of the peer protocol, so none is ever changed or reused.
-/// The class that handles a call defines its request and response.
+/// Each belongs to one <see cref="PeerCall{TRequest, TResponse}"/>, which defines its request and response.
 /// </summary>
 public static class PeerMethods
 {

@@ -14,7 +14,10 @@ namespace Broker.Replication;
 /// </remarks>
 internal sealed class CleanPoints
 {
-    private static readonly PeerMethod Method = PeerMethods.GetCleanPoints;
+    /// <summary>The response is a little-endian index, or empty if the broker has no such replica.</summary>
+    public static readonly PeerCall<PartitionId, LogIndex?> Call = new(
+        PeerMethods.GetCleanPoints, PartitionMessage.Codec, new(Encode, Decode));
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly PeerMesh _mesh;
@@ -22,7 +25,7 @@ internal sealed class CleanPoints
     public CleanPoints(PeerMesh mesh, Func<PartitionId, Replica?> find)
     {
         _mesh = mesh;
-        mesh.Handle(Method, (_, body, token) => AnswerAsync(find(PartitionMessage.Read(body)), token));
+        mesh.Serve(Call, async (_, id, token) => find(id) is { } replica ? await replica.CleanPointAsync(token) : null);
     }
 
     /// <summary>Returns zero if no leader can provide a clean point now.</summary>
@@ -34,20 +37,18 @@ internal sealed class CleanPoints
         if (leader == BrokerId.None)
             return LogIndex.Zero;
 
-        PeerReply reply = await _mesh.CallAsync(
-            leader, Method, PartitionMessage.Write(replica.Id), Patience, token);
-        return reply.Status == PeerCallStatus.Ok && reply.Body.Length == sizeof(long)
-            ? new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(reply.Body.Span))
-            : LogIndex.Zero;
+        return (await _mesh.SendAsync(leader, Call, replica.Id, Patience, token)).Value ?? LogIndex.Zero;
     }
 
-    private static async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(Replica? replica, CancellationToken token)
+    private static ReadOnlyMemory<byte> Encode(LogIndex? point)
     {
-        if (replica is null)
+        if (point is not { } index)
             return default;
-        LogIndex point = await replica.CleanPointAsync(token);
-        byte[] answer = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(answer, point.Value);
-        return answer;
+        byte[] body = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(body, index.Value);
+        return body;
     }
+
+    private static LogIndex? Decode(ReadOnlyMemory<byte> body) =>
+        body.IsEmpty ? null : new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(body.Span));
 }

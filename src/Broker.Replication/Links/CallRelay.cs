@@ -10,6 +10,16 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class CallRelay
 {
+    public static readonly PeerCall<Envelope, PeerReply> Call = new(
+        PeerMethods.Relay,
+        new(envelope => envelope.Encode(), Envelope.Decode),
+        new(
+            reply => (byte[])[(byte)reply.Status, .. reply.Body.Span],
+            body => new((PeerCallStatus)body.Span[0], body[1..])))
+    {
+        Path = PeerCallPath.Direct,
+    };
+
     private readonly PeerMesh _mesh;
     private readonly PeerDirectory _directory;
     private long _calls;
@@ -17,11 +27,7 @@ internal sealed class CallRelay
     public CallRelay(PeerMesh mesh, PeerDirectory directory)
     {
         (_mesh, _directory) = (mesh, directory);
-        mesh.Handle(PeerMethods.Relay, async (_, request, token) =>
-        {
-            PeerReply reply = await ServeAsync(Envelope.Decode(request), token);
-            return (byte[])[(byte)reply.Status, .. reply.Body.Span];
-        });
+        mesh.Serve(Call, (_, envelope, token) => ServeAsync(envelope, token));
     }
 
     public long Calls => Interlocked.Read(ref _calls);
@@ -32,6 +38,15 @@ internal sealed class CallRelay
         BrokerId via, BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout,
         CancellationToken token) =>
         SendAsync(via, new Envelope(_mesh.Self, peer, method, timeout, PeerTopology.MaxHops, false, body), token);
+
+    /// <summary>Sends a call over a chosen broker, to test that route.</summary>
+    public async ValueTask<PeerResult<TResponse>> ProbeAsync<TRequest, TResponse>(
+        BrokerId via, BrokerId peer, PeerCall<TRequest, TResponse> call, TRequest request, TimeSpan timeout)
+    {
+        PeerReply reply =
+            await CallAsync(via, peer, call.Method, call.Request.Encode(request), timeout, CancellationToken.None);
+        return call.ResultOf(request, reply, peer, _mesh.Context.Log);
+    }
 
     private async ValueTask<PeerReply> ServeAsync(Envelope call, CancellationToken token)
     {
@@ -56,19 +71,19 @@ internal sealed class CallRelay
 
     private async ValueTask<PeerReply> SendAsync(BrokerId next, Envelope call, CancellationToken token)
     {
-        if (call.Method != PeerMethods.Links)
+        if (call.Method != LinkReport.Call.Method)
             Interlocked.Increment(ref _calls);
-        PeerReply reply = await _mesh.CallDirectlyAsync(next, PeerMethods.Relay, call.Encode(), call.Timeout, token);
+        PeerResult<PeerReply> reply = await _mesh.SendAsync(next, Call, call, call.Timeout, token);
         return reply.Status switch
         {
-            PeerCallStatus.Ok => new PeerReply((PeerCallStatus)reply.Body.Span[0], reply.Body[1..]),
+            PeerCallStatus.Ok => reply.Value,
             PeerCallStatus.UnknownMethod => new PeerReply(PeerCallStatus.Unavailable, default),
-            _ => reply,
+            _ => new PeerReply(reply.Status, default),
         };
     }
 
     /// <param name="IsUnverified">A broker on the route admits peers without the secret.</param>
-    private sealed record Envelope(
+    internal sealed record Envelope(
         PeerIdentity Origin, BrokerId Target, PeerMethod Method, TimeSpan Timeout, int HopsLeft, bool IsUnverified,
         ReadOnlyMemory<byte> Body)
     {

@@ -15,8 +15,15 @@ internal sealed record LinkReport(
     ImmutableSortedSet<BrokerId> TwoWay,
     ImmutableSortedDictionary<BrokerId, int> Hops)
 {
+    private static readonly PeerCodec<LinkReport> Codec = new(report => report.Encode(), Decode);
+
+    public static readonly PeerCall<LinkReport, LinkReport> Call = new(PeerMethods.Links, Codec, Codec)
+    {
+        Path = PeerCallPath.Direct,
+    };
+
     /// <summary>Ignores trailing fields that a later version adds.</summary>
-    public static LinkReport Decode(ReadOnlyMemory<byte> bytes)
+    private static LinkReport Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);
         var process = new ProcessIncarnation(reader.ReadGuid());
@@ -30,7 +37,7 @@ internal sealed record LinkReport(
         return new LinkReport(process, isImpaired, twoWay.ToImmutable(), hops.ToImmutable());
     }
 
-    public ReadOnlyMemory<byte> Encode()
+    private ReadOnlyMemory<byte> Encode()
     {
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(bytes);

@@ -30,10 +30,10 @@ public sealed class PeerTopology
     internal PeerTopology(PeerMesh mesh, CallRelay relay)
     {
         (_mesh, _relay) = (mesh, relay);
-        mesh.Handle(PeerMethods.Links, (caller, body, _) =>
+        mesh.Serve(LinkReport.Call, (caller, report) =>
         {
-            Record(caller.Broker, LinkReport.Decode(body));
-            return ValueTask.FromResult(OwnReport());
+            Record(caller, report);
+            return OwnReport();
         });
     }
 
@@ -132,7 +132,7 @@ public sealed class PeerTopology
             return _reports.TryGetValue(broker, out var found) ? found.Report : null;
     }
 
-    private ReadOnlyMemory<byte> OwnReport()
+    private LinkReport OwnReport()
     {
         PeerLinkState[] links = [.. _mesh.DirectLinks];
         var hops = ImmutableSortedDictionary.CreateBuilder<BrokerId, int>();
@@ -147,7 +147,7 @@ public sealed class PeerTopology
             }
         }
 
-        return new LinkReport(_mesh.Self.Process, IsImpaired, TwoWay(links), hops.ToImmutable()).Encode();
+        return new LinkReport(_mesh.Self.Process, IsImpaired, TwoWay(links), hops.ToImmutable());
     }
 
     private void Record(BrokerId peer, LinkReport report)
@@ -160,7 +160,7 @@ public sealed class PeerTopology
     {
         try
         {
-            ReadOnlyMemory<byte> own = OwnReport();
+            LinkReport own = OwnReport();
             BrokerId[] neighbours = Peers(links, outbound: true);
             await Waiting.AllAsync(neighbours.Select(peer => CallAsync(peer, BrokerId.None, own)));
             await Waiting.AllAsync(Peers(links, outbound: false).Select(peer => ProbeAsync(peer, neighbours, own)));
@@ -172,7 +172,7 @@ public sealed class PeerTopology
     }
 
     /// <summary>Tries the shortest advertised route. Of several, it keeps one that works, or takes turns.</summary>
-    private async Task ProbeAsync(BrokerId peer, BrokerId[] neighbours, ReadOnlyMemory<byte> own)
+    private async Task ProbeAsync(BrokerId peer, BrokerId[] neighbours, LinkReport own)
     {
         int HopsFrom(BrokerId via) => ReportOf(via)?.Hops.GetValueOrDefault(peer, MaxHops) ?? MaxHops;
 
@@ -195,17 +195,15 @@ public sealed class PeerTopology
         }
     }
 
-    private async Task<LinkReport?> CallAsync(BrokerId peer, BrokerId via, ReadOnlyMemory<byte> own)
+    private async Task<LinkReport?> CallAsync(BrokerId peer, BrokerId via, LinkReport own)
     {
         // Well within a report's lifetime, so that one silent peer does not let the others' reports expire.
         TimeSpan timeout = _mesh.Context.Options.PingInterval * (via == BrokerId.None ? 1 : 1.5);
-        PeerReply reply = via == BrokerId.None
-            ? await _mesh.CallDirectlyAsync(peer, PeerMethods.Links, own, timeout, CancellationToken.None)
-            : await _relay.CallAsync(via, peer, PeerMethods.Links, own, timeout, CancellationToken.None);
-        if (!reply.IsOk)
+        PeerResult<LinkReport> reply = via == BrokerId.None
+            ? await _mesh.SendAsync(peer, LinkReport.Call, own, timeout, CancellationToken.None)
+            : await _relay.ProbeAsync(via, peer, LinkReport.Call, own, timeout);
+        if (reply.Value is not { } report)
             return null;
-
-        var report = LinkReport.Decode(reply.Body);
         Record(peer, report);
         return report;
     }

@@ -38,4 +38,7 @@ internal static partial class PeerLog
 
     [LoggerMessage(3011, LogLevel.Warning, "Cannot connect to broker {Broker}; relaying requests through broker {Via}")]
     public static partial void Relaying(this ILogger log, BrokerId broker, BrokerId via);
+
+    [LoggerMessage(3012, LogLevel.Warning, "Ignored the response of broker {Broker} to request {Method}: {Reason}")]
+    public static partial void MalformedResponse(this ILogger log, PeerMethod method, BrokerId broker, string reason);
 }

@@ -7,7 +7,7 @@ namespace Broker.Replication;
 /// This broker's connections with its peers. It dials every configured peer on the main and bulk lanes, accepts their
 /// connections, and carries Raft messages, calls and the metadata voters' raw streams. All members: any thread.
 /// </summary>
-public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
+public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 {
     private readonly PeerMeshContext _context;
     private readonly PeerDirectory _directory;
@@ -37,6 +37,9 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
 
     public PeerTopology Topology { get; }
 
+    /// <summary>Returns the cluster's feature level. Until it is set, no call that requires a level is sent.</summary>
+    public Func<int> ClusterLevel { get; set; } = () => 0;
+
     internal PeerMeshContext Context => _context;
 
     internal IEnumerable<PeerLinkState> DirectLinks => _links.Select(StateOf);
@@ -54,7 +57,23 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
         return _listener.Address;
     }
 
-    /// <summary>Registers the handler of a method. Each method has at most one.</summary>
+    /// <summary>
+    /// Registers a call's only handler, which gets the calling broker, the request and a token that is cancelled when
+    /// the mesh stops. It starts on the connection's thread and must not block. A malformed request or an exception is
+    /// logged, and the caller gets <see cref="PeerCallStatus.Failed"/>.
+    /// </summary>
+    public void Serve<TRequest, TResponse>(
+        PeerCall<TRequest, TResponse> peerCall,
+        Func<BrokerId, TRequest, CancellationToken, ValueTask<TResponse>> handler) =>
+        Handle(peerCall.Method, async (caller, body, token) =>
+            peerCall.Response.Encode(await handler(caller.Broker, peerCall.Request.Decode(body), token)));
+
+    /// <summary>Registers a handler that responds at once.</summary>
+    public void Serve<TRequest, TResponse>(
+        PeerCall<TRequest, TResponse> peerCall, Func<BrokerId, TRequest, TResponse> handler) =>
+        Serve(peerCall, (caller, request, _) => ValueTask.FromResult(handler(caller, request)));
+
+    /// <summary>The untyped form of <c>Serve</c>. Each method has at most one handler.</summary>
     public void Handle(PeerMethod method, PeerHandler handler) => _directory.Handle(method, handler);
 
     /// <summary>Accepts connections of the metadata lane from now on. The receiver disposes the stream.</summary>
@@ -113,25 +132,34 @@ public sealed class PeerMesh : IPeerObserver, IAsyncDisposable
     /// <summary>Whether the peer is disconnected, or has been silent much longer than it recently was.</summary>
     public bool IsOverdue(BrokerId broker) => _context.Inbound.GetValueOrDefault(broker)?.IsOverdue ?? true;
 
-    /// <summary>
-    /// Calls a peer, through other brokers if the direct link is down, and waits for its response. The outcome is a
-    /// value; only the token's cancellation throws.
-    /// </summary>
+    /// <inheritdoc/>
+    public async ValueTask<PeerResult<TResponse>> SendAsync<TRequest, TResponse>(
+        BrokerId peer, PeerCall<TRequest, TResponse> peerCall, TRequest request, TimeSpan timeout,
+        CancellationToken token)
+    {
+        if (peerCall.RequiredLevel > 0 && ClusterLevel() < peerCall.RequiredLevel)
+            return new(PeerCallStatus.UnknownMethod);
+        ReadOnlyMemory<byte> body = peerCall.Request.Encode(request);
+        PeerReply reply = await (peerCall.Path switch
+        {
+            PeerCallPath.Direct => CallDirectlyAsync(peer, peerCall.Method, body, timeout, token),
+            PeerCallPath.Bulk => CallAsync(Find(peer)?.Bulk, peerCall.Method, body, timeout, token),
+            _ => CallAsync(peer, peerCall.Method, body, timeout, token),
+        });
+        return peerCall.ResultOf(request, reply, peer, _context.Log);
+    }
+
+    /// <summary>The untyped form of <see cref="SendAsync"/> with <see cref="PeerCallPath.Any"/>.</summary>
     public ValueTask<PeerReply> CallAsync(
         BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken token) =>
         Topology.RelayTo(peer) is var via && via != BrokerId.None
             ? _callRelay.CallAsync(via, peer, method, body, timeout, token)
             : CallDirectlyAsync(peer, method, body, timeout, token);
 
-    /// <summary>Never relayed: for calls whose order matters, which a change of route would not keep.</summary>
+    /// <summary>The untyped form of <see cref="SendAsync"/> with <see cref="PeerCallPath.Direct"/>.</summary>
     public ValueTask<PeerReply> CallDirectlyAsync(
         BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken token) =>
         CallAsync(Find(peer)?.Main, method, body, timeout, token);
-
-    /// <summary>Calls on the bulk lane, for responses that are large enough to delay heartbeats.</summary>
-    internal ValueTask<PeerReply> CallInBulkAsync(
-        BrokerId peer, PeerMethod method, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken token) =>
-        CallAsync(Find(peer)?.Bulk, method, body, timeout, token);
 
     /// <summary>
     /// Opens a connection of the metadata lane to any broker at the address. The caller disposes the stream.

@@ -7,7 +7,9 @@ namespace Broker.Replication;
 /// <summary>Encodes the partition id in a peer call.</summary>
 internal static class PartitionMessage
 {
-    public static byte[] Write(PartitionId id)
+    public static readonly PeerCodec<PartitionId> Codec = new(id => Write(id), Read);
+
+    private static byte[] Write(PartitionId id)
     {
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(bytes);
@@ -16,7 +18,7 @@ internal static class PartitionMessage
         return bytes.WrittenSpan.ToArray();
     }
 
-    public static PartitionId Read(ReadOnlyMemory<byte> body)
+    private static PartitionId Read(ReadOnlyMemory<byte> body)
     {
         var reader = new MessagePackReader(body);
         return Read(ref reader);

@@ -24,8 +24,25 @@ internal sealed class Rebuilds
 {
     private const int AtOnce = 4;
 
-    private static readonly PeerMethod GiveBase = PeerMethods.GetSnapshot;
-    private static readonly PeerMethod GivePiece = PeerMethods.GetSegmentPiece;
+    /// <summary>The body is empty if the broker cannot provide a snapshot.</summary>
+    public static readonly PeerCodec<LogBase?> SnapshotCodec = new(
+        snapshot => snapshot?.ToBytes(),
+        body => body.IsEmpty ? null
+            : LogBase.TryRead(body, out LogBase? snapshot) ? snapshot
+            : throw new InvalidDataException("The snapshot is corrupt or has an unknown version."));
+
+    public static readonly PeerCall<PartitionId, LogBase?> SnapshotCall = new(
+        PeerMethods.GetSnapshot, PartitionMessage.Codec, SnapshotCodec)
+    {
+        Path = PeerCallPath.Bulk,
+    };
+
+    public static readonly PeerCall<ChunkRequest, ReadOnlyMemory<byte>> ChunkCall = new(
+        PeerMethods.GetSegmentPiece, new(request => request.ToBytes(), ChunkRequest.Read), PeerCodec.Bytes)
+    {
+        Path = PeerCallPath.Bulk,
+    };
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly PeerMesh _mesh;
@@ -40,8 +57,9 @@ internal sealed class Rebuilds
         _mesh = mesh;
         _reads = reads;
         _log = log;
-        mesh.Handle(GiveBase, (_, body, token) => GiveAsync(find(PartitionMessage.Read(body)), token));
-        mesh.Handle(GivePiece, (_, body, token) => GiveAsync(find, ChunkRequest.Read(body), token));
+        mesh.Serve(SnapshotCall, async (_, id, token) =>
+            find(id) is { } replica ? await replica.BaseAsync(static owner => owner.Base(), token) : null);
+        mesh.Serve(ChunkCall, (_, request, token) => GiveAsync(find, request, token));
     }
 
     /// <summary>Requests the leader's snapshot, and posts the result to the owner exactly once.</summary>
@@ -53,9 +71,8 @@ internal sealed class Rebuilds
             await _turns.EnterAsync(_ended.Token);
             try
             {
-                PeerReply reply = await _mesh.CallInBulkAsync(
-                    leader, GiveBase, PartitionMessage.Write(owner.Id), Patience, _ended.Token);
-                if (reply.Status == PeerCallStatus.Ok && LogBase.TryRead(reply.Body, out found))
+                found = (await _mesh.SendAsync(leader, SnapshotCall, owner.Id, Patience, _ended.Token)).Value;
+                if (found is not null)
                     _log.BeginsAnew(owner.Id, leader, found.Index, found.Checkpoint.Index);
             }
             finally
@@ -104,11 +121,6 @@ internal sealed class Rebuilds
 
     public void End() => _ended.Cancel();
 
-    private static async ValueTask<ReadOnlyMemory<byte>> GiveAsync(Replica? replica, CancellationToken token) =>
-        replica is not null && await replica.BaseAsync(static owner => owner.Base(), token) is { } begin
-            ? begin.ToBytes()
-            : default;
-
     private async Task<bool> FetchAllAsync(GroupOwner owner, BrokerId from, LogBase begin)
     {
         foreach (BaseSegment segment in begin.Segments)
@@ -116,17 +128,17 @@ internal sealed class Rebuilds
             long have = await owner.Lane.RunAsync(() => owner.IsClosed ? 0 : owner.Log.Log.StagedBytes(segment));
             while (have < segment.Length)
             {
-                byte[] request = new ChunkRequest(owner.Id, segment, have).ToBytes();
-                PeerReply reply = await _mesh.CallInBulkAsync(from, GivePiece, request, Patience, _ended.Token);
+                var request = new ChunkRequest(owner.Id, segment, have);
+                var reply = await _mesh.SendAsync(from, ChunkCall, request, Patience, _ended.Token);
                 long position = have;
                 if (reply.Status != PeerCallStatus.Ok
-                    || !await owner.Lane.RunAsync(() => TryTake(owner, segment, position, reply.Body)))
+                    || !await owner.Lane.RunAsync(() => TryTake(owner, segment, position, reply.Value)))
                 {
                     return false;
                 }
 
-                have += reply.Body.Length;
-                await _reads.Quota.ChargeAsync(owner.Id, from, _mesh.Self.Broker, reply.Body.Length, _ended.Token);
+                have += reply.Value.Length;
+                await _reads.Quota.ChargeAsync(owner.Id, from, _mesh.Self.Broker, reply.Value.Length, _ended.Token);
             }
         }
 

@@ -14,20 +14,37 @@ internal sealed class ReplicaLookups
 {
     private const int ConcurrentCalls = 4;
 
-    private static readonly PeerMethod State = PeerMethods.ReplicaState;
-    private static readonly PeerMethod LogStart = PeerMethods.LogStart;
+    public static readonly PeerCall<StateRequest, LogBase?> StateCall = new(
+        PeerMethods.ReplicaState, new(request => request.Encode(), StateRequest.Decode), Rebuilds.SnapshotCodec)
+    {
+        Path = PeerCallPath.Bulk,
+    };
+
+    /// <summary>The response is empty if the broker has no such replica.</summary>
+    public static readonly PeerCall<PartitionId, (LogIndex Index, Offset Offset)?> LogStartCall = new(
+        PeerMethods.LogStart,
+        PartitionMessage.Codec,
+        new(EncodeLogStart, body => body.IsEmpty ? null : LogStartPayload.Read(body.Span)))
+    {
+        Path = PeerCallPath.Bulk,
+    };
+
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly PeerMesh _mesh;
-    private readonly Func<PartitionId, Replica?> _find;
     private readonly ILogger _log;
     private readonly Turns _turns = new(ConcurrentCalls);
 
     public ReplicaLookups(PeerMesh mesh, Func<PartitionId, Replica?> find, ILogger log)
     {
-        (_mesh, _find, _log) = (mesh, find, log);
-        mesh.Handle(State, (_, body, token) => ServeStateAsync(body, token));
-        mesh.Handle(LogStart, (_, body, _) => ValueTask.FromResult(ServeLogStart(body)));
+        (_mesh, _log) = (mesh, log);
+        mesh.Serve(StateCall, async (_, request, token) => find(request.Id) is { } replica
+            ? await replica.BaseAsync(owner => owner.StateFrom(request.Committed, request.Term), token)
+            : null);
+
+        // The index is read first: a newer offset only hides more.
+        mesh.Serve(LogStartCall, (_, id) =>
+            find(id) is { } replica ? (replica.Log.LogStartIndex, replica.Log.DeletedBelow) : null);
     }
 
     /// <summary>Tries the peers in order, and then calls <see cref="LostState.Fetched"/> on the owner.</summary>
@@ -35,12 +52,12 @@ internal sealed class ReplicaLookups
     {
         PartitionLog log = owner.Log.Log;
         LogIndex needed = log.SendableIndex - 1;
-        byte[] request = WriteStateRequest(owner.Id, needed, log.TermOf(needed) ?? Term.Zero);
+        var request = new StateRequest(owner.Id, needed, log.TermOf(needed) ?? Term.Zero);
         LogCheckpoint? state = null;
         foreach (BrokerId peer in peers)
         {
             // Replay needs every entry after the state. A peer that is ahead of this log can be elected instead.
-            if (LogBase.TryRead(await CallAsync(peer, State, request), out LogBase? found)
+            if (await CallAsync(peer, StateCall, request) is { } found
                 && found.Checkpoint.Index >= needed && log.TermOf(found.Checkpoint.Index) == found.Checkpoint.Term)
             {
                 state = found.Checkpoint;
@@ -55,30 +72,26 @@ internal sealed class ReplicaLookups
     /// <summary>Calls <see cref="LogStarts.Fetched"/> on the owner, with zeros if the call fails.</summary>
     public async Task FetchLogStartAsync(GroupOwner owner, BrokerId leader)
     {
-        ReadOnlyMemory<byte> reply = await CallAsync(leader, LogStart, PartitionMessage.Write(owner.Id));
-        (LogIndex index, Offset offset) =
-            reply.Length == LogStartPayload.Size ? LogStartPayload.Read(reply.Span) : default;
+        (LogIndex index, Offset offset) = await CallAsync(leader, LogStartCall, owner.Id) ?? default;
         owner.Replica.Tell(told => told.LogStartFetched(index, offset));
     }
 
-    private static byte[] WriteStateRequest(PartitionId id, LogIndex committed, Term term)
+    private static ReadOnlyMemory<byte> EncodeLogStart((LogIndex Index, Offset Offset)? found)
     {
-        var bytes = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(bytes);
-        PartitionMessage.Write(ref writer, id);
-        writer.Write(committed.Value);
-        writer.Write(term.Value);
-        writer.Flush();
-        return bytes.WrittenSpan.ToArray();
+        if (found is not { } start)
+            return default;
+        byte[] body = new byte[LogStartPayload.Size];
+        LogStartPayload.Write(body, start.Index, start.Offset);
+        return body;
     }
 
-    private async Task<ReadOnlyMemory<byte>> CallAsync(BrokerId peer, PeerMethod method, byte[] request)
+    private async Task<TResponse?> CallAsync<TRequest, TResponse>(
+        BrokerId peer, PeerCall<TRequest, TResponse> call, TRequest request)
     {
         await _turns.EnterAsync(CancellationToken.None);
         try
         {
-            PeerReply reply = await _mesh.CallInBulkAsync(peer, method, request, CallTimeout, CancellationToken.None);
-            return reply.IsOk ? reply.Body : default;
+            return (await _mesh.SendAsync(peer, call, request, CallTimeout, CancellationToken.None)).Value;
         }
         finally
         {
@@ -86,24 +99,24 @@ internal sealed class ReplicaLookups
         }
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> ServeStateAsync(ReadOnlyMemory<byte> body, CancellationToken token)
+    /// <summary>Requests a state that includes the committed entry with this index and term.</summary>
+    internal readonly record struct StateRequest(PartitionId Id, LogIndex Committed, Term Term)
     {
-        var reader = new MessagePackReader(body);
-        Replica? replica = _find(PartitionMessage.Read(ref reader));
-        var committed = new LogIndex(reader.ReadInt64());
-        var term = new Term(reader.ReadInt32());
-        return replica is not null && await replica.BaseAsync(owner => owner.StateFrom(committed, term), token)
-            is { } found ? found.ToBytes() : default;
-    }
+        public static StateRequest Decode(ReadOnlyMemory<byte> body)
+        {
+            var reader = new MessagePackReader(body);
+            return new(PartitionMessage.Read(ref reader), new(reader.ReadInt64()), new(reader.ReadInt32()));
+        }
 
-    private ReadOnlyMemory<byte> ServeLogStart(ReadOnlyMemory<byte> body)
-    {
-        if (_find(PartitionMessage.Read(body)) is not { } replica)
-            return default;
-
-        // The index first: a newer offset only hides more.
-        byte[] reply = new byte[LogStartPayload.Size];
-        LogStartPayload.Write(reply, replica.Log.LogStartIndex, replica.Log.DeletedBelow);
-        return reply;
+        public ReadOnlyMemory<byte> Encode()
+        {
+            var bytes = new ArrayBufferWriter<byte>();
+            var writer = new MessagePackWriter(bytes);
+            PartitionMessage.Write(ref writer, Id);
+            writer.Write(Committed.Value);
+            writer.Write(Term.Value);
+            writer.Flush();
+            return bytes.WrittenMemory;
+        }
     }
 }

@@ -38,6 +38,7 @@ internal sealed class NodeControl
         ControllerTimings timings = ControllerTimings.Default with { Session = options.Raft.BrokerSession };
         TimeProvider time = environment.Time;
         ILogger logger = environment.Loggers.CreateLogger("Broker.Controller");
+        peers.Mesh.ClusterLevel = () => log.Image.Level;
         LiveOptions = new LiveOptions(options);
         var sight = new MeshBrokerProbe(
             peers.Mesh, identity.Broker, identity.Process, () => DiskOf(parts, hosted()), timings.Call);

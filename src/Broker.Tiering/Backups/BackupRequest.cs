@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
+using Broker.Replication;
 
 namespace Broker.Tiering.Backups;
 
@@ -35,6 +37,14 @@ internal enum BackupStep : byte
 /// <param name="Latest">The time of the latest point.</param>
 internal sealed record BackupRequest(Guid Round, long Number, long Previous, DateTimeOffset Latest)
 {
+    public static readonly PeerCall<BackupRequest, BackupResponse> Call = new(
+        PeerMethods.Backup,
+        new(request => request.Encode(), Decode),
+        new(response => response.Encode(), BackupResponse.Decode))
+    {
+        RequiredLevel = FeatureLevel.Backups,
+    };
+
     public BackupStep Step { get; init; }
 
     public CutStage Stage { get; init; }
@@ -79,7 +89,7 @@ internal sealed record BackupResponse
     /// <summary>The partitions that are as in the previous point.</summary>
     public ImmutableArray<PartitionId> Unchanged { get; init; } = [];
 
-    public static BackupResponse Decode(ReadOnlyMemory<byte> bytes, BrokerId from)
+    public static BackupResponse Decode(ReadOnlyMemory<byte> bytes)
     {
         using BinaryReader reader = BinaryFields.Reader(bytes);
         return new BackupResponse
@@ -87,7 +97,7 @@ internal sealed record BackupResponse
             Error = reader.ReadString(),
             IsPending = reader.ReadBoolean(),
             Reports = reader.ReadList(() => new ReplicaReport(
-                from,
+                BrokerId.None,
                 reader.ReadPartitionId(),
                 new Term(reader.ReadInt32()),
                 reader.ReadBlob() is { Length: > 0 } encoded
@@ -101,6 +111,10 @@ internal sealed record BackupResponse
             Unchanged = reader.ReadList(() => reader.ReadPartitionId()),
         };
     }
+
+    /// <summary>Sets the broker of the reports, which the encoding omits.</summary>
+    public BackupResponse From(BrokerId broker) =>
+        this with { Reports = [.. Reports.Select(report => report with { Broker = broker })] };
 
     public byte[] Encode() => BinaryFields.Encode(writer =>
     {

@@ -74,10 +74,10 @@ internal sealed class BackupService : IBackupCluster
         if (broker == _host.Options.Id)
             return await _agent.HandleAsync(request, cancellation);
 
-        PeerReply reply = await _host.Parts.Peers.Mesh.CallAsync(
-            broker, PeerMethods.Backup, request.Encode(), CallTimeout, cancellation);
-        return reply.IsOk
-            ? BackupResponse.Decode(reply.Body, broker)
+        PeerResult<BackupResponse> reply = await _host.Parts.Peers.Mesh.SendAsync(
+            broker, BackupRequest.Call, request, CallTimeout, cancellation);
+        return reply.Value is { } response
+            ? response.From(broker)
             : new BackupResponse
             {
                 Error = $"The call failed ({reply.Status}). Check that it runs with the same remote.storage.url and "
@@ -92,7 +92,7 @@ internal sealed class BackupService : IBackupCluster
         var resources = new UploadResources(_archive, disk, width, NewId, _monitor.Uploaded);
         _agent = new BackupAgent(_host.Control.View, _host.Replicas, resources, _options.MaxPause, _time);
         _stopping = stopping;
-        _host.Parts.Peers.Mesh.Handle(PeerMethods.Backup, HandleAsync);
+        _host.Parts.Peers.Mesh.Serve(BackupRequest.Call, (_, request, _) => HandleAsync(request));
         try
         {
             while (true)
@@ -107,18 +107,16 @@ internal sealed class BackupService : IBackupCluster
         }
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> HandleAsync(
-        PeerIdentity caller, ReadOnlyMemory<byte> body, CancellationToken token)
+    private async ValueTask<BackupResponse> HandleAsync(BackupRequest request)
     {
-        var request = BackupRequest.Decode(body);
         _monitor.Learn(request.Latest);
         try
         {
-            return (await _agent.HandleAsync(request, _stopping)).Encode();
+            return await _agent.HandleAsync(request, _stopping);
         }
         catch (OperationCanceledException)
         {
-            return new BackupResponse { Error = "It is shutting down." }.Encode();
+            return new BackupResponse { Error = "It is shutting down." };
         }
     }
 

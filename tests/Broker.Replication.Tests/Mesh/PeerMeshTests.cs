@@ -9,6 +9,9 @@ public sealed class PeerMeshTests
 {
     private static readonly PeerMethod Echo = new(1);
 
+    private static readonly PeerCall<NoBody, ReadOnlyMemory<byte>> BulkEcho =
+        new(Echo, PeerCodec.Empty, PeerCodec.Bytes) { Path = PeerCallPath.Bulk };
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -62,10 +65,11 @@ public sealed class PeerMeshTests
         Task[] all = [.. Enumerable.Range(0, PeerMeshOptions.Default.CallsPerPeer).Select(
             _ => one.Mesh.CallAsync(peer, new PeerMethod(3), default, Eventually.Deadline, Token).AsTask())];
 
-        PeerReply reply = await one.Mesh.CallAsync(peer, Echo, default, Eventually.Deadline, Token);
+        PeerResult<ReadOnlyMemory<byte>> reply = await one.Mesh.SendAsync(
+            peer, BulkEcho with { Path = PeerCallPath.Any }, default, Eventually.Deadline, Token);
         Assert.Equal(PeerCallStatus.Busy, reply.Status);
         do
-            reply = await one.Mesh.CallInBulkAsync(peer, Echo, default, Eventually.Deadline, Token);
+            reply = await one.Mesh.SendAsync(peer, BulkEcho, default, Eventually.Deadline, Token);
         while (reply.Status == PeerCallStatus.Unavailable);
 
         Assert.Equal(PeerCallStatus.Ok, reply.Status);
@@ -185,12 +189,12 @@ public sealed class PeerMeshTests
 
         one.Mesh.SetClusterId(MeshUnderTest.Cluster);
         gate.SetResult();
-        PeerReply reply;
+        PeerResult<ReadOnlyMemory<byte>> reply;
         do
-            reply = await one.Mesh.CallInBulkAsync(two.Address.Broker, Echo, default, Eventually.Deadline, Token);
+            reply = await one.Mesh.SendAsync(two.Address.Broker, BulkEcho, default, Eventually.Deadline, Token);
         while (reply.Status == PeerCallStatus.Unavailable);
 
-        Assert.Equal(2, reply.Body.Span[0]);
+        Assert.Equal(2, reply.Value.Span[0]);
     }
 
     [Fact]

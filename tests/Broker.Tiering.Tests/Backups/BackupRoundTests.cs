@@ -152,7 +152,7 @@ public sealed class BackupRoundTests : IBackupCluster
             (1, BackupStep.Upload, _) => new() { Uploaded = [backup] },
             _ => new BackupResponse(),
         };
-        return Task.FromResult(BackupResponse.Decode(response.Encode(), broker));
+        return Task.FromResult(BackupResponse.Decode(response.Encode()).From(broker));
     }
 
     private Task<BackupPoint> RunAsync() => RunAfterAsync(null);

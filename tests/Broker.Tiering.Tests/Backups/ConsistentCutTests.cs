@@ -115,7 +115,7 @@ public sealed class ConsistentCutTests
         static void Carry(PartitionId id, TopicPartition[]? committed, BackupPoint? previous)
         {
             var sent = new BackupResponse { Reports = [Sound.Paused[0] with { Committed = committed }] };
-            CarriedCuts.Validate(Image, [id], BackupResponse.Decode(sent.Encode(), Brokers[0]).Reports, previous);
+            CarriedCuts.Validate(Image, [id], BackupResponse.Decode(sent.Encode()).From(Brokers[0]).Reports, previous);
         }
 
         static void AssertNotCarried(string reason, Action carry) =>

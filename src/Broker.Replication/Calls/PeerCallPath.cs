@@ -1,0 +1,14 @@
+namespace Broker.Replication;
+
+/// <summary>The connections that may carry a call.</summary>
+public enum PeerCallPath
+{
+    /// <summary>The main lane, through other brokers if the direct link is down.</summary>
+    Any,
+
+    /// <summary>Never relayed: for calls whose order matters, which a change of route would not keep.</summary>
+    Direct,
+
+    /// <summary>The bulk lane, never relayed: for responses that are large enough to delay heartbeats.</summary>
+    Bulk,
+}
