@@ -359,9 +359,9 @@ public sealed class BrokerNode
             Loggers = _loggers.Inner,
         };
         ApiDispatcher handlers = HandlerTable.Create(
-            services, _shutdown, new MeshBrokers(parts.Peers.Mesh), _environment.NewMeter("Broker.Server"));
+            services, _shutdown, parts.Peers.Mesh, _environment.NewMeter("Broker.Server"));
         services.ShareRegistrar.Serve(parts.Peers.Mesh);
-        MeshBrokers.Serve(parts.Peers.Mesh, handlers, logger);
+        new ForwardedRequests(handlers, logger).Serve(parts.Peers.Mesh);
         parts.Metrics.ObserveReplicas(parts.Peers, control, replicas);
         Reports = parts.Metrics.ServeReports(parts, control, replicas.Partitions);
         parts.Metrics.ObserveClients(parts, services, handlers);

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -14,11 +15,16 @@ internal sealed class ControllerRoute(
     BrokerId self,
     MetadataWatch watch,
     ControllerService service,
-    IControllerTransport transport,
+    IPeerSender peers,
     ControllerTimings timings,
     TimeProvider time,
     ILogger logger)
 {
+    public static readonly PeerCall<ControllerRequest, ControllerReply> Call = new(
+        PeerMethods.Controller,
+        PeerCodec.Json(ControllerJson.Default.ControllerRequest),
+        PeerCodec.Json(ControllerJson.Default.ControllerReply));
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
@@ -77,11 +83,18 @@ internal sealed class ControllerRoute(
     }
 
     private async Task<ControllerReply?> CallAsync(
-        BrokerId leader, ControllerRequest request, CancellationToken cancellation) =>
-        await transport.CallAsync(
-            leader, request, request is BrokerHeartbeat ? timings.HeartbeatCall : timings.Call, cancellation);
+        BrokerId leader, ControllerRequest request, CancellationToken cancellation)
+    {
+        TimeSpan timeout = request is BrokerHeartbeat ? timings.HeartbeatCall : timings.Call;
+        return (await peers.SendAsync(leader, Call, request, timeout, cancellation)).Value;
+    }
 
     private TimeSpan Left(long began, TimeSpan patience) => patience - time.GetElapsedTime(began);
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 }
+
+[JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(ControllerRequest))]
+[JsonSerializable(typeof(ControllerReply))]
+internal sealed partial class ControllerJson : JsonSerializerContext;

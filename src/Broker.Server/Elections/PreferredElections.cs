@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -11,10 +12,18 @@ internal sealed class PreferredElections(
     IClusterView view,
     MetadataWatch watch,
     LocalTransfers led,
-    IElectionTransport transport,
+    IPeerSender peers,
     StateLossElections stateLoss,
     TimeProvider time) : IElections
 {
+    public static readonly PeerCall<ImmutableArray<Handover>, ImmutableArray<ElectionOutcome>> Call = new(
+        PeerMethods.TransferLeadership,
+        PeerCodec.Json(ElectionJson.Default.ImmutableArrayHandover),
+        PeerCodec.Json(ElectionJson.Default.ImmutableArrayElectionOutcome))
+    {
+        Matches = (requests, outcomes) => outcomes.Length == requests.Length,
+    };
+
     public Task<ImmutableArray<ElectionOutcome>> ElectWithoutStateAsync(
         ImmutableArray<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         stateLoss.ElectAsync(partitions, timeout, cancellation);
@@ -67,11 +76,11 @@ internal sealed class PreferredElections(
         CancellationToken cancellation)
     {
         ImmutableArray<Handover> asked = [.. wishes.Select(each => each.Wish)];
-        ImmutableArray<ElectionOutcome>? answers = leader == view.Self
-            ? await led.GiveAsync(asked, cancellation)
-            : await transport.CallAsync(leader, asked, timeout, cancellation);
+        PeerResult<ImmutableArray<ElectionOutcome>> result = leader == view.Self
+            ? new(PeerCallStatus.Ok, await led.GiveAsync(asked, cancellation))
+            : await peers.SendAsync(leader, Call, asked, timeout, cancellation);
         for (int i = 0; i < wishes.Count; i++)
-            outcomes[wishes[i].At] = answers?[i] ?? ElectionOutcome.TimedOut;
+            outcomes[wishes[i].At] = result.IsOk ? result.Value[i] : ElectionOutcome.TimedOut;
     }
 
     private bool IsLed(Handover handover) =>
@@ -89,3 +98,7 @@ internal sealed class PreferredElections(
         }
     }
 }
+
+[JsonSerializable(typeof(ImmutableArray<Handover>))]
+[JsonSerializable(typeof(ImmutableArray<ElectionOutcome>))]
+internal sealed partial class ElectionJson : JsonSerializerContext;

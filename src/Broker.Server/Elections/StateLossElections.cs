@@ -8,8 +8,11 @@ namespace Broker.Server.Elections;
 
 /// <summary>Lets replicas that have lost their checkpoint lead, on an operator's request. Thread-safe.</summary>
 internal sealed class StateLossElections(
-    IClusterView view, Func<PartitionId, Replica?> find, IElectionTransport transport, TimeProvider time)
+    IClusterView view, Func<PartitionId, Replica?> find, IPeerSender peers, TimeProvider time)
 {
+    public static readonly PeerCall<ImmutableArray<Handover>, ImmutableArray<ElectionOutcome>> Call =
+        PreferredElections.Call with { Method = PeerMethods.AcceptStateLoss };
+
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
 
@@ -29,7 +32,9 @@ internal sealed class StateLossElections(
         {
             ImmutableArray<ElectionOutcome> results = broker == view.Self
                 ? await AcceptAsync(requests, cancellation)
-                : await transport.CallAsync(broker, requests, timeout, cancellation) ?? [];
+                : await peers.SendAsync(broker, Call, requests, timeout, cancellation) is { IsOk: true } reply
+                ? reply.Value
+                : [];
             lock (outcomes)
             {
                 foreach ((Handover request, ElectionOutcome result) in requests.Zip(results))

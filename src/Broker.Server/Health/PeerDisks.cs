@@ -11,11 +11,11 @@ internal sealed record DiskStatus(DiskState State, int Latency)
 {
     private const int Size = 1 + sizeof(int);
 
-    public static DiskStatus? Decode(ReadOnlySpan<byte> bytes) => bytes.Length < Size
-        ? null
-        : new DiskStatus((DiskState)bytes[0], BinaryPrimitives.ReadInt32LittleEndian(bytes[1..]));
+    public static readonly PeerCodec<DiskStatus> Codec = new(
+        status => status.Encode(),
+        body => new((DiskState)body.Span[0], BinaryPrimitives.ReadInt32LittleEndian(body.Span[1..])));
 
-    public byte[] Encode()
+    private byte[] Encode()
     {
         byte[] bytes = new byte[Size];
         bytes[0] = (byte)State;
@@ -33,16 +33,18 @@ internal sealed class PeerDisks(PeerMesh mesh, Func<IEnumerable<BrokerId>> broke
     public const int ExchangeSamples = 5;
 
     private const int LifetimeSamples = 50;
-    private static readonly PeerMethod Method = PeerMethods.DiskState;
+
+    public static readonly PeerCall<DiskStatus, DiskStatus> Call = new(
+        PeerMethods.DiskState, DiskStatus.Codec, DiskStatus.Codec);
 
     private readonly Lock _gate = new();
     private readonly SortedDictionary<BrokerId, (DiskStatus Status, long Expires)> _reports = [];
     private long _samples;
 
-    public void Serve() => mesh.Handle(Method, (caller, body, _) =>
+    public void Serve() => mesh.Serve(Call, (caller, status) =>
     {
-        Record(caller.Broker, body.Span);
-        return ValueTask.FromResult<ReadOnlyMemory<byte>>(own().Encode());
+        Record(caller, status);
+        return own();
     });
 
     public void Exchange()
@@ -67,16 +69,14 @@ internal sealed class PeerDisks(PeerMesh mesh, Func<IEnumerable<BrokerId>> broke
 
     private async Task ExchangeAsync(BrokerId peer)
     {
-        PeerReply reply = await mesh.CallAsync(
-            peer, Method, own().Encode(), DiskAssessment.SampleInterval * LifetimeSamples, CancellationToken.None);
-        if (reply.IsOk)
-            Record(peer, reply.Body.Span);
+        PeerResult<DiskStatus> reply = await mesh.SendAsync(
+            peer, Call, own(), DiskAssessment.SampleInterval * LifetimeSamples, CancellationToken.None);
+        if (reply.Value is { } status)
+            Record(peer, status);
     }
 
-    private void Record(BrokerId peer, ReadOnlySpan<byte> bytes)
+    private void Record(BrokerId peer, DiskStatus status)
     {
-        if (DiskStatus.Decode(bytes) is not { } status)
-            return;
         lock (_gate)
             _reports[peer] = (status, _samples + LifetimeSamples);
     }

@@ -1,6 +1,4 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Broker.Model;
 using Broker.Replication;
 
@@ -13,9 +11,16 @@ namespace Broker.Server.Monitoring;
 internal sealed partial class ActivityReports(
     PeerMesh mesh, TopicActivity topics, Func<ConnectionQuery, ConnectionReport> connections)
 {
-    private static readonly PeerMethod TopicsMethod = PeerMethods.TopicActivity;
-    private static readonly PeerMethod LagsMethod = PeerMethods.ConsumerLags;
-    private static readonly PeerMethod ConnectionsMethod = PeerMethods.Connections;
+    public static readonly PeerCall<NoBody, TopicUsage[]> TopicsCall = new(
+        PeerMethods.TopicActivity, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.TopicUsageArray));
+
+    public static readonly PeerCall<NoBody, GroupLag[]> LagsCall = new(
+        PeerMethods.ConsumerLags, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.GroupLagArray));
+
+    public static readonly PeerCall<ConnectionQuery, ConnectionReport> ConnectionsCall = new(
+        PeerMethods.Connections,
+        PeerCodec.Json(ActivityJson.Default.ConnectionQuery),
+        PeerCodec.Json(ActivityJson.Default.ConnectionReport));
 
     /// <summary>Longer than the calls that a broker makes to measure lag.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
@@ -23,51 +28,38 @@ internal sealed partial class ActivityReports(
     // The handlers yield, because a scan of thousands of items must not stall the peer connection's reader.
     public void Serve()
     {
-        mesh.Handle(TopicsMethod, async (_, _, _) =>
+        mesh.Serve(TopicsCall, async (_, _, _) =>
         {
             await Task.Yield();
-            return JsonSerializer.SerializeToUtf8Bytes(topics.Usage(), ActivityJson.Default.TopicUsageArray);
+            return topics.Usage();
         });
-        mesh.Handle(LagsMethod, async (_, _, _) =>
+        mesh.Serve(LagsCall, async (_, _, _) =>
         {
             await Task.Yield();
-            return JsonSerializer.SerializeToUtf8Bytes(await topics.LagsAsync(), ActivityJson.Default.GroupLagArray);
+            return await topics.LagsAsync();
         });
-        mesh.Handle(ConnectionsMethod, async (_, body, _) =>
+        mesh.Serve(ConnectionsCall, async (_, query, _) =>
         {
-            ConnectionQuery query = JsonSerializer.Deserialize(body.Span, ActivityJson.Default.ConnectionQuery)!;
             await Task.Yield();
-            return JsonSerializer.SerializeToUtf8Bytes(connections(query), ActivityJson.Default.ConnectionReport);
+            return connections(query);
         });
     }
 
     public async Task<TopicUsage[]?> TopicsAsync(BrokerId broker, CancellationToken token) =>
         broker == mesh.Self.Broker
             ? topics.Usage()
-            : await CallAsync(broker, TopicsMethod, [], ActivityJson.Default.TopicUsageArray, token);
+            : (await mesh.SendAsync(broker, TopicsCall, default, CallTimeout, token)).Value;
 
     public async Task<GroupLag[]?> LagsAsync(BrokerId broker, CancellationToken token) =>
         broker == mesh.Self.Broker
             ? await topics.LagsAsync()
-            : await CallAsync(broker, LagsMethod, [], ActivityJson.Default.GroupLagArray, token);
+            : (await mesh.SendAsync(broker, LagsCall, default, CallTimeout, token)).Value;
 
     public async Task<ConnectionReport?> ConnectionsAsync(
-        BrokerId broker, ConnectionQuery query, CancellationToken token)
-    {
-        if (broker == mesh.Self.Broker)
-            return connections(query);
-
-        byte[] request = JsonSerializer.SerializeToUtf8Bytes(query, ActivityJson.Default.ConnectionQuery);
-        return await CallAsync(broker, ConnectionsMethod, request, ActivityJson.Default.ConnectionReport, token);
-    }
-
-    private async Task<T?> CallAsync<T>(
-        BrokerId broker, PeerMethod method, byte[] request, JsonTypeInfo<T> type, CancellationToken token)
-        where T : class
-    {
-        PeerReply reply = await mesh.CallAsync(broker, method, request, CallTimeout, token);
-        return reply.IsOk ? JsonSerializer.Deserialize(reply.Body.Span, type) : null;
-    }
+        BrokerId broker, ConnectionQuery query, CancellationToken token) =>
+        broker == mesh.Self.Broker
+            ? connections(query)
+            : (await mesh.SendAsync(broker, ConnectionsCall, query, CallTimeout, token)).Value;
 
     [JsonSerializable(typeof(TopicUsage[]))]
     [JsonSerializable(typeof(GroupLag[]))]

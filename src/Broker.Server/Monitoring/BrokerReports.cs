@@ -1,6 +1,4 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Broker.Model;
 using Broker.Replication;
 
@@ -12,44 +10,37 @@ namespace Broker.Server.Monitoring;
 /// </summary>
 internal sealed partial class BrokerReports(PeerMesh mesh, Func<BrokerUsage> measure, MetadataElections elections)
 {
-    public static readonly PeerMethod UsageMethod = PeerMethods.Usage;
-    private static readonly PeerMethod ElectionsMethod = PeerMethods.MetadataElections;
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    public static readonly PeerCall<NoBody, BrokerUsage> UsageCall = new(
+        PeerMethods.Usage, PeerCodec.Empty, PeerCodec.Json(ReportJson.Default.BrokerUsage));
 
-    public static BrokerUsage? DecodeUsage(ReadOnlySpan<byte> response) =>
-        JsonSerializer.Deserialize(response, ReportJson.Default.BrokerUsage);
+    public static readonly PeerCall<NoBody, MetadataElection[]> ElectionsCall = new(
+        PeerMethods.MetadataElections, PeerCodec.Empty, PeerCodec.Json(ReportJson.Default.MetadataElectionArray));
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
     public void Serve()
     {
-        mesh.Handle(UsageMethod, async (_, _, _) =>
+        mesh.Serve(UsageCall, async (_, _, _) =>
         {
             // Measuring thousands of replicas must not stall the peer connection's reader.
             await Task.Yield();
-            return JsonSerializer.SerializeToUtf8Bytes(measure(), ReportJson.Default.BrokerUsage);
+            return measure();
         });
-        mesh.Handle(ElectionsMethod, (_, _, _) =>
-            new(JsonSerializer.SerializeToUtf8Bytes(elections.Latest, ReportJson.Default.MetadataElectionArray)));
+        mesh.Serve(ElectionsCall, (_, _) => elections.Latest);
     }
 
     public bool IsConnected(BrokerId broker) => broker == mesh.Self.Broker || mesh.SessionWith(broker) is not null
         || mesh.Topology.RelayedProcess(broker) is not null;
 
     public Task<BrokerUsage?> UsageAsync(BrokerId broker, CancellationToken token) =>
-        ReadAsync(broker, measure, UsageMethod, ReportJson.Default.BrokerUsage, token);
+        ReadAsync(broker, measure, UsageCall, token);
 
     public Task<MetadataElection[]?> ElectionsAsync(BrokerId broker, CancellationToken token) =>
-        ReadAsync(broker, () => elections.Latest, ElectionsMethod, ReportJson.Default.MetadataElectionArray, token);
+        ReadAsync(broker, () => elections.Latest, ElectionsCall, token);
 
     private async Task<T?> ReadAsync<T>(
-        BrokerId broker, Func<T> local, PeerMethod method, JsonTypeInfo<T> type, CancellationToken token)
-        where T : class
-    {
-        if (broker == mesh.Self.Broker)
-            return local();
-
-        PeerReply reply = await mesh.CallAsync(broker, method, ReadOnlyMemory<byte>.Empty, CallTimeout, token);
-        return reply.IsOk ? JsonSerializer.Deserialize(reply.Body.Span, type) : null;
-    }
+        BrokerId broker, Func<T> local, PeerCall<NoBody, T> call, CancellationToken token) =>
+        broker == mesh.Self.Broker ? local() : (await mesh.SendAsync(broker, call, default, CallTimeout, token)).Value;
 
     [JsonSerializable(typeof(BrokerUsage))]
     [JsonSerializable(typeof(MetadataElection[]))]

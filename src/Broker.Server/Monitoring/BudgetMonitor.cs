@@ -16,6 +16,20 @@ namespace Broker.Server.Monitoring;
 /// </summary>
 internal sealed partial class BudgetMonitor : IDisposable
 {
+    public static readonly PeerCall<BudgetReport[], NoBody> OwnersCall = new(
+        PeerMethods.BudgetOwners, new(reports => BudgetReport.Encode(reports), BudgetReport.Decode), PeerCodec.Empty)
+    {
+        RequiredLevel = FeatureLevel.DynamicBudgets,
+    };
+
+    public static readonly PeerCall<BudgetReport[], NoBody> LevelsCall = new(
+        PeerMethods.StateBudgets,
+        new(reports => Array.ConvertAll(reports, report => (byte)report.Level), body => ReportsOf(body.ToArray())),
+        PeerCodec.Empty)
+    {
+        RequiredLevel = FeatureLevel.StateBudgets,
+    };
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
@@ -45,9 +59,8 @@ internal sealed partial class BudgetMonitor : IDisposable
             budget.Refused += message => LogRefusal(budget, message);
         }
 
-        mesh.Handle(PeerMethods.BudgetOwners, (peer, body, _) => Receive(peer.Broker, BudgetReport.Decode(body)));
-        mesh.Handle(PeerMethods.StateBudgets, (peer, body, _) =>
-            Receive(peer.Broker, [.. body.ToArray().Select(level => new BudgetReport((BudgetLevel)level))]));
+        mesh.Serve(OwnersCall, Receive);
+        mesh.Serve(LevelsCall, Receive);
         Refresh();
     }
 
@@ -93,7 +106,10 @@ internal sealed partial class BudgetMonitor : IDisposable
             + $"log names. {budget.Remedy}";
     }
 
-    private ValueTask<ReadOnlyMemory<byte>> Receive(BrokerId peer, BudgetReport[] budgets)
+    private static BudgetReport[] ReportsOf(byte[] levels) =>
+        Array.ConvertAll(levels, level => new BudgetReport((BudgetLevel)level));
+
+    private NoBody Receive(BrokerId peer, BudgetReport[] budgets)
     {
         lock (_gate)
         {
@@ -101,7 +117,7 @@ internal sealed partial class BudgetMonitor : IDisposable
             ApplyReports();
         }
 
-        return new(ReadOnlyMemory<byte>.Empty);
+        return default;
     }
 
     private void Arm(bool isUrgent = false)
@@ -133,18 +149,18 @@ internal sealed partial class BudgetMonitor : IDisposable
         if (!isDue)
             return;
         Arm();
-        (PeerMethod method, byte[] body) = image.Level >= FeatureLevel.DynamicBudgets
-            ? (PeerMethods.BudgetOwners, BudgetReport.Encode(_budgets.All.Select(budget => budget.Report())))
-            : (PeerMethods.StateBudgets, levels);
-        foreach (BrokerId peer in image.Level >= FeatureLevel.StateBudgets ? image.Brokers.Keys : [])
+        var (call, reports) = image.Level >= OwnersCall.RequiredLevel
+            ? (OwnersCall, _budgets.All.Select(budget => budget.Report()).ToArray())
+            : (LevelsCall, ReportsOf(levels));
+        foreach (BrokerId peer in image.Brokers.Keys)
         {
             if (peer != _cluster.Self)
-                _ = SendAsync(peer, method, body);
+                _ = SendAsync(peer, call, reports);
         }
     }
 
-    private async Task SendAsync(BrokerId peer, PeerMethod method, byte[] body) =>
-        await _mesh.CallAsync(peer, method, body, Interval, CancellationToken.None);
+    private async Task SendAsync(BrokerId peer, PeerCall<BudgetReport[], NoBody> call, BudgetReport[] reports) =>
+        await _mesh.SendAsync(peer, call, reports, Interval, CancellationToken.None);
 
     private void ApplyReports()
     {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Model;
 using Broker.Replication;
@@ -10,14 +9,16 @@ namespace Broker.Server.Monitoring;
 internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions partitions)
 {
     private const int PartitionsPerCall = 2000;
-    private static readonly PeerMethod Method = PeerMethods.OffsetRanges;
+
+    public static readonly PeerCall<Key[], Bounds?[]> Call = new(
+        PeerMethods.OffsetRanges,
+        PeerCodec.Json(RangeJson.Default.KeyArray),
+        PeerCodec.Json<Bounds?[]>(RangeJson.Default.BoundsArray!));
+
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    public void Serve() => mesh.Handle(Method, (_, body, _) => new(JsonSerializer.SerializeToUtf8Bytes(
-        Array.ConvertAll(
-            JsonSerializer.Deserialize(body.Span, RangeJson.Default.KeyArray) ?? [],
-            key => Local(new PartitionId(new TopicId(key.Topic), key.Index))),
-        RangeJson.Default.BoundsArray!)));
+    public void Serve() => mesh.Serve(
+        Call, (_, keys) => Array.ConvertAll(keys, key => Local(new PartitionId(new TopicId(key.Topic), key.Index))));
 
     public Bounds? Local(PartitionId id) => partitions.Find(id) is { IsAttached: true, Status.Abstains: false } found
         ? new Bounds(found.Replica.LogStart.Value, found.HighWatermark.Value)
@@ -31,12 +32,9 @@ internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions parti
         Dictionary<PartitionId, Bounds> found = [];
         foreach (PartitionId[] ids in wanted.Chunk(PartitionsPerCall))
         {
-            byte[] request = JsonSerializer.SerializeToUtf8Bytes(
-                Array.ConvertAll(ids, id => new Key(id.Topic.Value, id.Index)), RangeJson.Default.KeyArray);
-            PeerReply reply = await mesh.CallAsync(peer, Method, request, CallTimeout, CancellationToken.None);
-            if (!reply.IsOk)
+            Key[] keys = Array.ConvertAll(ids, id => new Key(id.Topic.Value, id.Index));
+            if ((await mesh.SendAsync(peer, Call, keys, CallTimeout, CancellationToken.None)).Value is not { } ranges)
                 break;
-            Bounds?[] ranges = JsonSerializer.Deserialize(reply.Body.Span, RangeJson.Default.BoundsArray) ?? [];
             foreach ((PartitionId id, Bounds? bounds) in ids.Zip(ranges))
             {
                 if (bounds is not null)

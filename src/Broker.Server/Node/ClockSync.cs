@@ -9,14 +9,12 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Node;
 
-/// <summary>
-/// Reads the other brokers' clocks and updates the <see cref="ClusterClock"/>. A response holds two little-endian UTC
-/// tick counts: the system clock, and the cluster time or -1 if no majority has confirmed it.
-/// </summary>
+/// <summary>Reads the other brokers' clocks and updates the <see cref="ClusterClock"/>.</summary>
 internal sealed class ClockSync : IPeerObserver
 {
-    private const int ResponseBytes = 2 * sizeof(long);
-    private static readonly PeerMethod Method = PeerMethods.ClusterTime;
+    public static readonly PeerCall<NoBody, Times> Call = new(
+        PeerMethods.ClusterTime, PeerCodec.Empty, new(times => times.Encode(), Times.Decode));
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
@@ -34,7 +32,7 @@ internal sealed class ClockSync : IPeerObserver
     {
         (_clock, _mesh, _options, _monitor) = (clock, mesh, options, monitor);
         _agreement = new ClockAgreement(options.ClockStepDelay);
-        mesh.Handle(Method, (_, _, _) => new(Respond()));
+        mesh.Serve(Call, (_, _) => new(Cluster: _isAgreed ? clock.GetUtcNow() : null, System: clock.SystemNow));
         mesh.Observe(this);
     }
 
@@ -103,38 +101,46 @@ internal sealed class ClockSync : IPeerObserver
     private async Task<ClockReading?> ReadAsync(BrokerId peer, CancellationToken cancellation)
     {
         TimeSpan sent = _clock.Uptime;
-        PeerReply reply = await _mesh.CallAsync(peer, Method, default, CallTimeout, cancellation);
+        PeerResult<Times> reply = await _mesh.SendAsync(peer, Call, default, CallTimeout, cancellation);
         if (reply.Status == PeerCallStatus.UnknownMethod)
             return await ReadOlderReleaseAsync(peer, cancellation);
 
-        return reply is { IsOk: true, Body.Length: >= ResponseBytes } ? new(Decode(0), Decode(sizeof(long))) : null;
+        return reply.Value is { } times ? new(OffsetOf(times.System), OffsetOf(times.Cluster)) : null;
 
-        ClockOffset? Decode(int position) =>
-            BinaryPrimitives.ReadInt64LittleEndian(reply.Body.Span[position..]) is >= 0 and long ticks
-            && ticks <= DateTimeOffset.MaxValue.UtcTicks
-                ? _clock.OffsetOf(new DateTimeOffset(ticks, TimeSpan.Zero), sent)
-                : null;
+        ClockOffset? OffsetOf(DateTimeOffset? time) => time is { } known ? _clock.OffsetOf(known, sent) : null;
     }
 
     // The last traffic sample ends less than one sampling interval before the peer's time.
     private async Task<ClockReading?> ReadOlderReleaseAsync(BrokerId peer, CancellationToken cancellation)
     {
         TimeSpan since = _clock.Uptime - TimeSpan.FromMilliseconds(TrafficHistory.IntervalMs);
-        PeerReply reply = await _mesh.CallAsync(peer, BrokerReports.UsageMethod, default, CallTimeout, cancellation);
+        var reply = await _mesh.SendAsync(peer, BrokerReports.UsageCall, default, CallTimeout, cancellation);
         if (reply.Status == PeerCallStatus.UnknownMethod)
             return new ClockReading(SystemClock: null);
 
-        return reply.IsOk && BrokerReports.DecodeUsage(reply.Body.Span) is { Traffic: [.., { } last] }
+        return reply.Value is { Traffic: [.., { } last] }
             ? new ClockReading(_clock.OffsetOf(DateTimeOffset.FromUnixTimeMilliseconds(last.Time), since))
             : null;
     }
 
-    private byte[] Respond()
+    /// <summary>Encoded as two little-endian UTC tick counts, with -1 for null.</summary>
+    /// <param name="Cluster">Null until a majority has confirmed the cluster time.</param>
+    internal sealed record Times(DateTimeOffset? System, DateTimeOffset? Cluster)
     {
-        byte[] response = new byte[ResponseBytes];
-        long agreed = _isAgreed ? _clock.GetUtcNow().UtcTicks : -1;
-        BinaryPrimitives.WriteInt64LittleEndian(response, _clock.SystemNow.UtcTicks);
-        BinaryPrimitives.WriteInt64LittleEndian(response.AsSpan(sizeof(long)), agreed);
-        return response;
+        public static Times Decode(ReadOnlyMemory<byte> body) => new(Read(body.Span), Read(body.Span[sizeof(long)..]));
+
+        public byte[] Encode()
+        {
+            byte[] body = new byte[2 * sizeof(long)];
+            BinaryPrimitives.WriteInt64LittleEndian(body, System?.UtcTicks ?? -1);
+            BinaryPrimitives.WriteInt64LittleEndian(body.AsSpan(sizeof(long)), Cluster?.UtcTicks ?? -1);
+            return body;
+        }
+
+        private static DateTimeOffset? Read(ReadOnlySpan<byte> bytes) =>
+            BinaryPrimitives.ReadInt64LittleEndian(bytes) is >= 0 and long ticks
+            && ticks <= DateTimeOffset.MaxValue.UtcTicks
+                ? new DateTimeOffset(ticks, TimeSpan.Zero)
+                : null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Handlers;
 using Broker.Server.Handlers.Acls;
@@ -21,7 +22,7 @@ namespace Broker.Server.Node;
 internal static class HandlerTable
 {
     public static ApiDispatcher Create(
-        NodeServices services, ControlledShutdown shutdown, IOtherBrokers others, Meter meter)
+        NodeServices services, ControlledShutdown shutdown, IPeerSender others, Meter meter)
     {
         List<ApiHandler> handlers =
         [
@@ -52,7 +53,7 @@ internal static class HandlerTable
         };
     }
 
-    private static ProduceHandler Produce(NodeServices services, ControlledShutdown shutdown, IOtherBrokers others)
+    private static ProduceHandler Produce(NodeServices services, ControlledShutdown shutdown, IPeerSender others)
     {
         var memory = new MemoryBudget(services.Options.Resources.ForwardingBytes);
         var late = new LateBatches(services.Cluster, services.Finder, others, shutdown, memory, services.Time);

@@ -8,7 +8,9 @@ namespace Broker.Server.Node;
 /// <summary>Carries the metadata quorum's streams and calls over the peer mesh.</summary>
 internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerRoutes book) : IMetadataPeerChannel
 {
-    private static readonly PeerMethod Question = PeerMethods.MetadataQuorum;
+    /// <summary>The quorum encodes its own messages.</summary>
+    public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Call = new(
+        PeerMethods.MetadataQuorum, PeerCodec.Bytes, PeerCodec.Bytes);
 
     private volatile IMetadataLog? _log;
 
@@ -33,15 +35,14 @@ internal sealed class MeshMetadataChannel(PeerMesh mesh, PeerRoutes book) : IMet
         BrokerId peer, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
     {
         book.Require(peer);
-        PeerReply reply = await mesh.CallAsync(peer, Question, request, timeout, cancellation);
-        return reply.IsOk ? reply.Body : null;
+        PeerResult<ReadOnlyMemory<byte>> reply = await mesh.SendAsync(peer, Call, request, timeout, cancellation);
+        return reply.IsOk ? reply.Value : null;
     }
 
     public void Serve(IMetadataPeerService service)
     {
         _log = service as IMetadataLog;
-        mesh.Handle(
-            Question, (caller, body, cancellation) => service.AnswerAsync(caller.Broker, body, cancellation));
+        mesh.Serve(Call, service.AnswerAsync);
         mesh.AcceptStreams((peer, stream) => service.Accept(peer.Broker, stream));
     }
 }

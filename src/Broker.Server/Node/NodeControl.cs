@@ -40,7 +40,7 @@ internal sealed class NodeControl
         ILogger logger = environment.Loggers.CreateLogger("Broker.Controller");
         peers.Mesh.ClusterLevel = () => log.Image.Level;
         LiveOptions = new LiveOptions(options);
-        var sight = new MeshBrokerProbe(
+        var sight = new BrokerProbe(
             peers.Mesh, identity.Broker, identity.Process, () => DiskOf(parts, hosted()), timings.Call);
         Watch = new MetadataWatch(log, time);
         Elections = new MetadataElections(time);
@@ -63,8 +63,7 @@ internal sealed class NodeControl
         };
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
-        Route = new ControllerRoute(
-            identity.Broker, Watch, _service, new MeshControllerTransport(peers.Mesh), timings, time, logger);
+        Route = new ControllerRoute(identity.Broker, Watch, _service, peers.Mesh, timings, time, logger);
         var producerIds = new ProducerIdBlock(
             Route, () => new AllocateProducerIds(identity.Broker, identity.Process), timings.Failover);
         Client = new ControllerClient(Route, Watch, producerIds, timings, time);
@@ -94,7 +93,7 @@ internal sealed class NodeControl
             Acknowledged = Reach.MetadataLeaderResponded,
         };
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
-        MeshControllerTransport.Serve(peers.Mesh, _service);
+        peers.Mesh.Serve(ControllerRoute.Call, async (_, request, token) => await _service.HandleAsync(request, token));
         sight.Serve();
         peers.Gone.Went += _service.PeerGone;
         peers.Gone.Went += (broker, _) => parts.Log.PeerGone(broker);

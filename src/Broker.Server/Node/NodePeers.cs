@@ -11,7 +11,8 @@ namespace Broker.Server.Node;
 /// <summary>A broker's connections to its peers, and the peer liveness that is derived from them.</summary>
 internal sealed class NodePeers : IAsyncDisposable
 {
-    private static readonly PeerMethod Presence = PeerMethods.Presence;
+    public static readonly PeerCall<NoBody, NoBody> PresenceCall = new(
+        PeerMethods.Presence, PeerCodec.Empty, PeerCodec.Empty);
 
     private static readonly TimeSpan TeardownPoll = TimeSpan.FromMilliseconds(2);
 
@@ -38,7 +39,7 @@ internal sealed class NodePeers : IAsyncDisposable
         Silent = new SilentBrokers(environment.Time, options.Raft.BrokerSession);
         Mesh.Observe(Gone);
         Mesh.Observe(Silent);
-        Mesh.Handle(Presence, (_, _, _) => ValueTask.FromResult(ReadOnlyMemory<byte>.Empty));
+        Mesh.Serve(PresenceCall, (_, _) => default);
         _book = new PeerRoutes(Mesh, options.MetadataVoters);
         _discovery = new PeerDiscovery(Mesh, _book, Admission, environment.Time);
         _advertised = options.PeerAdvertised;
@@ -88,8 +89,7 @@ internal sealed class NodePeers : IAsyncDisposable
         long start = _time.GetTimestamp();
         while (true)
         {
-            PeerReply reply =
-                await Mesh.CallAsync(broker, Presence, ReadOnlyMemory<byte>.Empty, patience, cancellation);
+            PeerResult<NoBody> reply = await Mesh.SendAsync(broker, PresenceCall, default, patience, cancellation);
 
             // A session refuses calls for a while before its end is reported, and the caller relies on that report.
             bool isEnding = reply.Status == PeerCallStatus.Unavailable && Silent.IsConnected(broker);

@@ -47,7 +47,7 @@ internal sealed class NodeQueues
         };
         States = new MeshShareStates(cluster, mesh, Replicas, deadlines.Time);
         States.Serve();
-        var readers = new MeshTopicReaders(cluster, mesh, groups);
+        var readers = new TopicReaderSearch(cluster, mesh, groups);
         readers.Serve();
         Cleaner = new QueueCleaner(Replicas, host, readers, _resources, options.Topics.RetentionCheckInterval);
         QueueHealth.Register(parts.Health, Replicas);

@@ -231,9 +231,9 @@ internal sealed class NodeReplicas : IAsyncDisposable
     }
 
     // The dependency is circular: partitions verify writes with coordinators, which write markers to partitions.
-    private MeshVerifier NewVerifier(PeerMesh mesh, ClusterView view)
+    private TransactionVerifier NewVerifier(PeerMesh mesh, ClusterView view)
     {
-        var verifier = new MeshVerifier(view, mesh, ask => Transactions.VerifyAsync(ask));
+        var verifier = new TransactionVerifier(view, mesh, ask => Transactions.VerifyAsync(ask));
         verifier.Serve();
         return verifier;
     }
@@ -241,16 +241,15 @@ internal sealed class NodeReplicas : IAsyncDisposable
     private TransactionCoordinators NewTransactions(
         NodeParts parts, NodeControl control, BrokerOptions options, BrokerEnvironment environment)
     {
-        var markers = new MeshMarkerTransport(
-            parts.Identity.Broker, parts.Peers.Mesh, new LocalMarkers(Partitions, environment.Time));
-        markers.Serve();
+        var markers = new LocalMarkers(Partitions, environment.Time);
+        parts.Peers.Mesh.Serve(MarkerWriter.Call, (_, requests, _) => new(markers.WriteAsync(requests)));
         return new TransactionCoordinators(control.View, new TransactionResources
         {
             Budgets = control.Budgets,
             WriteTimeout = options.Offsets.CommitTimeout,
             Deadlines = parts.Listeners.Deadlines,
             NextProducerId = control.Client.NextProducerIdAsync,
-            Markers = new MarkerWriter(control.View, markers, environment.Time),
+            Markers = new MarkerWriter(control.View, parts.Peers.Mesh, markers.WriteAsync, environment.Time),
             AllowsOverlap = () => control.View.Image.Level >= FeatureLevel.OverlappingTransactions,
             Logger = environment.Loggers.CreateLogger("Broker.Transactions"),
         });
@@ -306,12 +305,10 @@ internal sealed class NodeReplicas : IAsyncDisposable
     private PreferredElections NewElections(PeerMesh mesh, NodeControl control)
     {
         var led = new LocalTransfers(_host.Find);
-        var transfers = new MeshElectionTransport(mesh, MeshElectionTransport.Transfer);
-        var losses = new MeshElectionTransport(mesh, MeshElectionTransport.AcceptStateLoss);
-        var stateLoss = new StateLossElections(control.View, _host.Find, losses, _time);
-        transfers.Serve(led.GiveAsync);
-        losses.Serve(stateLoss.AcceptAsync);
-        return new PreferredElections(control.View, control.Watch, led, transfers, stateLoss, _time);
+        var stateLoss = new StateLossElections(control.View, _host.Find, mesh, _time);
+        mesh.Serve(PreferredElections.Call, (_, requests, token) => new(led.GiveAsync(requests, token)));
+        mesh.Serve(StateLossElections.Call, (_, requests, token) => new(stateLoss.AcceptAsync(requests, token)));
+        return new PreferredElections(control.View, control.Watch, led, mesh, stateLoss, _time);
     }
 
     internal static ReplicaHostOptions OptionsOf(ReplicaHostOptions unset, BrokerOptions options) => unset with

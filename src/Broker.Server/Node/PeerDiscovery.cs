@@ -14,7 +14,10 @@ namespace Broker.Server.Node;
 internal sealed class PeerDiscovery : IPeerObserver, IDisposable
 {
     private const int MaxAddressBytes = 512;
-    private static readonly PeerMethod Method = PeerMethods.Discovery;
+
+    public static readonly PeerCall<string, PeerAddress[]> Call = new(
+        PeerMethods.Discovery, PeerCodec.Text, new(Encode, Decode));
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly PeerMesh _mesh;
@@ -22,13 +25,13 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
     private readonly PeerAdmission? _admission;
     private readonly TimeProvider _time;
     private readonly SortedSet<BrokerId> _unconfirmed = [];
-    private volatile byte[] _announcement = [];
+    private volatile string _announcement = "";
     private ITimer? _timer;
 
     public PeerDiscovery(PeerMesh mesh, PeerRoutes book, PeerAdmission? admission, TimeProvider time)
     {
         (_mesh, _book, _admission, _time) = (mesh, book, admission, time);
-        mesh.Handle(Method, (caller, body, _) => ValueTask.FromResult(Respond(caller.Broker, body.Span)));
+        mesh.Serve(Call, Respond);
         mesh.Observe(this);
     }
 
@@ -36,7 +39,7 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
 
     public void Start(HostAndPort advertised)
     {
-        _announcement = Encoding.UTF8.GetBytes(advertised.ToString());
+        _announcement = advertised.ToString();
         _timer = _time.CreateTimer(_ => Tick(), null, Interval, Interval);
     }
 
@@ -69,8 +72,8 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
 
     private async Task ExchangeAsync(BrokerId broker)
     {
-        byte[] announcement = _announcement;
-        PeerReply reply = await _mesh.CallAsync(broker, Method, announcement, Interval, CancellationToken.None);
+        string announcement = _announcement;
+        var reply = await _mesh.SendAsync(broker, Call, announcement, Interval, CancellationToken.None);
         if (announcement.Length == 0 || reply.Status is not (PeerCallStatus.Ok or PeerCallStatus.UnknownMethod))
         {
             lock (_unconfirmed)
@@ -78,20 +81,28 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
             return;
         }
 
-        foreach (string line in Encoding.UTF8.GetString(reply.Body.Span).Split('\n'))
+        foreach (PeerAddress peer in reply.Value ?? [])
         {
-            if (MetadataVoter.TryParse(line, out MetadataVoter? peer))
-            {
-                _admission?.Relay(peer.Id);
-                _book.Relay(peer.Id, peer.Address);
-            }
+            _admission?.Relay(peer.Broker);
+            _book.Relay(peer.Broker, peer.Address);
         }
     }
 
-    private ReadOnlyMemory<byte> Respond(BrokerId caller, ReadOnlySpan<byte> body)
+    private PeerAddress[] Respond(BrokerId caller, string address)
     {
-        if (body.Length <= MaxAddressBytes && HostAndPort.TryParse(Encoding.UTF8.GetString(body), out HostAndPort own))
-            _book.Announce(caller, own);
-        return Encoding.UTF8.GetBytes(string.Join('\n', Connected.Select(peer => $"{peer.Broker}@{peer.Address}")));
+        if (Encoding.UTF8.GetByteCount(address) <= MaxAddressBytes && HostAndPort.TryParse(address, out var parsed))
+            _book.Announce(caller, parsed);
+        return Connected;
     }
+
+    private static ReadOnlyMemory<byte> Encode(PeerAddress[] peers) =>
+        PeerCodec.Text.Encode(string.Join('\n', peers.Select(peer => $"{peer.Broker}@{peer.Address}")));
+
+    private static PeerAddress[] Decode(ReadOnlyMemory<byte> body) =>
+    [
+        .. from line in PeerCodec.Text.Decode(body).Split('\n')
+           let peer = MetadataVoter.TryParse(line, out MetadataVoter? parsed) ? parsed : null
+           where peer is not null
+           select new PeerAddress(peer.Id, peer.Address),
+    ];
 }

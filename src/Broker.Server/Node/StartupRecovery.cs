@@ -17,7 +17,10 @@ namespace Broker.Server.Node;
 /// <summary>Carries out a pending <see cref="RecoveryRequest"/> before the broker opens its metadata log.</summary>
 internal sealed partial class StartupRecovery
 {
-    private static readonly PeerMethod GetInventory = PeerMethods.GetInventory;
+    /// <summary>The response is the stored inventory file, or empty if there is none yet.</summary>
+    public static readonly PeerCall<NoBody, ReadOnlyMemory<byte>> InventoryCall = new(
+        PeerMethods.GetInventory, PeerCodec.Empty, PeerCodec.Bytes);
+
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
@@ -52,7 +55,7 @@ internal sealed partial class StartupRecovery
     public async Task RunAsync(NodePeers peers, CancellationToken stop)
     {
         string own = RecoveryFiles.InventoryOf(_self);
-        peers.Mesh.Handle(GetInventory, (_, _, _) => new ValueTask<ReadOnlyMemory<byte>>(_files.TryRead(own)));
+        peers.Mesh.Serve(InventoryCall, (_, _) => _files.TryRead(own));
         if (_request is not { } request)
             return;
 
@@ -96,9 +99,9 @@ internal sealed partial class StartupRecovery
             await Task.Delay(RetryDelay, _environment.Time, stop);
             foreach (BrokerId survivor in missing)
             {
-                PeerReply reply = await peers.Mesh.CallAsync(survivor, GetInventory, default, CallTimeout, stop);
-                if (reply is { IsOk: true, Body.IsEmpty: false })
-                    _files.Write(RecoveryFiles.InventoryOf(survivor), reply.Body.ToArray());
+                var reply = await peers.Mesh.SendAsync(survivor, InventoryCall, default, CallTimeout, stop);
+                if (reply is { IsOk: true, Value.IsEmpty: false })
+                    _files.Write(RecoveryFiles.InventoryOf(survivor), reply.Value.ToArray());
             }
         }
     }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
@@ -12,14 +11,19 @@ namespace Broker.Server.Queues;
 internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, ShareReplicas replicas, TimeProvider time)
     : IShareStates
 {
-    private static readonly PeerMethod Method = PeerMethods.ShareState;
+    public static readonly PeerCall<ShareStateCall, ShareStateResult[]> Call = new(
+        PeerMethods.ShareState,
+        PeerCodec.Json(ShareStateJson.Default.ShareStateCall),
+        PeerCodec.Json(ShareStateJson.Default.ShareStateResultArray))
+    {
+        RequiredLevel = FeatureLevel.ShareGroups,
+    };
+
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
     private static readonly ShareStateResult NotLeader = new(ErrorCode.NotLeaderOrFollower);
 
-    public void Serve() => mesh.Handle(Method, async (_, body, _) => JsonSerializer.SerializeToUtf8Bytes(
-        await RunLocallyAsync(JsonSerializer.Deserialize(body.Span, ShareStateJson.Default.ShareStateCall)!),
-        ShareStateJson.Default.ShareStateResultArray));
+    public void Serve() => mesh.Serve(Call, (_, call, _) => new(RunLocallyAsync(call)));
 
     public Task<ShareStateResult[]> DescribeAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
@@ -44,7 +48,7 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
     private async Task<ShareStateResult[]> RouteAsync(
         ShareStateCall call, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (cluster.Image.Level < FeatureLevel.ShareGroups)
+        if (cluster.Image.Level < Call.RequiredLevel)
             return [.. call.Targets.Select(_ => new ShareStateResult(ErrorCode.UnsupportedVersion))];
 
         long started = time.GetTimestamp();
@@ -85,11 +89,7 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
         if (broker == cluster.Self)
             return await RunLocallyAsync(call);
 
-        byte[] body = JsonSerializer.SerializeToUtf8Bytes(call, ShareStateJson.Default.ShareStateCall);
-        PeerReply reply = await mesh.CallAsync(broker, Method, body, AttemptTimeout * 1.5, token);
-        return reply.IsOk
-            ? JsonSerializer.Deserialize(reply.Body.Span, ShareStateJson.Default.ShareStateResultArray)!
-            : [];
+        return (await mesh.SendAsync(broker, Call, call, AttemptTimeout * 1.5, token)).Value ?? [];
     }
 
     private async Task<ShareStateResult[]> RunLocallyAsync(ShareStateCall call)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Balancing;
@@ -14,7 +15,7 @@ namespace Broker.Server.Tests.Controller;
 
 /// <summary>The controllers of three brokers over a metadata group in memory; calls between them travel as
 /// bytes.</summary>
-internal sealed class ControllerBench : IControllerTransport, IBrokerProbe
+internal sealed class ControllerBench : FakePeers<ControllerRequest, ControllerReply>, IBrokerProbe
 {
     public static readonly BrokerId[] Brokers = [new(1), new(2), new(3)];
 
@@ -24,6 +25,7 @@ internal sealed class ControllerBench : IControllerTransport, IBrokerProbe
     private readonly Dictionary<BrokerId, IMetadataLog> _logs = [];
 
     public ControllerBench(int level = FeatureLevel.Newest)
+        : base(ControllerRoute.Call)
     {
         var random = new Random(1);
         Group.Commit(new ClusterCreated(ClusterId.New(random), level));
@@ -147,16 +149,14 @@ internal sealed class ControllerBench : IControllerTransport, IBrokerProbe
         return await task;
     }
 
-    async ValueTask<ControllerReply?> IControllerTransport.CallAsync(
-        BrokerId broker, ControllerRequest request, TimeSpan patience, CancellationToken cancellation)
+    protected override async ValueTask<PeerResult<ControllerReply>> ServeAsync(
+        BrokerId peer, ControllerRequest request, CancellationToken token)
     {
-        if (Unreachable.Contains(broker))
-            return null;
-        if (broker == Silent)
-            await Task.Delay(Timeout.Infinite, cancellation);
-        ControllerRequest received = ControllerJson.DecodeRequest(ControllerJson.Encode(request));
-        ControllerReply reply = await _services[broker].HandleAsync(received, cancellation);
-        return ControllerJson.DecodeReply(ControllerJson.Encode(reply));
+        if (Unreachable.Contains(peer))
+            return new(PeerCallStatus.Unavailable);
+        if (peer == Silent)
+            await Task.Delay(Timeout.Infinite, token);
+        return new(PeerCallStatus.Ok, await _services[peer].HandleAsync(request, token));
     }
 
     ProcessIncarnation? IBrokerProbe.Seen(BrokerId broker) =>

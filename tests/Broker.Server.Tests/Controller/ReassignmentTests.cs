@@ -94,5 +94,5 @@ public sealed class ReassignmentTests
 
     private Task<ControllerReply> HandleAsync(ControllerRequest request) =>
         Bench.RunAsync(Bench.ServiceOf(new BrokerId(1)).HandleAsync(
-            ControllerJson.DecodeRequest(ControllerJson.Encode(request)), Token));
+            ControllerRoute.Call.Request.Decode(ControllerRoute.Call.Request.Encode(request)), Token));
 }

@@ -65,7 +65,7 @@ internal sealed class HandlerBench : IDisposable
                 WriteTimeout = TimeSpan.FromSeconds(5),
                 Deadlines = Deadlines,
                 NextProducerId = Controller.NextProducerIdAsync,
-                Markers = new MarkerWriter(Cluster, Markers, TimeProvider.System),
+                Markers = new MarkerWriter(Cluster, Markers, Markers.WriteLocallyAsync, TimeProvider.System),
                 Logger = NullLogger.Instance,
             }),
             Voters = Voters,

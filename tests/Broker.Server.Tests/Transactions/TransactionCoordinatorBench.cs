@@ -105,7 +105,7 @@ internal sealed class TransactionCoordinatorBench : IDisposable
             WriteTimeout = TimeSpan.FromSeconds(5),
             Deadlines = Deadlines,
             NextProducerId = _ => ValueTask.FromResult<ProducerId?>(new ProducerId(_producers++)),
-            Markers = new MarkerWriter(Cluster, Markers, Time),
+            Markers = new MarkerWriter(Cluster, Markers, Markers.WriteLocallyAsync, Time),
             AllowsOverlap = () => AllowsOverlap,
             Logger = NullLogger.Instance,
         });

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
@@ -17,13 +16,19 @@ internal sealed partial class LeadershipAnnouncer(
     PeerMesh mesh, MetadataWatch watch, FormerLeaders former, UnreportedLeaders unreported,
     Func<PartitionId, LeaderView?> ownReplica, TimeProvider time)
 {
+    public static readonly PeerCall<Leadership[], NoBody> EndedCall = new(
+        PeerMethods.FormerLeader, PeerCodec.Json(Json.Default.Leaderships), PeerCodec.Empty);
+
+    public static readonly PeerCall<Leadership[], NoBody> BegunCall = new(
+        PeerMethods.UnreportedLeader, PeerCodec.Json(Json.Default.Leaderships), PeerCodec.Empty);
+
     // Repeats reach peers that were disconnected or have restarted.
     private const int RoundsPerRepeat = 3;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly Subject _ended = new(PeerMethods.FormerLeader, former.Replace);
-    private readonly Subject _begun = new(PeerMethods.UnreportedLeader, unreported.Replace);
+    private readonly Subject _ended = new(EndedCall, former.Replace);
+    private readonly Subject _begun = new(BegunCall, unreported.Replace);
     private bool _hasChanges = true;
 
     /// <summary>The image or a replica's status has changed. Any thread.</summary>
@@ -43,10 +48,10 @@ internal sealed partial class LeadershipAnnouncer(
         }
     }
 
-    private void Serve(Subject subject) => mesh.Handle(subject.Method, (caller, body, _) =>
+    private void Serve(Subject subject) => mesh.Serve(subject.Call, (caller, leaderships) =>
     {
-        subject.Store(caller.Broker, JsonSerializer.Deserialize(body.Span, Json.Default.Leaderships) ?? []);
-        return new(ReadOnlyMemory<byte>.Empty);
+        subject.Store(caller, leaderships);
+        return default;
     });
 
     private (Leadership[] Ended, Leadership[] Begun) Find()
@@ -82,13 +87,14 @@ internal sealed partial class LeadershipAnnouncer(
             return;
 
         subject.Store(mesh.Self.Broker, lasting);
-        byte[] body = JsonSerializer.SerializeToUtf8Bytes(lasting, Json.Default.Leaderships);
         await Waiting.AllAsync([.. watch.Image.Brokers.Keys.Where(peer => peer != mesh.Self.Broker).Select(SendAsync)]);
 
-        async Task SendAsync(BrokerId peer) => await mesh.CallAsync(peer, subject.Method, body, Interval, cancellation);
+        async Task SendAsync(BrokerId peer) =>
+            await mesh.SendAsync(peer, subject.Call, lasting, Interval, cancellation);
     }
 
-    private sealed record Subject(PeerMethod Method, Action<BrokerId, IReadOnlyCollection<Leadership>> Store)
+    private sealed record Subject(
+        PeerCall<Leadership[], NoBody> Call, Action<BrokerId, IReadOnlyCollection<Leadership>> Store)
     {
         public Leadership[] Previous { get; set; } = [];
 

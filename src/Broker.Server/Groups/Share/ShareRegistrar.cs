@@ -1,4 +1,3 @@
-using System.Text;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
@@ -15,7 +14,11 @@ namespace Broker.Server.Groups.Share;
 /// </summary>
 internal sealed class ShareRegistrar(IClusterView cluster, GroupCoordinators groups)
 {
-    private static readonly PeerMethod Method = PeerMethods.RegisterShareGroup;
+    public static readonly PeerCall<(string Topic, string Group), ShareRegistration> Call = new(
+        PeerMethods.RegisterShareGroup,
+        new(request => PeerCodec.Text.Encode($"{request.Topic}/{request.Group}"), DecodeRequest),
+        new(EncodeResponse, DecodeResponse));
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private PeerMesh? _mesh;
@@ -24,21 +27,7 @@ internal sealed class ShareRegistrar(IClusterView cluster, GroupCoordinators gro
     public void Serve(PeerMesh mesh)
     {
         _mesh = mesh;
-        mesh.Handle(Method, async (_, body, _) =>
-        {
-            ShareRegistration result = Encoding.UTF8.GetString(body.Span).Split('/', 2) is [var topic, var group]
-                ? await RegisterLocallyAsync(group, topic)
-                : new(ErrorCode.InvalidRequest);
-            using var writer = new ProtocolWriter();
-            writer.WriteInt16((short)result.Error);
-            if (result.Initial is { } initial)
-            {
-                writer.WriteUuid(initial.Id.Value);
-                writer.WriteInt32(initial.Partitions);
-            }
-
-            return writer.ToArray();
-        });
+        mesh.Serve(Call, (_, request, _) => new(RegisterLocallyAsync(request.Group, request.Topic)));
     }
 
     public async Task<ShareRegistration> RegisterAsync(
@@ -47,15 +36,34 @@ internal sealed class ShareRegistrar(IClusterView cluster, GroupCoordinators gro
         if (broker == cluster.Self || _mesh is null)
             return await RegisterLocallyAsync(group, topic);
 
-        byte[] request = Encoding.UTF8.GetBytes($"{topic}/{group}");
-        PeerReply reply = await _mesh.CallAsync(broker, Method, request, Timeout, token);
-        if (!reply.IsOk)
-            return new(ErrorCode.CoordinatorNotAvailable);
+        return (await _mesh.SendAsync(broker, Call, (topic, group), Timeout, token)).Value
+            ?? new(ErrorCode.CoordinatorNotAvailable);
+    }
 
-        var reader = new ProtocolReader(reply.Body);
+    private static (string Topic, string Group) DecodeRequest(ReadOnlyMemory<byte> body) =>
+        PeerCodec.Text.Decode(body).Split('/', 2) is [var topic, var group]
+            ? (topic, group)
+            : throw new InvalidDataException("The request is not topic/group.");
+
+    private static ReadOnlyMemory<byte> EncodeResponse(ShareRegistration result)
+    {
+        using var writer = new ProtocolWriter();
+        writer.WriteInt16((short)result.Error);
+        if (result.Initial is { } initial)
+        {
+            writer.WriteUuid(initial.Id.Value);
+            writer.WriteInt32(initial.Partitions);
+        }
+
+        return writer.ToArray();
+    }
+
+    private static ShareRegistration DecodeResponse(ReadOnlyMemory<byte> body)
+    {
+        var reader = new ProtocolReader(body);
         return new((ErrorCode)reader.ReadInt16())
         {
-            Initial = reply.Body.Length > sizeof(short) ? new(new(reader.ReadUuid()), reader.ReadInt32()) : null,
+            Initial = body.Length > sizeof(short) ? new(new(reader.ReadUuid()), reader.ReadInt32()) : null,
         };
     }
 

@@ -41,12 +41,13 @@ internal static class ForwardedBatches
     /// Replaces this broker's results with the leader's, or with REQUEST_TIMED_OUT if the outcome is unknown.
     /// </summary>
     /// <returns>False if the request did not reach the leader or was not served, so that nothing was written.</returns>
-    public static bool TryRead(in PeerReply reply, IEnumerable<ProduceEntry> batches, in RequestContext context)
+    public static bool TryRead(
+        in PeerResult<ReadOnlyMemory<byte>> reply, IEnumerable<ProduceEntry> batches, in RequestContext context)
     {
         switch (reply.Status)
         {
-            case PeerCallStatus.Ok when reply.Body.Length > 0:
-                Read(reply.Body, batches, context);
+            case PeerCallStatus.Ok when reply.Value.Length > 0:
+                Read(reply.Value, batches, context);
                 return true;
             case PeerCallStatus.Lost or PeerCallStatus.TimedOut or PeerCallStatus.Failed:
                 foreach (ProduceEntry each in batches)

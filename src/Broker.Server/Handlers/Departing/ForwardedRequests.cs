@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 using Microsoft.Extensions.Logging;
@@ -9,7 +10,17 @@ namespace Broker.Server.Handlers.Departing;
 internal sealed class ForwardedRequests(IRequestDispatcher dispatcher, ILogger logger)
 {
     private const int LengthPrefix = 4;
+
+    /// <summary>A Kafka request and its response, without length prefixes. Batches must keep their order.</summary>
+    public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Call = new(
+        PeerMethods.ForwardRequest, PeerCodec.Bytes, PeerCodec.Bytes)
+    {
+        Path = PeerCallPath.Direct,
+    };
+
     private static readonly SessionLimits OneRequest = new(1, int.MaxValue);
+
+    public void Serve(PeerMesh mesh) => mesh.Serve(Call, (caller, body, _) => AnswerAsync(caller, body));
 
     /// <returns>The response without its length prefix; empty if the request is not served.</returns>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(BrokerId caller, ReadOnlyMemory<byte> body)

@@ -22,7 +22,7 @@ namespace Broker.Server.Handlers.Departing;
 internal sealed class LateBatches(
     IClusterView cluster,
     PartitionFinder finder,
-    IOtherBrokers others,
+    IPeerSender peers,
     ControlledShutdown shutdown,
     MemoryBudget memory,
     TimeProvider time)
@@ -115,7 +115,8 @@ internal sealed class LateBatches(
             ClientIdentity client = context.Session.Client;
             if (cluster.Image.Level >= FeatureLevel.AccessControl || client.Principal != Principal.Anonymous)
                 body = ForwardingEnvelope.Wrap(client, body.Span);
-            PeerReply reply = await others.AskAsync(leader, body, shutdown.Options.RequestTimeout);
+            PeerResult<ReadOnlyMemory<byte>> reply = await peers.SendAsync(
+                leader, ForwardedRequests.Call, body, shutdown.Options.RequestTimeout, CancellationToken.None);
             return ForwardedBatches.TryRead(reply, batches, context) ? late : [];
         }
         finally

@@ -24,14 +24,18 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
     /// <summary>The topic id and the big-endian partition precede dead letters. The response is a fault.</summary>
     private const int PrefixBytes = 20;
 
-    public void Serve(DeadLetterSender deadLetters) => mesh.Handle(PeerMethods.AppendDeadLetters, async (_, body, _) =>
+    public static readonly PeerCall<(PartitionId Id, ReadOnlyMemory<byte> Batch), PartitionFault> Call = new(
+        PeerMethods.AppendDeadLetters,
+        new(EncodeDeadLetters, DecodeDeadLetters),
+        new(fault => new[] { (byte)fault }, body => (PartitionFault)body.Span[0]));
+
+    public void Serve(DeadLetterSender deadLetters) => mesh.Serve(Call, async (_, request, _) =>
     {
-        var id = new PartitionId(new(new Guid(body.Span[..16])), new ProtocolReader(body[16..]).ReadInt32());
-        SharedBuffer buffer = SharedBuffer.Rent(body.Length - PrefixBytes);
+        SharedBuffer buffer = SharedBuffer.Rent(request.Batch.Length);
         try
         {
-            body[PrefixBytes..].CopyTo(buffer.Memory);
-            return new[] { (byte)await deadLetters.AppendAsync(id, new(buffer, 0, buffer.Length, Exclusive: false)) };
+            request.Batch.CopyTo(buffer.Memory);
+            return await deadLetters.AppendAsync(request.Id, new(buffer, 0, buffer.Length, Exclusive: false));
         }
         finally
         {
@@ -63,6 +67,18 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         }
     }
 
+    private static ReadOnlyMemory<byte> EncodeDeadLetters((PartitionId Id, ReadOnlyMemory<byte> Batch) request)
+    {
+        using var writer = new ProtocolWriter();
+        writer.WriteRaw(request.Id.Topic.Value.ToByteArray());
+        writer.WriteInt32(request.Id.Index);
+        writer.WriteRaw(request.Batch);
+        return writer.ToArray();
+    }
+
+    private static (PartitionId, ReadOnlyMemory<byte>) DecodeDeadLetters(ReadOnlyMemory<byte> body) =>
+        (new(new(new Guid(body.Span[..16])), new ProtocolReader(body[16..]).ReadInt32()), body[PrefixBytes..]);
+
     private static sbyte IsolationOf(RoutedCall call) => (sbyte)(call.ReadCommitted ? 1 : 0);
 
     private static ReadOnlyMemory<byte> BytesOf(ProduceBatch batch) =>
@@ -87,13 +103,10 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
 
     private async Task<RoutedResult> AppendDeadLettersAsync(BrokerRegistration broker, RoutedCall call)
     {
-        using var writer = new ProtocolWriter();
-        writer.WriteRaw(call.Topic.Value.ToByteArray());
-        writer.WriteInt32(call.Partition);
-        writer.WriteRaw(BytesOf(call.Batch!.Value));
-        PeerReply reply = await mesh.CallAsync(
-            broker.Id, PeerMethods.AppendDeadLetters, writer.ToArray(), call.Caller.Timeout, CancellationToken.None);
-        PartitionFault fault = reply.IsOk ? (PartitionFault)reply.Body.Span[0] : PartitionFault.TimedOut;
+        var request = (new PartitionId(call.Topic, call.Partition), BytesOf(call.Batch!.Value));
+        PeerResult<PartitionFault> reply =
+            await mesh.SendAsync(broker.Id, Call, request, call.Caller.Timeout, CancellationToken.None);
+        PartitionFault fault = reply.IsOk ? reply.Value : PartitionFault.TimedOut;
         return RoutedResult.Of(call, FaultCode.OfProduce(fault), DeadLetterSender.Explain(fault));
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -9,8 +10,20 @@ using Broker.Server.Partitions.Transactions;
 namespace Broker.Server.Transactions.Ending;
 
 /// <summary>Writes a transaction's marker to each of its partitions, and retries without limit.</summary>
-internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transport, TimeProvider time)
+internal sealed class MarkerWriter(
+    IClusterView cluster,
+    IPeerSender peers,
+    Func<ImmutableArray<MarkerRequest>, Task<ImmutableArray<EndOutcome>>> writeLocally,
+    TimeProvider time)
 {
+    public static readonly PeerCall<ImmutableArray<MarkerRequest>, ImmutableArray<EndOutcome>> Call = new(
+        PeerMethods.WriteMarkers,
+        PeerCodec.Json(MarkerJson.Default.ImmutableArrayMarkerRequest),
+        PeerCodec.Json(MarkerJson.Default.ImmutableArrayEndOutcome))
+    {
+        Matches = (requests, outcomes) => outcomes.Length == requests.Length,
+    };
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
@@ -72,12 +85,13 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
         List<(TopicPartition Partition, MarkerRequest Wish)> wishes,
         CancellationToken cancellation)
     {
-        ImmutableArray<EndOutcome>? outcomes = await transport.CallAsync(
-            leader, [.. wishes.Select(each => each.Wish)], Patience, cancellation);
-        return outcomes is { } known
-            ? [.. wishes.Where((_, i) => known[i] is EndOutcome.Ended or EndOutcome.Fenced)
-                .Select(each => each.Partition)]
+        ImmutableArray<MarkerRequest> requests = [.. wishes.Select(each => each.Wish)];
+        ImmutableArray<EndOutcome> outcomes = leader == cluster.Self ? await writeLocally(requests)
+            : await peers.SendAsync(leader, Call, requests, Patience, cancellation) is { IsOk: true } reply
+            ? reply.Value
             : [];
+        return [.. wishes.Zip(outcomes).Where(each => each.Second is EndOutcome.Ended or EndOutcome.Fenced)
+            .Select(each => each.First.Partition)];
     }
 
     // A new coordinator's metadata may lag, so a topic counts as deleted only after a read barrier.
@@ -109,3 +123,7 @@ internal sealed class MarkerWriter(IClusterView cluster, IMarkerTransport transp
         state.Number,
         coordinator.Value);
 }
+
+[JsonSerializable(typeof(ImmutableArray<MarkerRequest>))]
+[JsonSerializable(typeof(ImmutableArray<EndOutcome>))]
+internal sealed partial class MarkerJson : JsonSerializerContext;

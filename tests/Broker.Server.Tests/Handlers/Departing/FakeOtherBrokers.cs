@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Broker.Server.Tests.Handlers.Departing;
 
 /// <summary>The handlers of other benches; a broker that has none is out of reach.</summary>
-internal sealed class FakeOtherBrokers : IOtherBrokers
+internal sealed class FakeOtherBrokers() : FakePeers<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(ForwardedRequests.Call)
 {
     private static readonly BrokerId Caller = new(1);
 
@@ -19,14 +19,15 @@ internal sealed class FakeOtherBrokers : IOtherBrokers
     /// <summary>The API version of the last forwarded request.</summary>
     public short LastVersion { get; private set; }
 
-    public async ValueTask<PeerReply> AskAsync(BrokerId broker, ReadOnlyMemory<byte> request, TimeSpan patience)
+    protected override async ValueTask<PeerResult<ReadOnlyMemory<byte>>> ServeAsync(
+        BrokerId peer, ReadOnlyMemory<byte> request, CancellationToken token)
     {
-        if (!Benches.TryGetValue(broker.Value, out HandlerBench? bench))
-            return new PeerReply(PeerCallStatus.Unavailable, default);
+        if (!Benches.TryGetValue(peer.Value, out HandlerBench? bench))
+            return new(PeerCallStatus.Unavailable);
 
         LastVersion = BinaryPrimitives.ReadInt16BigEndian(request.Span[sizeof(short)..]);
         var passedOn = new ForwardedRequests(bench.Dispatcher, NullLogger.Instance);
         ReadOnlyMemory<byte> body = await passedOn.AnswerAsync(Caller, request);
-        return LosesAnswers ? new PeerReply(PeerCallStatus.Lost, default) : new PeerReply(PeerCallStatus.Ok, body);
+        return LosesAnswers ? new(PeerCallStatus.Lost) : new(PeerCallStatus.Ok, body);
     }
 }

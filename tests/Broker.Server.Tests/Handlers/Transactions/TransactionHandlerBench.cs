@@ -153,7 +153,7 @@ internal sealed class TransactionHandlerBench : IDisposable
                 Proposals = new ProduceProposalPool(_bench.Deadlines),
                 DiskReads = _diskReads,
                 HasLostMajority = _ => false,
-                Verifier = new MeshVerifier(
+                Verifier = new TransactionVerifier(
                     _bench.Cluster, null!, ask => _bench.Services.Transactions.VerifyAsync(ask)),
                 Time = TimeProvider.System,
             },

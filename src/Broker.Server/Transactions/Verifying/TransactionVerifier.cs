@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
@@ -12,16 +12,19 @@ namespace Broker.Server.Transactions.Verifying;
 
 /// <inheritdoc cref="ITransactionVerifier"/>
 /// <param name="here">Verifies the transactional ids that this broker coordinates.</param>
-internal sealed class MeshVerifier(
-    IClusterView cluster, PeerMesh mesh, Func<VerificationRequest, Task<VerificationReply>> here) : ITransactionVerifier
+internal sealed class TransactionVerifier(
+    IClusterView cluster, PeerMesh mesh, Func<VerificationRequest, Task<VerificationReply>> here)
+    : ITransactionVerifier
 {
-    private static readonly PeerMethod Method = PeerMethods.VerifyTransaction;
+    public static readonly PeerCall<VerificationRequest, VerificationReply> Call = new(
+        PeerMethods.VerifyTransaction,
+        PeerCodec.Json(VerificationJson.Default.VerificationRequest),
+        PeerCodec.Json(VerificationJson.Default.VerificationReply));
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     /// <summary>Starts serving the calls of other brokers.</summary>
-    public void Serve() => mesh.Handle(
-        Method,
-        async (_, body, _) => VerificationJson.Encode(await here(VerificationJson.DecodeAsk(body.Span))));
+    public void Serve() => mesh.Serve(Call, (_, request, _) => new(here(request)));
 
     public async Task<Verification> VerifyAsync(TransactionClaim claim, PartitionId partition)
     {
@@ -38,28 +41,13 @@ internal sealed class MeshVerifier(
             coordinators, KeyPartitions.Of(claim.Id, coordinators.Partitions.Count)).Leader;
         VerificationReply? reply = leader == cluster.Self ? await here(ask)
             : leader == BrokerId.None ? null
-            : await AskAsync(leader, ask);
+            : (await mesh.SendAsync(leader, Call, ask, Patience, CancellationToken.None)).Value;
         return reply is null
             ? Verification.Refuse(PartitionFault.Busy)
             : new Verification(FaultOf((ErrorCode)reply.Error), reply.Number, reply.CoordinatorEpoch)
             {
                 Prior = reply.Prior,
             };
-    }
-
-    private async Task<VerificationReply?> AskAsync(BrokerId leader, VerificationRequest ask)
-    {
-        PeerReply reply = await mesh.CallAsync(
-            leader, Method, VerificationJson.Encode(ask), Patience, CancellationToken.None);
-        try
-        {
-            return reply.IsOk ? VerificationJson.DecodeReply(reply.Body.Span) : null;
-        }
-        catch (JsonException)
-        {
-            // An unreadable response from a newer broker counts as no response.
-            return null;
-        }
     }
 
     private static PartitionFault FaultOf(ErrorCode error) => error switch
@@ -72,3 +60,7 @@ internal sealed class MeshVerifier(
         _ => PartitionFault.Busy,
     };
 }
+
+[JsonSerializable(typeof(VerificationRequest))]
+[JsonSerializable(typeof(VerificationReply))]
+internal sealed partial class VerificationJson : JsonSerializerContext;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
@@ -10,18 +9,20 @@ using Broker.Server.Queues;
 namespace Broker.Server.Groups;
 
 /// <summary>Collects the readers of some topics from all group coordinators, and serves other brokers' calls.</summary>
-internal sealed class MeshTopicReaders(IClusterView cluster, PeerMesh mesh, GroupCoordinators groups) : ITopicReaders
+internal sealed class TopicReaderSearch(IClusterView cluster, PeerMesh mesh, GroupCoordinators groups) : ITopicReaders
 {
-    private static readonly PeerMethod Method = PeerMethods.TopicReaders;
+    public static readonly PeerCall<Dictionary<string, int>, ReadersReport> Call = new(
+        PeerMethods.TopicReaders,
+        PeerCodec.Json(ReadersJson.Default.DictionaryStringInt32),
+        PeerCodec.Json(ReadersJson.Default.ReadersReport));
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    public void Serve() => mesh.Handle(Method, async (_, body, _) =>
+    public void Serve() => mesh.Serve(Call, async (_, topics, _) =>
     {
-        var topics = JsonSerializer.Deserialize(body.Span, ReadersJson.Default.DictionaryStringInt32)!;
-
         // The scan visits every group, which is too slow for the connection's thread.
         await Task.Yield();
-        return JsonSerializer.SerializeToUtf8Bytes(FindLocally(topics), ReadersJson.Default.ReadersReport);
+        return FindLocally(topics);
     });
 
     public async Task<Dictionary<string, TopicReaders>?> FindAsync(
@@ -31,15 +32,12 @@ internal sealed class MeshTopicReaders(IClusterView cluster, PeerMesh mesh, Grou
             return null;
 
         ReadersReport all = FindLocally(topics);
-        byte[] request = JsonSerializer.SerializeToUtf8Bytes(topics, ReadersJson.Default.DictionaryStringInt32);
         IEnumerable<BrokerId> leaders =
             Enumerable.Range(0, offsets.Partitions.Count).Select(index => cluster.LeaderOf(offsets, index).Leader);
         foreach (BrokerId leader in leaders.Except([cluster.Self, BrokerId.None]))
         {
-            PeerReply reply = await mesh.CallAsync(leader, Method, request, Timeout, token);
-            if (!reply.IsOk)
+            if ((await mesh.SendAsync(leader, Call, topics, Timeout, token)).Value is not { } report)
                 return null;
-            ReadersReport report = JsonSerializer.Deserialize(reply.Body.Span, ReadersJson.Default.ReadersReport)!;
             all.Coordinators.UnionWith(report.Coordinators);
             foreach ((string topic, TopicReaders readers) in report.Topics)
                 all.Topics[topic].Add(readers);
