@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
@@ -95,8 +96,8 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
         ReadPosition[] wanted = partition is { } only
             ? [new(only, timestamp)]
             : [.. Enumerable.Range(0, found.Partitions.Count).Select(index => new ReadPosition(index, timestamp))];
-        var call = new RoutedCall(CallKind.ListOffsets, access.Authorized, topic.Id, wanted);
-        PartResult[] parts = await Leaders.RetryAsync(call with { ReadCommitted = readCommitted });
+        var call = new ListOffsetsCall(access.Authorized, topic.Id, wanted, readCommitted);
+        PartResult[] parts = await Leaders.RetryAsync(call);
         return Array.Find(parts, static part => part.Error != ErrorCode.None) is not { } failed
                 ? new Routed<ReadPosition[]>([.. parts.Select(part => new ReadPosition(part.Index, part.Offset))], null)
             : failed.IsRetriable && Image.FindTopic(topic.Id) is not null
@@ -234,7 +235,8 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     private RecordDecoder NewPage(FetchOptions options) =>
         new(options, router.Options.Own.Resources, router.Decompression);
 
-    private async Task<FetchResult> PollAsync(LeaderPoll poll, CancellationToken stop)
+    private async Task<FetchResult> PollAsync<TCall>(LeaderPoll<TCall> poll, CancellationToken stop)
+        where TCall : PollCall
     {
         if (!_calls.TryEnter())
             return new FetchResult([], Closed);

@@ -6,6 +6,7 @@ using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Lanes;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
@@ -70,10 +71,8 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
     {
         SharedBuffer buffer = SharedBuffer.Rent(batch.Length);
         batch.CopyTo(buffer.Memory);
-        var call = new RoutedCall(CallKind.DeadLetters, Self, topic.Id, [new(partition, 0)])
-        {
-            Batch = new ProduceBatch(buffer, 0, batch.Length, Exclusive: false),
-        };
+        var call = new DeadLettersCall(
+            Self, topic.Id, [new(partition, 0)], new ProduceBatch(buffer, 0, batch.Length, Exclusive: false));
         PartResult result = (await Leaders.CallAsync(call)).Parts[0];
         buffer.Release();
         return result.Error is ErrorCode.LeaderNotAvailable or ErrorCode.NetworkException

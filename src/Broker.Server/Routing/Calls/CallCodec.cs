@@ -4,6 +4,7 @@ using Broker.Replication;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.State;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 using Broker.Storage;
 
@@ -23,6 +24,7 @@ internal static class CallCodec
     /// <summary>The result retains the buffer of the call's batch.</summary>
     public static ProtocolWriter Write(RoutedCall call, EntryChecks checks)
     {
+        var fields = CallFields.Of(call);
         var writer = new ProtocolWriter();
         CallContext caller = call.Caller;
         writer.WriteInt8((sbyte)call.Kind);
@@ -38,16 +40,16 @@ internal static class CallCodec
             writer.WriteInt64(each.Offset);
         }
 
-        writer.WriteString(call.Group, flexible: true);
-        writer.WriteUuid(call.Holder);
-        writer.WriteBoolean(call.HoldsLocks);
-        writer.WriteBoolean(call.ReadCommitted);
-        writer.WriteBoolean(call.Commits);
-        writer.WriteInt32(call.MaxRecords);
-        writer.WriteInt32(call.MaxBytes);
-        writer.WriteInt64(call.Wait.Ticks);
-        writer.WriteInt32(call.Acknowledgements.Count);
-        foreach (Acknowledgement each in call.Acknowledgements)
+        writer.WriteString(fields.Group, flexible: true);
+        writer.WriteUuid(fields.Holder);
+        writer.WriteBoolean(fields.HoldsLocks);
+        writer.WriteBoolean(fields.ReadCommitted);
+        writer.WriteBoolean(fields.Commits);
+        writer.WriteInt32(fields.Limits.MaxRecords);
+        writer.WriteInt32(fields.Limits.MaxBytes);
+        writer.WriteInt64(fields.Limits.Wait.Ticks);
+        writer.WriteInt32(fields.Acknowledgements.Count);
+        foreach (Acknowledgement each in fields.Acknowledgements)
         {
             writer.WriteInt64(each.First);
             writer.WriteInt64(each.Last);
@@ -55,8 +57,8 @@ internal static class CallCodec
             writer.WriteBoolean(each.IsUnread);
         }
 
-        WriteTransaction(writer, call.Transaction);
-        if (call.Batch is { } batch)
+        WriteTransaction(writer, fields.Transaction);
+        if (fields.Batch is { } batch)
         {
             batch.Buffer.Retain();
             writer.Keep(new Retained(batch.Buffer));
@@ -85,20 +87,17 @@ internal static class CallCodec
         for (int i = 0; i < partitions.Length; i++)
             partitions[i] = new ReadPosition(reader.ReadInt32(), reader.ReadInt64());
 
-        return new RoutedCall(kind, caller, topic, partitions)
-        {
-            Group = reader.ReadString(flexible: true),
-            Holder = reader.ReadUuid(),
-            HoldsLocks = reader.ReadBoolean(),
-            ReadCommitted = reader.ReadBoolean(),
-            Commits = reader.ReadBoolean(),
-            MaxRecords = reader.ReadInt32(),
-            MaxBytes = reader.ReadInt32(),
-            Wait = TimeSpan.FromTicks(reader.ReadInt64()),
-            Acknowledgements = ReadAcknowledgements(ref reader),
-            Transaction = ReadTransaction(ref reader),
-            Batch = reader.Remaining == 0 ? null : BatchAt(frame, frame.Length - reader.Remaining),
-        };
+        var fields = new CallFields(
+            Group: reader.ReadString(flexible: true),
+            Holder: reader.ReadUuid(),
+            HoldsLocks: reader.ReadBoolean(),
+            ReadCommitted: reader.ReadBoolean(),
+            Commits: reader.ReadBoolean(),
+            Limits: new(reader.ReadInt32(), reader.ReadInt32(), TimeSpan.FromTicks(reader.ReadInt64())),
+            Acknowledgements: ReadAcknowledgements(ref reader),
+            Transaction: ReadTransaction(ref reader),
+            Batch: reader.Remaining == 0 ? null : BatchAt(frame, frame.Length - reader.Remaining));
+        return fields.ToCall(kind, caller, topic, partitions);
     }
 
     /// <summary>The returned writer owns the result, and disposes it.</summary>

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing.Calls;
 

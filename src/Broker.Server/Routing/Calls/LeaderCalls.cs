@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Coordination;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Routing.Calls;
@@ -37,7 +38,8 @@ internal sealed class LeaderCalls(
     public void Stop() => _stopping.Cancel();
 
     /// <summary>Splits a call by leader, in the order of its partitions. One of the leaders may be none.</summary>
-    public (BrokerId Leader, RoutedCall Call)[] Split(RoutedCall call) => call.Partitions.Length == 1
+    public (BrokerId Leader, T Call)[] Split<T>(T call)
+        where T : RoutedCall => call.Partitions.Length == 1
         ? [(LeaderOf(cluster, call.Kind, call.Topic, call.Partition), call)]
         : [
             .. call.Partitions.GroupBy(each => LeaderOf(cluster, call.Kind, call.Topic, each.Partition))
@@ -92,7 +94,7 @@ internal sealed class LeaderCalls(
     }
 
     /// <summary>Retries a call on the coordinator of a group or transactional id.</summary>
-    public async Task<PartResult> CoordinateAsync(InternalTopic log, string key, RoutedCall call)
+    public async Task<PartResult> CoordinateAsync(InternalTopic log, CoordinatorCall call)
     {
         long deadline = deadlines.After(call.Caller.Timeout);
         for (int attempt = 0; ; attempt++)
@@ -100,7 +102,7 @@ internal sealed class LeaderCalls(
             (TopicImage? topic, string? reason) = await log.EnsureAsync();
             if (topic is not null)
             {
-                var partition = new ReadPosition(KeyPartitions.Of(key, topic.Partitions.Count), 0);
+                var partition = new ReadPosition(KeyPartitions.Of(call.Key, topic.Partitions.Count), 0);
                 return (await RetryAsync(call with { Topic = topic.Id, Partitions = [partition] }))[0];
             }
 

@@ -2,8 +2,8 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Groups.Share;
 using Broker.Server.Partitions;
-using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Services;
 using Broker.Server.Services.Share;
 using Microsoft.Extensions.Logging;
@@ -28,20 +28,22 @@ internal sealed partial class LocalCalls(
     {
         try
         {
-            return call.Kind switch
+            return call switch
             {
-                CallKind.Produce => new([await ProduceAsync(call)]),
-                CallKind.DeadLetters => new([await AppendDeadLettersAsync(call)]),
-                CallKind.AppendSchemas => RoutedResult.Of(call, await produces.AppendSchemasAsync(
-                    call.Caller, call.Batch!.Value, new Offset(call.Partitions[0].Offset))),
-                CallKind.ListOffsets => await reads.ListOffsetsAsync(call),
-                CallKind.Read or CallKind.Browse => await reads.ReadAsync(call),
-                CallKind.Receive or CallKind.Subscribe => await queues.ReceiveAsync(call, locks),
-                CallKind.Acknowledge => new([await queues.AcknowledgeAsync(call)]),
-                CallKind.ReleaseLocks => Release(call, locks),
-                CallKind.InitTransaction or CallKind.EndTransaction => new([await CoordinateAsync(call)]),
-                CallKind.DescribeGroup => new([DescribeGroup(call)]),
-                CallKind.DeleteGroup => RoutedResult.Of(call, await groups.DeleteAsync(call.Caller, call.Group)),
+                ProduceCall produce => new([await ProduceAsync(produce)]),
+                DeadLettersCall append => new([await AppendDeadLettersAsync(append)]),
+                AppendSchemasCall append => RoutedResult.Of(
+                    call, await produces.AppendSchemasAsync(call.Caller, append.Batch, append.ExpectedEnd)),
+                ListOffsetsCall list => await reads.ListOffsetsAsync(list),
+                LogReadCall read => await reads.ReadAsync(read),
+                ReceiveCall receive => await queues.ReceiveAsync(receive, locks, unlocks: false),
+                SubscribeCall subscribe => await queues.ReceiveAsync(subscribe.AsReceive(), locks, unlocks: true),
+                AcknowledgeCall acknowledge => new([await queues.AcknowledgeAsync(acknowledge)]),
+                ReleaseLocksCall release => Release(release, locks),
+                InitTransactionCall init => new([await InitTransactionAsync(init)]),
+                EndTransactionCall end => new([await EndTransactionAsync(end)]),
+                DescribeGroupCall describe => new([DescribeGroup(describe)]),
+                DeleteGroupCall delete => RoutedResult.Of(call, await groups.DeleteAsync(call.Caller, delete.Group)),
                 _ => RoutedResult.Of(call, ErrorCode.UnsupportedVersion),
             };
         }
@@ -56,20 +58,20 @@ internal sealed partial class LocalCalls(
         }
     }
 
-    private static RoutedResult Release(RoutedCall call, SessionLocks locks)
+    private static RoutedResult Release(ReleaseLocksCall call, SessionLocks locks)
     {
         locks.Release(call.Holder);
         return new([]);
     }
 
-    private async ValueTask<PartResult> ProduceAsync(RoutedCall call)
+    private async ValueTask<PartResult> ProduceAsync(ProduceCall call)
     {
         string? id = call.Transaction?.Id;
         ProduceService.Target target = produces.Open(call.Caller, new TopicRef(null, call.Topic), call.Partition, id);
         if (target.Partition is null)
             return new(call.Partition, target.Error, target.Message);
 
-        ProduceBatch batch = call.Batch!.Value with { TransactionalId = id, JoinsTransaction = id is not null };
+        ProduceBatch batch = call.Batch with { TransactionalId = id, JoinsTransaction = id is not null };
         ProduceOutcome outcome = await produces.AppendAsync(call.Caller, target, batch, waitForQuorum: true);
 
         // The caller did not build the batch, so a record's index in it would mislead.
@@ -80,23 +82,27 @@ internal sealed partial class LocalCalls(
         };
     }
 
-    private async ValueTask<PartResult> AppendDeadLettersAsync(RoutedCall call)
+    private async ValueTask<PartResult> AppendDeadLettersAsync(DeadLettersCall call)
     {
-        PartitionFault fault = await deadLetters.AppendAsync(new(call.Topic, call.Partition), call.Batch!.Value);
+        PartitionFault fault = await deadLetters.AppendAsync(new(call.Topic, call.Partition), call.Batch);
         return new(call.Partition, FaultCode.OfProduce(fault), DeadLetterSender.Explain(fault));
     }
 
-    private async ValueTask<PartResult> CoordinateAsync(RoutedCall call)
+    private async ValueTask<PartResult> InitTransactionAsync(InitTransactionCall call)
     {
-        TransactionClaim claim = call.Transaction!.Value;
-        int timeoutMs = (int)call.Wait.TotalMilliseconds;
-        (ErrorCode error, ProducerId producer, short epoch) = call.Kind == CallKind.InitTransaction
-            ? await transactions.InitAsync(call.Caller, claim.Id, timeoutMs, ProducerId.None, -1)
-            : await transactions.EndAsync(call.Caller, claim, call.Commits, bumpEpoch: true);
-        return new(call.Partition, error) { Transaction = claim with { Producer = producer, Epoch = epoch } };
+        (ErrorCode error, ProducerId producer, short epoch) = await transactions.InitAsync(
+            call.Caller, call.Claim.Id, (int)call.TransactionTimeout.TotalMilliseconds, ProducerId.None, -1);
+        return new(call.Partition, error) { Transaction = call.Claim with { Producer = producer, Epoch = epoch } };
     }
 
-    private PartResult DescribeGroup(RoutedCall call)
+    private async ValueTask<PartResult> EndTransactionAsync(EndTransactionCall call)
+    {
+        (ErrorCode error, ProducerId producer, short epoch) =
+            await transactions.EndAsync(call.Caller, call.Claim, call.Commits, bumpEpoch: true);
+        return new(call.Partition, error) { Transaction = call.Claim with { Producer = producer, Epoch = epoch } };
+    }
+
+    private PartResult DescribeGroup(DescribeGroupCall call)
     {
         ShareResult found = shareGroups.Describe(call.Caller, call.Group);
         return new(call.Partition, found.Error, found.Message) { Topics = [.. found.Group.Topics] };

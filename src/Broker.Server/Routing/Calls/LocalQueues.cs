@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Services;
 using Broker.Server.Services.Queues;
 
@@ -10,8 +11,8 @@ internal sealed class LocalQueues(QueueService queues)
 {
     public SessionLocks NewLocks() => new(queues);
 
-    /// <summary>A Subscribe call only creates the group's state, and unlocks the records that it acquired.</summary>
-    public async ValueTask<RoutedResult> ReceiveAsync(RoutedCall call, SessionLocks locks)
+    /// <param name="unlocks">Only creates the group's state, and unlocks the records that it acquired.</param>
+    public async ValueTask<RoutedResult> ReceiveAsync(ReceiveCall call, SessionLocks locks, bool unlocks)
     {
         ShareRound round = queues.Begin(call.Group, call.Holder.ToString());
         try
@@ -22,13 +23,14 @@ internal sealed class LocalQueues(QueueService queues)
                 (part.Fetches, part.Delivery.Acquisition.NeverExpires) = (true, call.HoldsLocks);
             }
 
-            ErrorCode error = await queues.RunAsync(call.Caller, round, new(call.MaxRecords, call.MaxBytes, call.Wait));
+            (int maxRecords, int maxBytes, TimeSpan wait) = call.Limits;
+            ErrorCode error = await queues.RunAsync(call.Caller, round, new(maxRecords, maxBytes, wait));
             if (error != ErrorCode.None)
                 return RoutedResult.Of(call, error);
 
             foreach (SharePart part in round.Parts.Where(static part => part.Delivery.Ranges.Count > 0))
             {
-                if (call.Kind == CallKind.Subscribe)
+                if (unlocks)
                 {
                     part.Share!.Update(machine => machine.Cancel(part.Delivery.Acquisition));
                     part.Delivery.Clear();
@@ -48,7 +50,7 @@ internal sealed class LocalQueues(QueueService queues)
         }
     }
 
-    public async ValueTask<PartResult> AcknowledgeAsync(RoutedCall call)
+    public async ValueTask<PartResult> AcknowledgeAsync(AcknowledgeCall call)
     {
         using ShareRound round = queues.Begin(call.Group, call.Holder.ToString());
         round.Transaction = call.Transaction;

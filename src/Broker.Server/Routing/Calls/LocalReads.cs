@@ -5,6 +5,7 @@ using Broker.Server.Controller;
 using Broker.Server.Partitions;
 using Broker.Server.Queues;
 using Broker.Server.Queues.State;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Services;
 using Broker.Server.Services.Fetching;
 
@@ -16,7 +17,7 @@ internal sealed class LocalReads(
 {
     private static readonly Term AnyEpoch = new(-1);
 
-    public async ValueTask<RoutedResult> ListOffsetsAsync(RoutedCall call)
+    public async ValueTask<RoutedResult> ListOffsetsAsync(ListOffsetsCall call)
     {
         if (cluster.Image.FindTopic(call.Topic) is not { } topic)
             return RoutedResult.Of(call, ErrorCode.UnknownTopicId);
@@ -28,21 +29,22 @@ internal sealed class LocalReads(
         return new RoutedResult(parts);
     }
 
-    public async ValueTask<RoutedResult> ReadAsync(RoutedCall call)
+    public async ValueTask<RoutedResult> ReadAsync(LogReadCall call)
     {
+        (_, int maxBytes, TimeSpan wait) = call.Limits;
         FetchRound round = fetches.Rent();
         try
         {
             foreach ((int index, long offset) in call.Partitions)
             {
-                long start = call.Kind == CallKind.Browse ? Replica(call, index)?.StartOf(call.Group) ?? 0 : offset;
+                long start = call is BrowseCall browse ? Replica(call, index)?.StartOf(browse.Group) ?? 0 : offset;
                 var from = new FetchPosition(new(Math.Max(offset, start)), AnyEpoch, AnyEpoch, call.ReadCommitted);
-                round.Add().Ask(new FetchKey("", call.Topic, index), from, call.MaxBytes);
+                round.Add().Ask(new FetchKey("", call.Topic, index), from, maxBytes);
             }
 
             fetches.Locate(call.Caller, round, byId: true, rack: "");
-            if (!await fetches.ReadAsync(round, 1, call.MaxBytes) && call.Wait > TimeSpan.Zero)
-                await fetches.WaitAsync(call.Caller with { Timeout = call.Wait }, round, 1, call.MaxBytes, new());
+            if (!await fetches.ReadAsync(round, 1, maxBytes) && wait > TimeSpan.Zero)
+                await fetches.WaitAsync(call.Caller with { Timeout = wait }, round, 1, maxBytes, new());
             fetches.Complete(round);
             return new RoutedResult([.. round.Parts.Select(part => ResultOf(call, part))]) { Owner = round };
         }
@@ -53,7 +55,7 @@ internal sealed class LocalReads(
         }
     }
 
-    private async Task<PartResult> LookUpAsync(RoutedCall call, TopicImage topic, ReadPosition wanted)
+    private async Task<PartResult> LookUpAsync(ListOffsetsCall call, TopicImage topic, ReadPosition wanted)
     {
         (ErrorCode error, OffsetOutcome found) = await partitions.ListOffsetAsync(
             call.Caller, new(topic.Name, wanted.Partition), wanted.Offset, AnyEpoch, call.ReadCommitted);
@@ -62,7 +64,7 @@ internal sealed class LocalReads(
 
     private ShareReplica? Replica(RoutedCall call, int index) => shares.Find(new PartitionId(call.Topic, index));
 
-    private PartResult ResultOf(RoutedCall call, FetchPart part)
+    private PartResult ResultOf(LogReadCall call, FetchPart part)
     {
         var result = new PartResult(part.Index, part.Code, part.Outcome.Message)
         {
@@ -72,10 +74,10 @@ internal sealed class LocalReads(
             Aborted = part.Outcome.Aborted ?? [],
             Records = part.Slices.Bytes > 0 ? new RecordBytes(part.Slices.Pieces) : default,
         };
-        return call.Kind == CallKind.Browse && part.Code == ErrorCode.None ? Unfinished(call, part, result) : result;
+        return call is BrowseCall browse && part.Code == ErrorCode.None ? Unfinished(browse, part, result) : result;
     }
 
-    private PartResult Unfinished(RoutedCall call, FetchPart part, PartResult read)
+    private PartResult Unfinished(BrowseCall call, FetchPart part, PartResult read)
     {
         SharePartition? share = null;
         if (Replica(call, part.Index)?.Find(call.Group, create: false, out share) != ErrorCode.None)

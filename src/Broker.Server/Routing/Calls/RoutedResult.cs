@@ -1,6 +1,7 @@
 using Broker.Protocol;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.State;
+using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing.Calls;
 

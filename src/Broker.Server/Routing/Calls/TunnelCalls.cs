@@ -10,6 +10,7 @@ using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Services;
 using Broker.Storage;
 
@@ -49,14 +50,14 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
             return RoutedResult.Of(call, ErrorCode.UnknownTopicId);
         try
         {
-            return call.Kind switch
+            return call switch
             {
-                CallKind.Produce => await ProduceAsync(broker, call, topic),
-                CallKind.DeadLetters => await AppendDeadLettersAsync(broker, call),
-                CallKind.ListOffsets => await ListOffsetsAsync(broker, call, topic),
-                CallKind.Read => await ReadAsync(broker, call),
-                CallKind.Receive => await ReceiveAsync(broker, call),
-                CallKind.Acknowledge => await AcknowledgeAsync(broker, call),
+                ProduceCall produce => await ProduceAsync(broker, produce, topic),
+                DeadLettersCall deadLetters => await AppendDeadLettersAsync(broker, deadLetters),
+                ListOffsetsCall listOffsets => await ListOffsetsAsync(broker, listOffsets, topic),
+                ReadCall read => await ReadAsync(broker, read),
+                ReceiveCall receive => await ReceiveAsync(broker, receive),
+                AcknowledgeCall acknowledge => await AcknowledgeAsync(broker, acknowledge),
                 _ => RoutedResult.Of(call, ErrorCode.UnsupportedVersion, "Run 'broker cluster finalize' first."),
             };
         }
@@ -79,7 +80,7 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
     private static (PartitionId, ReadOnlyMemory<byte>) DecodeDeadLetters(ReadOnlyMemory<byte> body) =>
         (new(new(new Guid(body.Span[..16])), new ProtocolReader(body[16..]).ReadInt32()), body[PrefixBytes..]);
 
-    private static sbyte IsolationOf(RoutedCall call) => (sbyte)(call.ReadCommitted ? 1 : 0);
+    private static sbyte IsolationOf(bool readCommitted) => (sbyte)(readCommitted ? 1 : 0);
 
     private static ReadOnlyMemory<byte> BytesOf(ProduceBatch batch) =>
         batch.Buffer.Memory.Slice(batch.Start, batch.Length);
@@ -101,27 +102,27 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         ];
     }
 
-    private async Task<RoutedResult> AppendDeadLettersAsync(BrokerRegistration broker, RoutedCall call)
+    private async Task<RoutedResult> AppendDeadLettersAsync(BrokerRegistration broker, DeadLettersCall call)
     {
-        var request = (new PartitionId(call.Topic, call.Partition), BytesOf(call.Batch!.Value));
+        var request = (new PartitionId(call.Topic, call.Partition), BytesOf(call.Batch));
         PeerResult<PartitionFault> reply =
             await mesh.SendAsync(broker.Id, Call, request, call.Caller.Timeout, CancellationToken.None);
         PartitionFault fault = reply.IsOk ? reply.Value : PartitionFault.TimedOut;
         return RoutedResult.Of(call, FaultCode.OfProduce(fault), DeadLetterSender.Explain(fault));
     }
 
-    private async Task<RoutedResult> ProduceAsync(BrokerRegistration broker, RoutedCall call, string topic)
+    private async Task<RoutedResult> ProduceAsync(BrokerRegistration broker, ProduceCall call, string topic)
     {
         var request = new ProduceRequest { Acks = -1, TimeoutMs = (int)call.Caller.Timeout.TotalMilliseconds };
         request.TopicData.Add().Name = topic;
-        request.TopicData[0].PartitionData.Add(new() { Index = call.Partition, Records = BytesOf(call.Batch!.Value) });
+        request.TopicData[0].PartitionData.Add(new() { Index = call.Partition, Records = BytesOf(call.Batch) });
         var result = (await tunnels.SendAsync(broker, call.Caller, request, 9)).Responses[0].PartitionResponses[0];
         return new([new(result.Index, result.ErrorCode, result.ErrorMessage) { Offset = result.BaseOffset }]);
     }
 
-    private async Task<RoutedResult> ListOffsetsAsync(BrokerRegistration broker, RoutedCall call, string topic)
+    private async Task<RoutedResult> ListOffsetsAsync(BrokerRegistration broker, ListOffsetsCall call, string topic)
     {
-        var request = new ListOffsetsRequest { IsolationLevel = IsolationOf(call) };
+        var request = new ListOffsetsRequest { IsolationLevel = IsolationOf(call.ReadCommitted) };
         request.Topics.Add().Name = topic;
         foreach ((int index, long timestamp) in call.Partitions)
             request.Topics[0].Partitions.Add(new() { PartitionIndex = index, Timestamp = timestamp });
@@ -130,14 +131,15 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
             [.. found.Select(each => new PartResult(each.PartitionIndex, each.ErrorCode) { Offset = each.Offset })]);
     }
 
-    private async Task<RoutedResult> ReadAsync(BrokerRegistration broker, RoutedCall call)
+    private async Task<RoutedResult> ReadAsync(BrokerRegistration broker, ReadCall call)
     {
-        var request = new FetchRequest { MaxBytes = call.MaxBytes, IsolationLevel = IsolationOf(call) };
+        int maxBytes = call.Limits.MaxBytes;
+        var request = new FetchRequest { MaxBytes = maxBytes, IsolationLevel = IsolationOf(call.ReadCommitted) };
         request.Topics.Add().TopicId = call.Topic;
         foreach ((int index, long offset) in call.Partitions)
         {
             request.Topics[0].Partitions.Add(
-                new() { Partition = index, FetchOffset = offset, PartitionMaxBytes = call.MaxBytes });
+                new() { Partition = index, FetchOffset = offset, PartitionMaxBytes = maxBytes });
         }
 
         FetchResponse response = await tunnels.SendAsync(broker, call.Caller, request, 13);
@@ -154,16 +156,16 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         ]);
     }
 
-    private async Task<RoutedResult> ReceiveAsync(BrokerRegistration broker, RoutedCall call)
+    private async Task<RoutedResult> ReceiveAsync(BrokerRegistration broker, ReceiveCall call)
     {
         const sbyte RecordLimit = 1;
         var request = new ShareFetchRequest
         {
             GroupId = call.Group,
             MemberId = call.Holder.ToString(),
-            MaxBytes = call.MaxBytes,
-            MaxRecords = call.MaxRecords,
-            BatchSize = call.MaxRecords,
+            MaxBytes = call.Limits.MaxBytes,
+            MaxRecords = call.Limits.MaxRecords,
+            BatchSize = call.Limits.MaxRecords,
             ShareAcquireMode = RecordLimit,
         };
         request.Topics.Add().TopicId = call.Topic;
@@ -187,7 +189,7 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         ]);
     }
 
-    private async Task<RoutedResult> AcknowledgeAsync(BrokerRegistration broker, RoutedCall call)
+    private async Task<RoutedResult> AcknowledgeAsync(BrokerRegistration broker, AcknowledgeCall call)
     {
         var request = new ShareAcknowledgeRequest
         {

@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Routing.Lanes;
@@ -87,7 +88,7 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
 
         Pending? pending = Complete(call);
         if (pending?.Result.TrySetResult(result) != true)
-            (pending?.Call.Unclaimed ?? (static late => late.Dispose()))(result);
+            ((pending?.Call as ReceiveCall)?.Unclaimed ?? (static late => late.Dispose()))(result);
         while (Volatile.Read(ref _responseBytes) >= windowBytes && !IsClosed)
             await _released.WaitAsync();
     }
@@ -150,7 +151,7 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
 
         public RoutedCall Call => call;
 
-        public int Bytes => call.Batch?.Length ?? 0;
+        public int Bytes => call is AppendCall append ? append.Batch.Length : 0;
 
         public TaskCompletionSource<RoutedResult> Result { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Lanes;
@@ -52,10 +53,10 @@ internal sealed class LaneServer(BrokerId self, LocalCalls local, EntryChecks ow
 
     private async Task RespondAsync(long id, RoutedCall call, EntryChecks checks, ReceivedFrame frame)
     {
-        if (call.Kind is CallKind.Read or CallKind.Receive)
+        if (call is ReadCall or ReceiveCall)
             call = call with { Caller = call.Caller with { Cancellation = (_waits[id] = new()).Token } };
-        bool isBusy = Interlocked.Increment(ref _calls) > MaxCalls && call.Kind != CallKind.ReleaseLocks;
-        bool needsLogin = own.Authenticates && !checks.Authenticates && call.Kind != CallKind.DeadLetters;
+        bool isBusy = Interlocked.Increment(ref _calls) > MaxCalls && call is not ReleaseLocksCall;
+        bool needsLogin = own.Authenticates && !checks.Authenticates && call is not DeadLettersCall;
         RoutedResult result = isBusy
                 ? RoutedResult.Of(call, ErrorCode.LeaderNotAvailable, $"Broker {self} has too many routed calls.")
             : needsLogin && call.Caller.Principal == Principal.Anonymous

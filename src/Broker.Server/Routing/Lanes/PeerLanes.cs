@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing.Lanes;
 

@@ -4,6 +4,7 @@ using Broker.Replication;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Reading;
@@ -69,13 +70,9 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
         if (access.Authorize(AclOperation.Read, Resource.Topic(topic.Name)) is { } denial)
             return denial;
 
-        var call = new RoutedCall(CallKind.Acknowledge, access.Authorized, topic.Id, [new(first.Partition, 0)])
-        {
-            Group = group,
-            Holder = first.Holder,
-            Acknowledgements = RangesOf(offsets, settlement),
-            Transaction = transaction,
-        };
+        var call = new AcknowledgeCall(
+            access.Authorized, topic.Id, [new(first.Partition, 0)], group, first.Holder, RangesOf(offsets, settlement),
+            transaction);
         return (await leaders.RetryAsync(call, isRepeatable: transaction is null))[0].Failure;
     }
 }

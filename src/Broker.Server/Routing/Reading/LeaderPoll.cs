@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing.Reading;
 
@@ -11,7 +12,8 @@ namespace Broker.Server.Routing.Reading;
 /// it long-polls all of them, takes the first response and cancels the rest. It holds no response while it waits for
 /// another, so the lanes' flow control cannot deadlock.
 /// </summary>
-internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, RecordDecoder page)
+internal abstract class LeaderPoll<TCall>(LeaderCalls leaders, FetchOptions options, RecordDecoder page)
+    where TCall : PollCall
 {
     private const int MaxFetchBytes = 16 << 20;
     private const int MaxPauseMs = 500;
@@ -89,17 +91,17 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
     protected abstract Routed<TopicImage> Find();
 
     /// <summary>The call for all partitions, in the order in which they should fill the page.</summary>
-    protected abstract RoutedCall Plan(TopicImage topic);
+    protected abstract TCall Plan(TopicImage topic);
 
     /// <summary>Adds a partition's records to the page, or notes its error, which is not retriable.</summary>
-    protected abstract ValueTask TakeAsync(BrokerId leader, RoutedCall call, PartResult part);
+    protected abstract ValueTask TakeAsync(BrokerId leader, TCall call, PartResult part);
 
     protected abstract FetchResult Complete(FetchResult result);
 
-    protected virtual Task<RoutedResult> CallAsync(BrokerId leader, RoutedCall call) => leaders.CallAsync(leader, call);
+    protected virtual Task<RoutedResult> CallAsync(BrokerId leader, TCall call) => leaders.CallAsync(leader, call);
 
     /// <summary>Disposes a result whose records the caller will not get.</summary>
-    protected virtual void Discard(BrokerId leader, RoutedCall call, RoutedResult result) => result.Dispose();
+    protected virtual void Discard(BrokerId leader, TCall call, RoutedResult result) => result.Dispose();
 
     protected TimeSpan Remaining(long end) => leaders.Deadlines.Until(end) is var left && left > TimerSlack
         ? left
@@ -111,9 +113,9 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
         if (Admit(stop) is not { } topic)
             return;
 
-        RoutedCall plan = Plan(topic);
+        TCall plan = Plan(topic);
         _polled = plan.Partitions.Length;
-        List<(BrokerId Leader, RoutedCall Call)> calls =
+        List<(BrokerId Leader, TCall Call)> calls =
             [.. leaders.Split(plan with { Caller = plan.Caller with { Cancellation = stop } })];
         Unavailable.UnionWith(calls.Where(each => each.Leader == BrokerId.None)
             .SelectMany(each => each.Call.Partitions, (_, position) => position.Partition));
@@ -121,7 +123,7 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
         bool canWait = leaders.HasLanes || calls.TrueForAll(each => each.Leader == leaders.Cluster.Self);
         if (calls.Count > 1 || !canWait || Remaining(end) == TimeSpan.Zero)
         {
-            foreach ((BrokerId leader, RoutedCall call) in calls.TakeWhile(_ => !IsDecided && !_isThrottled))
+            foreach ((BrokerId leader, TCall call) in calls.TakeWhile(_ => !IsDecided && !_isThrottled))
                 await TakeAllAsync(leader, call, await CallAsync(leader, Limit(call, TimeSpan.Zero)), stop);
         }
 
@@ -141,7 +143,7 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
             await Task.Delay(wait, leaders.Deadlines.Time, CancellationToken.None);
     }
 
-    private async Task WaitAsync(List<(BrokerId Leader, RoutedCall Call)> calls, TimeSpan wait, CancellationToken stop)
+    private async Task WaitAsync(List<(BrokerId Leader, TCall Call)> calls, TimeSpan wait, CancellationToken stop)
     {
         if (calls is [var only])
         {
@@ -163,14 +165,15 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
         await TakeAllAsync(calls[first].Leader, calls[first].Call, await waits[first], stop);
     }
 
-    private async Task DiscardAsync(BrokerId leader, RoutedCall call, Task<RoutedResult> late) =>
+    private async Task DiscardAsync(BrokerId leader, TCall call, Task<RoutedResult> late) =>
         Discard(leader, call, await late);
 
-    private RoutedCall Limit(RoutedCall call, TimeSpan wait) => call with
+    private TCall Limit(TCall call, TimeSpan wait) => call with
     {
-        Wait = wait,
-        MaxRecords = options.MaxRecords - page.Records.Count,
-        MaxBytes = page.IsFull ? 1 : (int)Math.Min(options.MaxBytes - page.Bytes, MaxFetchBytes),
+        Limits = new(
+            options.MaxRecords - page.Records.Count,
+            page.IsFull ? 1 : (int)Math.Min(options.MaxBytes - page.Bytes, MaxFetchBytes),
+            wait),
     };
 
     /// <summary>Returns the topic if the caller can take records now.</summary>
@@ -184,7 +187,7 @@ internal abstract class LeaderPoll(LeaderCalls leaders, FetchOptions options, Re
         return _isThrottled || stop.IsCancellationRequested ? null : topic;
     }
 
-    private async Task TakeAllAsync(BrokerId leader, RoutedCall call, RoutedResult result, CancellationToken stop)
+    private async Task TakeAllAsync(BrokerId leader, TCall call, RoutedResult result, CancellationToken stop)
     {
         if (Admit(stop) is null)
         {

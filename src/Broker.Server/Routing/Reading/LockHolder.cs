@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Reading;
@@ -39,6 +40,6 @@ internal sealed class LockHolder(Guid id, LockLifetime lifetime)
         lock (_leaders)
             brokers = [.. _leaders];
         foreach (BrokerId broker in brokers)
-            _ = leaders.CallAsync(broker, new RoutedCall(CallKind.ReleaseLocks, caller, default, []) { Holder = id });
+            _ = leaders.CallAsync(broker, new ReleaseLocksCall(caller, id));
     }
 }

@@ -4,13 +4,14 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing.Reading;
 
 /// <summary>One receive. It unlocks the records that it acquired and does not return.</summary>
 internal sealed class QueuePoll(
     LeaderCalls leaders, CallerAccess access, Destination destination, string group, LockHolder holder,
-    ReceiveLines lines, FetchOptions options, RecordDecoder page) : LeaderPoll(leaders, options, page)
+    ReceiveLines lines, FetchOptions options, RecordDecoder page) : LeaderPoll<ReceiveCall>(leaders, options, page)
 {
     private int _lockDurationMs;
 
@@ -31,26 +32,21 @@ internal sealed class QueuePoll(
         await base.PollAsync(end, stop);
     }
 
-    protected override RoutedCall Plan(TopicImage topic)
+    protected override ReceiveCall Plan(TopicImage topic)
     {
         (int count, uint rotation) = (topic.Partitions.Count, lines.NextRotation());
         ReadPosition[] all =
             [.. Enumerable.Range(0, count).Select(i => new ReadPosition((int)((rotation + i) % count), 0))];
-        return new RoutedCall(CallKind.Receive, access.Authorized, topic.Id, all)
-        {
-            Group = group,
-            Holder = holder.Id,
-            HoldsLocks = holder.Lifetime == LockLifetime.Session,
-        };
+        return new(access.Authorized, topic.Id, all, group, holder.Id, holder.Lifetime == LockLifetime.Session);
     }
 
-    protected override Task<RoutedResult> CallAsync(BrokerId leader, RoutedCall call)
+    protected override Task<RoutedResult> CallAsync(BrokerId leader, ReceiveCall call)
     {
         holder.AddLeader(leader);
         return base.CallAsync(leader, call with { Unclaimed = late => Discard(leader, call, late) });
     }
 
-    protected override async ValueTask TakeAsync(BrokerId leader, RoutedCall call, PartResult part)
+    protected override async ValueTask TakeAsync(BrokerId leader, ReceiveCall call, PartResult part)
     {
         if (part.Error != ErrorCode.None)
         {
@@ -66,7 +62,7 @@ internal sealed class QueuePoll(
         }
     }
 
-    protected override void Discard(BrokerId leader, RoutedCall call, RoutedResult result)
+    protected override void Discard(BrokerId leader, ReceiveCall call, RoutedResult result)
     {
         using (result)
             Array.ForEach(result.Parts, part => Unlock(leader, call, part, 0, hasFailed: false));
@@ -82,7 +78,7 @@ internal sealed class QueuePoll(
     /// <param name="hasFailed">
     /// The first record is unreadable. Its delivery counts, so it eventually reaches the limit.
     /// </param>
-    private void Unlock(BrokerId leader, RoutedCall call, PartResult part, long from, bool hasFailed)
+    private void Unlock(BrokerId leader, ReceiveCall call, PartResult part, long from, bool hasFailed)
     {
         List<Acknowledgement> unlocked = [];
         foreach (AcquiredRange range in part.Ranges)
@@ -96,7 +92,7 @@ internal sealed class QueuePoll(
 
         if (unlocked.Count == 0)
             return;
-        var unlock = new RoutedCall(CallKind.Acknowledge, access.Authorized, call.Topic, [new(part.Index, 0)]);
-        _ = Leaders.CallAsync(leader, unlock with { Group = group, Holder = holder.Id, Acknowledgements = unlocked });
+        var back = new AcknowledgeCall(access.Authorized, call.Topic, [new(part.Index, 0)], group, holder.Id, unlocked);
+        _ = Leaders.CallAsync(leader, back);
     }
 }

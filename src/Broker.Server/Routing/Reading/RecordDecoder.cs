@@ -6,6 +6,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing.Reading;
 
@@ -32,7 +33,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
 
     /// <summary>Adds the records from an offset on. Of a receive or browse, it adds only those in its ranges.</summary>
     /// <returns>The first offset that was not examined, and the reason if that record is unreadable.</returns>
-    public ValueTask<(long Next, string? Failure)> AddAsync(RoutedCall call, PartResult part, long from) =>
+    public ValueTask<(long Next, string? Failure)> AddAsync(PollCall call, PartResult part, long from) =>
         BatchesOf(part).Any(static batch => RecordBatchHeader.Read(batch.Span).Attributes.Compression != default)
             ? new(decompression.RunAsync(() => Add(call, part, from)))
             : new(Add(call, part, from));
@@ -44,7 +45,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
         && !(header.Attributes.IsTransactional && part.Aborted.Any(each =>
             each.Producer == header.ProducerId && each.First <= header.BaseOffset && header.BaseOffset <= each.Last));
 
-    private (long Next, string? Failure) Add(RoutedCall call, PartResult part, long next)
+    private (long Next, string? Failure) Add(PollCall call, PartResult part, long next)
     {
         // Checked here and not earlier: one batch can queue thousands of readers at the decompression loop.
         _wasThrottled = LacksMemory;
@@ -75,7 +76,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
     }
 
     /// <summary>False if the page became full first.</summary>
-    private bool TryAddBatch(RoutedCall call, PartResult part, ReadOnlyMemory<byte> batch, ref long next, ref int range)
+    private bool TryAddBatch(PollCall call, PartResult part, ReadOnlyMemory<byte> batch, ref long next, ref int range)
     {
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
         next = Math.Max(next, header.BaseOffset.Value);
@@ -95,7 +96,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
             while (range < part.Ranges.Count && part.Ranges[range].Last < offset)
                 range++;
             bool isListed = range < part.Ranges.Count && part.Ranges[range].First <= offset;
-            if (offset < next || !(isListed || call.Kind == CallKind.Read))
+            if (offset < next || !(isListed || call is ReadCall))
                 continue;
 
             next = offset;
@@ -113,7 +114,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
                 HeaderCount = view.HeaderCount,
                 HeaderBytes = bytes[valueEnd..],
                 DeliveryCount = isListed ? part.Ranges[range].DeliveryCount : 0,
-                Receipt = call.Kind == CallKind.Receive ? new(call.Topic, part.Index, offset, call.Holder) : default,
+                Receipt = call is ReceiveCall receive ? new(call.Topic, part.Index, offset, receive.Holder) : default,
             });
             options.Memory?.Reserve(Records[^1].Size);
             (Bytes, next) = (Bytes + Records[^1].Size, offset + 1);

@@ -3,13 +3,14 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing.Reading;
 
 /// <summary>One read, or one browse if it has a group. It advances the caller's positions.</summary>
 internal sealed class TopicPoll(
     LeaderCalls leaders, CallerAccess access, Destination destination, string? group, ReadPosition[] positions,
-    FetchOptions options, RecordDecoder page) : LeaderPoll(leaders, options, page)
+    FetchOptions options, RecordDecoder page) : LeaderPoll<LogReadCall>(leaders, options, page)
 {
     // By partition: its place in the positions, and the end of its log once a leader has reported it.
     private readonly Dictionary<int, (int At, long? End)> _known = Enumerable.Range(0, positions.Length)
@@ -26,14 +27,11 @@ internal sealed class TopicPoll(
             ? denial
             : access.Find(destination, AclOperation.Read);
 
-    protected override RoutedCall Plan(TopicImage topic) =>
-        new(group is null ? CallKind.Read : CallKind.Browse, access.Authorized, topic.Id, [.. positions])
-        {
-            Group = group ?? "",
-            ReadCommitted = Options.ReadCommitted,
-        };
+    protected override LogReadCall Plan(TopicImage topic) => group is null
+        ? new ReadCall(access.Authorized, topic.Id, [.. positions], Options.ReadCommitted)
+        : new BrowseCall(access.Authorized, topic.Id, [.. positions], Options.ReadCommitted, group);
 
-    protected override async ValueTask TakeAsync(BrokerId leader, RoutedCall call, PartResult part)
+    protected override async ValueTask TakeAsync(BrokerId leader, LogReadCall call, PartResult part)
     {
         int at = _known[part.Index].At;
         long before = positions[at].Offset;

@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Server.Coordination;
 using Broker.Server.Partitions;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 using Broker.Storage;
 
@@ -35,7 +36,7 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
         if (Topic is not { } topic)
             return (0, null);
 
-        var call = new RoutedCall(CallKind.ListOffsets, Self, topic.Id, [new(0, ReadPosition.Latest)]);
+        var call = new ListOffsetsCall(Self, topic.Id, [new(0, ReadPosition.Latest)], ReadCommitted: false);
         PartResult end = (await router.Leaders.CallAsync(call)).Parts[0];
         return (end.Offset, end.Failure);
     }
@@ -59,10 +60,8 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
         byte[] batch = CoordinatorBatch.Of(records, router.Leaders.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds());
         SharedBuffer buffer = SharedBuffer.Rent(batch.Length);
         batch.CopyTo(buffer.Memory);
-        var call = new RoutedCall(CallKind.AppendSchemas, Self, topic.Id, [new(0, expectedEnd)])
-        {
-            Batch = new ProduceBatch(buffer, 0, batch.Length, Exclusive: false),
-        };
+        var call = new AppendSchemasCall(
+            Self, topic.Id, [new(0, expectedEnd)], new ProduceBatch(buffer, 0, batch.Length, Exclusive: false));
         PartResult result = (await router.Leaders.CallAsync(call)).Parts[0];
         buffer.Release();
         return result.Failure;

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Coordination;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 using Broker.Server.Services.Configs;
 
@@ -24,19 +25,13 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
             return error;
 
         ReadPosition[] all = [.. Enumerable.Range(0, topic.Partitions.Count).Select(i => new ReadPosition(i, 0))];
-        PartResult[] results = await leaders.RetryAsync(new RoutedCall(CallKind.Subscribe, caller, topic.Id, all)
-        {
-            Group = group,
-            Holder = holder,
-            MaxRecords = 1,
-            MaxBytes = 1,
-        });
+        PartResult[] results = await leaders.RetryAsync(new SubscribeCall(caller, topic.Id, all, group, holder));
         return Array.Find(results, static part => part.Error != ErrorCode.None)?.Failure;
     }
 
     public async Task<Routed<string[]>> FindAsync(CallContext caller, string group)
     {
-        PartResult found = await CallAsync(CallKind.DescribeGroup, caller, group);
+        PartResult found = await leaders.CoordinateAsync(groupLog, new DescribeGroupCall(caller, group));
         return found.Failure is { } error ? error : new Routed<string[]>(found.Topics, null);
     }
 
@@ -45,7 +40,7 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
     {
         // The coordinator would also delete a consumer group of this name.
         RouteError? error = (await FindAsync(caller, group)).Error
-            ?? (await CallAsync(CallKind.DeleteGroup, caller, group)).Failure;
+            ?? (await leaders.CoordinateAsync(groupLog, new DeleteGroupCall(caller, group))).Failure;
         if (error is not (null or { Code: ErrorCode.GroupIdNotFound, MayHaveSucceeded: true }))
             return error;
 
@@ -68,7 +63,4 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         (ErrorCode code, string? message) = (await configs.AlterAsync(caller, [change], validateOnly: false))[0];
         return new PartResult(-1, code, message).Failure;
     }
-
-    private Task<PartResult> CallAsync(CallKind kind, CallContext caller, string group) =>
-        leaders.CoordinateAsync(groupLog, group, new RoutedCall(kind, caller, default, []) { Group = group });
 }

@@ -5,6 +5,7 @@ using Broker.Protocol.Records;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 using Broker.Server.Timing;
 using Broker.Storage;
@@ -180,11 +181,8 @@ internal sealed class PartitionWriter(
             builder.Build(stream.Producer, stream.Epoch, batch.Sequence, producers.Transaction is not null);
         SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + bytes.Length);
         bytes.CopyTo(buffer.Memory[EntryFrame.HeaderSize..]);
-        var call = new RoutedCall(CallKind.Produce, caller, partition.Topic, [new(partition.Index, 0)])
-        {
-            Batch = new ProduceBatch(buffer, EntryFrame.HeaderSize, bytes.Length, Exclusive: true),
-            Transaction = producers.Transaction,
-        };
+        var records = new ProduceBatch(buffer, EntryFrame.HeaderSize, bytes.Length, Exclusive: true);
+        var call = new ProduceCall(caller, partition.Topic, [new(partition.Index, 0)], records, producers.Transaction);
         PartResult result = (await leaders.CallAsync(call)).Parts[0];
         buffer.Release();
         batch.IsUncertain |= result.IsUncertain;

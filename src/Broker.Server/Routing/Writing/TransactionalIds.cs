@@ -3,6 +3,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Coordination;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Writing;
@@ -36,8 +37,7 @@ internal sealed class TransactionalIds(LeaderCalls leaders, InternalTopic log, L
         }
 
         var unused = new Lease(new TransactionClaim(id, ProducerId.None, -1, Joins: true), TimeSpan.Zero);
-        var call = new RoutedCall(CallKind.InitTransaction, caller, default, []) { Transaction = unused.Claim };
-        PartResult result = await leaders.CoordinateAsync(log, id, call with { Wait = timeout });
+        PartResult result = await leaders.CoordinateAsync(log, new InitTransactionCall(caller, unused.Claim, timeout));
         if (result.Failure is not { } error)
             return new(new Lease(result.Transaction!.Value, timeout), null);
         Return(unused);
@@ -47,8 +47,7 @@ internal sealed class TransactionalIds(LeaderCalls leaders, InternalTopic log, L
     /// <summary>Ends the transaction, and takes back its id.</summary>
     public async Task<RouteError?> EndAsync(CallContext caller, Lease lease, bool commit)
     {
-        var call = new RoutedCall(CallKind.EndTransaction, caller, default, []) { Transaction = lease.Claim };
-        PartResult result = await leaders.CoordinateAsync(log, lease.Claim.Id, call with { Commits = commit });
+        PartResult result = await leaders.CoordinateAsync(log, new EndTransactionCall(caller, lease.Claim, commit));
         if (result.Failure is not { } error)
         {
             Return(lease with { Claim = result.Transaction!.Value });

@@ -1,0 +1,36 @@
+using Broker.Model;
+using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.State;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Security;
+
+namespace Broker.Server.Routing.Operations;
+
+/// <summary>Locks records for a share group's member, the holder, and returns them.</summary>
+/// <param name="HoldsLocks">The locks last until a <see cref="ReleaseLocksCall"/> or the end of the lane.</param>
+internal sealed record ReceiveCall(
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder, bool HoldsLocks)
+    : PollCall(CallKind.Receive, Caller, Topic, Partitions)
+{
+    /// <summary>Takes ownership of a result that arrives after the call was abandoned. Not serialized.</summary>
+    public Action<RoutedResult>? Unclaimed { get; init; }
+}
+
+/// <summary>Creates a share group's state in the partitions, by a receive that unlocks its record again.</summary>
+internal sealed record SubscribeCall(
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder)
+    : RoutedCall(CallKind.Subscribe, Caller, Topic, Partitions)
+{
+    public ReceiveCall AsReceive() =>
+        new(Caller, Topic, Partitions, Group, Holder, HoldsLocks: false) { Limits = new(1, 1, TimeSpan.Zero) };
+}
+
+/// <summary>Acknowledges records that the holder has locked in one partition.</summary>
+internal sealed record AcknowledgeCall(
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder,
+    IReadOnlyList<Acknowledgement> Acknowledgements, TransactionClaim? Transaction = null)
+    : RoutedCall(CallKind.Acknowledge, Caller, Topic, Partitions);
+
+/// <summary>Releases the holder's session locks in all partitions of one broker.</summary>
+internal sealed record ReleaseLocksCall(CallContext Caller, Guid Holder)
+    : RoutedCall(CallKind.ReleaseLocks, Caller, default, []);

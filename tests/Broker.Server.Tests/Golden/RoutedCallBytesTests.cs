@@ -1,0 +1,109 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.State;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
+using Broker.Server.Security;
+using Broker.Storage;
+using Xunit;
+
+namespace Broker.Server.Tests.Golden;
+
+public sealed class RoutedCallBytesTests : IDisposable
+{
+    private static readonly ILookup<string, byte[]> Bodies = GoldenFile.Read("routed-calls.txt", keyWords: 1);
+    private static readonly EntryChecks Checks = new(Authenticates: true, Authorizes: false);
+    private static readonly CallContext Caller = new(new Principal("u") { Roles = ["r"] }, "a", "c", "", default);
+    private static readonly TopicId Topic = new(new Guid("00010203-0405-0607-0809-0a0b0c0d0e0f"));
+    private static readonly Guid Holder = new("11111111-2222-3333-4444-555555555555");
+    private static readonly TransactionClaim Claim = new("t", new(5), 6, Joins: true);
+    private static readonly PollLimits Limits = new(2, 3, TimeSpan.FromSeconds(1));
+    private static readonly ReadPosition[] At = [new(7, 8)];
+    private readonly List<SharedBuffer> _buffers = [];
+
+    public void Dispose() => _buffers.ForEach(buffer => buffer.Release());
+
+    [Fact]
+    public void Every_operation_writes_and_reads_its_golden_bytes()
+    {
+        Assert.Equal(Enum.GetValues<CallKind>(), Samples().Select(call => call.Kind));
+        Assert.All(Samples(), call =>
+        {
+            byte[] golden = Bodies[call.Kind.ToString()].Single();
+            Assert.Equal(golden, Write(call));
+            Assert.IsType(call.GetType(), Read(golden));
+            Assert.Equal(golden, Write(Read(golden)));
+        });
+    }
+
+    [Fact]
+    public void A_coordinator_call_arrives_with_its_partition() => Assert.All(
+        Samples().OfType<CoordinatorCall>().Select(call => Read(Write(call with { Topic = Topic, Partitions = At }))),
+        call => Assert.Equal((Topic, 7), (call.Topic, call.Partition)));
+
+    [Theory]
+    [InlineData(99)]
+    [InlineData((byte)CallKind.Produce)]
+    [InlineData((byte)CallKind.EndTransaction)]
+    public void An_unknown_or_incomplete_call_is_unsupported(byte kind) =>
+        Assert.Equal(At, Assert.IsType<UnsupportedCall>(Read([kind, .. Bodies["Read"].Single()[1..]])).Partitions);
+
+    [Fact]
+    public void Mapping_a_produce_allocates_only_the_received_call()
+    {
+        RoutedCall call = Samples()[0];
+        Assert.Equal(
+            Allocated(() => call with { }), Allocated(() => CallFields.Of(call).ToCall(call.Kind, Caller, Topic, At)));
+
+        static long Allocated(Func<RoutedCall> create)
+        {
+            create();
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            GC.KeepAlive(create());
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    private static byte[] Write(RoutedCall call)
+    {
+        using ProtocolWriter writer = CallCodec.Write(call, Checks);
+        return writer.ToArray();
+    }
+
+    private RoutedCall Read(byte[] bytes) =>
+        CallCodec.ReadCall(new ReceivedFrame(PeerFrameKind.Request, BufferOf(bytes), 0, bytes.Length), out _);
+
+    private SharedBuffer BufferOf(byte[] bytes)
+    {
+        _buffers.Add(SharedBuffer.Rent(bytes.Length));
+        bytes.CopyTo(_buffers[^1].Memory);
+        return _buffers[^1];
+    }
+
+    private RoutedCall[] Samples()
+    {
+        var batch = new ProduceBatch(BufferOf([1, 2, 3]), 0, 3, Exclusive: false);
+        Acknowledgement unread = new(1, 2, AcknowledgeType.Release) { IsUnread = true };
+        return
+        [
+            new ProduceCall(Caller, Topic, At, batch, Claim),
+            new DeadLettersCall(Caller, Topic, At, batch),
+            new ListOffsetsCall(Caller, Topic, At, ReadCommitted: true),
+            new ReadCall(Caller, Topic, At, ReadCommitted: true) { Limits = Limits },
+            new BrowseCall(Caller, Topic, At, ReadCommitted: true, "g") { Limits = Limits },
+            new ReceiveCall(Caller, Topic, At, "g", Holder, HoldsLocks: true) { Limits = Limits },
+            new SubscribeCall(Caller, Topic, At, "g", Holder),
+            new AcknowledgeCall(Caller, Topic, At, "g", Holder, [unread], Claim),
+            new ReleaseLocksCall(Caller, Holder),
+            new InitTransactionCall(Caller, Claim, TimeSpan.FromSeconds(1)),
+            new EndTransactionCall(Caller, Claim, Commits: true),
+            new DescribeGroupCall(Caller, "g"),
+            new DeleteGroupCall(Caller, "g"),
+            new AppendSchemasCall(Caller, Topic, At, batch),
+        ];
+    }
+}
