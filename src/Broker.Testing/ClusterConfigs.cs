@@ -24,6 +24,8 @@ internal static class ClusterConfigs
         return [.. ids.Select(id =>
         {
             Dictionary<string, string> settings = Defaults(options.Brokers);
+            if (options.UsesBuiltInReplication)
+                settings.Remove("default.replication.factor");
             settings["broker.id"] = $"{id}";
             settings["data.dir"] = Path.Combine(root, $"broker-{id}");
             settings["listeners.client.bind"] = Address(id - 1);

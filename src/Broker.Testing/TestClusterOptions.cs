@@ -53,6 +53,9 @@ public sealed record TestClusterOptions
     /// </summary>
     public Func<int, BrokerEnvironment, BrokerEnvironment>? ConfigureEnvironment { get; init; }
 
+    /// <summary>Leaves <c>default.replication.factor</c> unset.</summary>
+    internal bool UsesBuiltInReplication { get; init; }
+
     internal void Validate()
     {
         if (Brokers is < 1 or > MaxBrokers)

@@ -5,12 +5,14 @@ namespace Broker.Metadata;
 
 // Legal changes, each by its record and no other way:
 //   ClusterCreated        only on an image without a cluster id
+//   ReplicationDefaultSet with a positive factor
 //   FeatureLevelRaised    up only
 //   BrokerRegistered      always; a new incarnation restarts IncarnationSince
 //   BrokerFenced          of the process that is registered
 //   BrokerUnfenced        of the process that is registered
 //   BrokerUnregistered    always; removes its configs too
 //   TopicCreated          name and id both free
+//   SingleReplicaCreated  of a topic that is there
 //   PartitionsAdded       directly behind the last partition
 //   TopicDeleted          of a topic that is there; its id stays in DeletedTopics until many others follow
 //   LeadershipReported    term up, or the same leader in the same term; anything else in it is passed over
@@ -51,6 +53,16 @@ public sealed record ClusterImage
 
     /// <summary>The cluster was created at a level that has the balancer, and not upgraded to it.</summary>
     internal bool BalancesByDefault { get; init; }
+
+    /// <summary>The default replication factor if none is configured and there are that many voters.</summary>
+    internal int BuiltInReplicationFactor { get; init; } = 1;
+
+    /// <summary>
+    /// Whether each topic that was created with one replica got it by default. Topics from before
+    /// <see cref="FeatureLevel.DefaultReplication"/> are missing.
+    /// </summary>
+    internal ImmutableDictionary<TopicId, bool> SingleReplicaByDefault { get; init; } =
+        ImmutableDictionary<TopicId, bool>.Empty;
 
     public ImmutableSortedDictionary<BrokerId, BrokerRegistration> Brokers { get; init; } =
         ImmutableSortedDictionary<BrokerId, BrokerRegistration>.Empty;
@@ -189,6 +201,8 @@ public sealed record ClusterImage
             BrokerUnregistered { Broker: var id } =>
                 this with { Brokers = Brokers.Remove(id), BrokerConfigs = BrokerConfigs.Remove(id) },
             TopicCreated topic => CreateTopic(topic, index),
+            ReplicationDefaultSet set => SetDefault(set),
+            SingleReplicaCreated single => RecordOrigin(single),
             PartitionsAdded added => AddPartitions(added, index),
             TopicDeleted deleted => DeleteTopic(deleted, index),
             LeadershipReported reported => Report(reported),
@@ -267,6 +281,18 @@ public sealed record ClusterImage
         return WithTopics([topic]);
     }
 
+    private ClusterImage SetDefault(ReplicationDefaultSet record)
+    {
+        Require(record.Factor > 0, record, $"its factor is {record.Factor}");
+        return this with { BuiltInReplicationFactor = record.Factor };
+    }
+
+    private ClusterImage RecordOrigin(SingleReplicaCreated record)
+    {
+        Require(NamesById.ContainsKey(record.Topic), record, $"topic id {record.Topic} is unknown");
+        return this with { SingleReplicaByDefault = SingleReplicaByDefault.SetItem(record.Topic, record.IsDefault) };
+    }
+
     private ClusterImage AddPartitions(PartitionsAdded record, long index)
     {
         TopicImage? topic = FindTopic(record.Topic);
@@ -285,6 +311,7 @@ public sealed record ClusterImage
         {
             Topics = Topics.Remove(topic!.Name),
             NamesById = NamesById.Remove(record.Topic),
+            SingleReplicaByDefault = SingleReplicaByDefault.Remove(record.Topic),
             DeletedTopics = RecentlyDeleted().Add(record.Topic, index),
         };
     }

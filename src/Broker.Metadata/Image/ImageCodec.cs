@@ -26,6 +26,9 @@ public static class ImageCodec
             image.GroupConfigs,
             image.Access.ToChange())
         {
+            BuiltInReplicationFactor = image.BuiltInReplicationFactor,
+            SingleReplicaTopics = [.. image.SingleReplicaByDefault.OrderBy(pair => pair.Key.Value)
+                .Select(pair => new SingleReplicaCreated(pair.Key, pair.Value))],
             BalancesByDefault = image.BalancesByDefault,
             RemoteStorageClaim = image.RemoteStorageClaim,
         };
@@ -66,6 +69,9 @@ public static class ImageCodec
             NextProducerId = snapshot.NextProducerId,
 
             // Older versions wrote none.
+            BuiltInReplicationFactor = Math.Max(1, snapshot.BuiltInReplicationFactor),
+            SingleReplicaByDefault =
+                snapshot.SingleReplicaTopics.ToImmutableDictionary(each => each.Topic, each => each.IsDefault),
             BalancesByDefault = snapshot.BalancesByDefault,
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,

@@ -9,25 +9,33 @@ namespace Broker.Metadata;
 /// <summary>Hashes an image through its snapshot encoding, so every field that a snapshot stores is covered.</summary>
 public static class ImageHash
 {
-    /// <summary>The last feature level that changed what a snapshot stores. Raise it only with such a change.</summary>
+    /// <summary>
+    /// The feature level of release 1.0.0. Up to it, only the first <see cref="LayoutFields"/> fields of a snapshot are
+    /// in use and hashed, so a cluster is audited during an upgrade. That release cannot run at a higher level.
+    /// </summary>
     private const int LayoutLevel = 9;
+
+    private const int LayoutFields = 13;
 
     /// <summary>
     /// Identifies this build's snapshot layout; hashes are comparable only between equal layouts. It is the hash of a
-    /// sample image, so it changes when a field is added.
+    /// sample image, so it changes when a field is added to a broker, topic or partition.
     /// </summary>
     public static ulong Layout { get; } = Of(Sample());
 
     public static ulong Of(ClusterImage image)
     {
         var reader = new MessagePackReader(ImageCodec.Encode(image));
-        return HashOfNext(ref reader, values: 1);
+        int fields = reader.ReadArrayHeader();
+        return HashOfNext(ref reader, image.Level <= LayoutLevel ? LayoutFields : fields, asArray: true);
     }
 
-    private static ulong HashOfNext(ref MessagePackReader reader, int values)
+    private static ulong HashOfNext(ref MessagePackReader reader, int values, bool asArray = false)
     {
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(bytes);
+        if (asArray)
+            writer.WriteArrayHeader(values);
         for (int left = values; left > 0; left--)
             left += Normalize(ref reader, ref writer);
         writer.Flush();

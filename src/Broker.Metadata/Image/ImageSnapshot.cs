@@ -24,4 +24,14 @@ public sealed record ImageSnapshot(
 
     [Key(12)]
     public RemoteStorageClaimed? RemoteStorageClaim { get; init; }
+
+    [Key(13)]
+    public int BuiltInReplicationFactor { get; init; }
+
+    [Key(14)]
+    public ImmutableArray<SingleReplicaCreated> SingleReplicaTopics
+    {
+        get;
+        init => field = value.IsDefault ? [] : value;
+    } = [];
 }

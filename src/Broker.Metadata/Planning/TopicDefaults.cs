@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using Broker.Model;
 
 namespace Broker.Metadata;
 
-/// <summary>What a topic gets where its maker did not say.</summary>
+/// <summary>The values that a new topic gets if its request omits them.</summary>
 /// <param name="Partitions"><c>num.partitions</c>.</param>
 /// <param name="ReplicationFactor"><c>default.replication.factor</c>.</param>
 /// <param name="MaxPartitions">The most that one topic may have.</param>
@@ -16,6 +17,9 @@ public sealed record TopicDefaults(int Partitions, int ReplicationFactor, int Ma
     /// <summary>The broker's defaults of topic configs, by topic config name.</summary>
     internal ImmutableSortedDictionary<string, string> Configs { get; init; } =
         ImmutableSortedDictionary<string, string>.Empty;
+
+    /// <summary>Brokers that may get replicas of the default factor before they have registered.</summary>
+    internal IReadOnlyCollection<BrokerId> ExpectedBrokers { get; init; } = [];
 
     /// <summary>Whether <c>remote.storage.url</c> is set.</summary>
     internal bool HasRemoteStorage { get; init; }

@@ -118,7 +118,6 @@ public static class TopicPlanner
     {
         partitions = [];
         int count = wish.Partitions == -1 ? defaults.Partitions : wish.Partitions;
-        int factor = wish.ReplicationFactor == -1 ? defaults.ReplicationFactor : wish.ReplicationFactor;
         if (count < 1 || count > defaults.MaxPartitions)
         {
             return new Refusal(
@@ -126,7 +125,9 @@ public static class TopicPlanner
                 $"The partition count must be from 1 to {defaults.MaxPartitions}, or -1 for the default; not {count}.");
         }
 
-        return ReplicaPlacer.Place(image, null, count, factor, doubted, out partitions);
+        return wish.ReplicationFactor == -1
+            ? DefaultReplication.Place(image, count, defaults, doubted, out partitions)
+            : ReplicaPlacer.Place(image, null, count, wish.ReplicationFactor, doubted, out partitions);
     }
 
     private static Refusal? TakeAssignments(

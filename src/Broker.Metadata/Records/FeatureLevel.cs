@@ -111,6 +111,9 @@ public static class FeatureLevel
     /// <summary>Brokers report full state budgets to each other, and old ids of deleted topics are dropped.</summary>
     public const int StateBudgets = 9;
 
+    /// <summary>The metadata stores the built-in replication factor, and why a topic has one replica.</summary>
+    public const int DefaultReplication = 10;
+
     /// <summary>Budget sizes and expiry times are dynamic configs, and brokers report who fills a budget.</summary>
     public const int DynamicBudgets = 10;
 

@@ -26,6 +26,8 @@ namespace Broker.Metadata;
 [Union(26, typeof(AccessChanged))]
 [Union(27, typeof(PartitionsPinned))]
 [Union(28, typeof(RemoteStorageClaimed))]
+[Union(29, typeof(ReplicationDefaultSet))]
+[Union(30, typeof(SingleReplicaCreated))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -435,7 +435,10 @@ internal sealed class Voter : IAsyncDisposable
         while (_feed.Image.ClusterId.IsEmpty && !leading.IsCancellationRequested)
         {
             var record = new ClusterCreated(ClusterId.New(_environment.Random), _options.FoundingLevel);
-            if ((await CommitAsync(term, [record], leading)).Status == ProposeStatus.Committed)
+            MetadataRecord[] records = record.Level >= FeatureLevel.DefaultReplication
+                ? [record, new ReplicationDefaultSet(Factor: 3)]
+                : [record];
+            if ((await CommitAsync(term, records, leading)).Status == ProposeStatus.Committed)
             {
                 _environment.Log.ClusterFounded(record.Cluster);
             }

@@ -61,8 +61,14 @@ public sealed record BrokerOptions
     internal RemoteLogOptions RemoteLog { get; init; } = new();
 
     /// <summary>The defaults that the controller needs to plan topics and validate their configs.</summary>
-    internal TopicDefaults TopicDefaults =>
-        Topics.Defaults with { Configs = Topics.Configs.Values, HasRemoteStorage = RemoteStorage.IsEnabled };
+    internal TopicDefaults TopicDefaultsIn(ClusterImage image, IReadOnlyCollection<BrokerId> voters) =>
+        Topics.Defaults with
+        {
+            ReplicationFactor = Topics.ReplicationFactorIn(image, voters.Count),
+            ExpectedBrokers = Topics.HasReplicationFactor ? [] : voters,
+            Configs = Topics.Configs.Values,
+            HasRemoteStorage = RemoteStorage.IsEnabled,
+        };
 
     public required RequestLimits Requests { get; init; }
 

@@ -162,6 +162,8 @@ public static class BrokerOptionsLoader
     {
         Partitions = values.Get(Settings.Partitions),
         ReplicationFactor = values.Get(Settings.ReplicationFactor),
+        HasReplicationFactor = values.Given.ContainsKey(Settings.ReplicationFactor.Key),
+        AllowedUnreplicated = values.Get(Settings.AllowedUnreplicated) ?? "",
         MinInSyncReplicas = values.Get(Settings.MinInSyncReplicas),
         AutoCreate = values.Get(Settings.AutoCreateTopics),
         MaxNameLength = values.Get(Settings.TopicNameLength),

@@ -65,7 +65,13 @@ public static class Settings
 
     public static readonly Setting<int> ReplicationFactor = SettingKind.Integer(
         "default.replication.factor", 1, 1, 100,
-        "The default replication factor of a new topic.");
+        "The default replication factor of a new topic. If not set, a cluster bootstrapped at feature level 10 or "
+        + "later uses 3, or the number of metadata voters if that is less.");
+
+    internal static readonly Setting<string> AllowedUnreplicated = new(
+        "unreplicated.topics.allowed", "", "a list of topic names, each of which may end with `*`",
+        "Topics that may have one replica without a [health warning](runbooks.md#unreplicated-topics).",
+        text => TopicPatterns.IsValid(text) ? text : null);
 
     public static readonly Setting<int> MinInSyncReplicas = SettingKind.Integer(
         "min.insync.replicas", 1, 1, 100,
@@ -360,7 +366,7 @@ public static class Settings
         BrokerId, Rack, ReplicaSelector, DataDirectory, PeerBind, PeerAdvertised, PeerConnectTimeout, HttpBind,
         Rehearsal,
         Voters, FoundingLevel,
-        Partitions, ReplicationFactor, MinInSyncReplicas, AutoCreateTopics, TopicNameLength,
+        Partitions, ReplicationFactor, AllowedUnreplicated, MinInSyncReplicas, AutoCreateTopics, TopicNameLength,
         RetentionTime, RetentionBytes, RetentionCheckInterval, ProducerIdExpiration, ClockStepDelay,
         SegmentBytes, SegmentTime, ScrubInterval, ScrubBytes,
         CompactionInterval, CompactionBytes, CompactionTableBytes, MessageBytes,

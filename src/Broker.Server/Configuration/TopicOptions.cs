@@ -8,7 +8,20 @@ public sealed record TopicOptions
 {
     public required int Partitions { get; init; }
 
-    public required int ReplicationFactor { get; init; }
+    /// <summary>
+    /// The default replication factor. If it was neither configured nor assigned, it reads 1 and the cluster's built-in
+    /// default applies.
+    /// </summary>
+    public required int ReplicationFactor
+    {
+        get;
+        init => (field, HasReplicationFactor) = (value, true);
+    }
+
+    internal bool HasReplicationFactor { get; init; }
+
+    /// <summary>Topics that may have one replica without a health warning: names, or prefixes with a star.</summary>
+    internal string AllowedUnreplicated { get; init; } = "";
 
     public required int MinInSyncReplicas { get; init; }
 
@@ -43,4 +56,8 @@ public sealed record TopicOptions
 
     /// <summary>These defaults as topic configs. Each call builds a new instance.</summary>
     public TopicConfigDefaults Configs => new(this);
+
+    /// <summary>The replication factor of a topic that is created without one.</summary>
+    internal int ReplicationFactorIn(ClusterImage image, int voters) =>
+        HasReplicationFactor ? ReplicationFactor : DefaultReplication.BuiltIn(image, voters);
 }

@@ -16,6 +16,10 @@ internal static class TopicDecisions
         ClusterImage image, CreateTopics request, TopicDefaults defaults, IReadOnlySet<BrokerId> doubted,
         MetadataBudget budget)
     {
+        // The caller retries this status until its timeout.
+        if (DefaultReplication.AwaitsRegistrations(image, defaults) && request.Wishes.Any(DefaultReplication.AppliesTo))
+            return new Decision([], new ControllerReply(ControllerStatus.NotLeader));
+
         var draft = new Draft(image);
         foreach (TopicWish wish in request.Wishes)
         {
@@ -28,6 +32,7 @@ internal static class TopicDecisions
             Plan plan = TopicPlanner.Create(draft.Image, wish, defaults, doubted);
             if (!wish.Assignments.IsDefaultOrEmpty)
                 plan = PinPlanner.PinCreated(image, plan);
+            plan = DefaultReplication.RecordOrigin(image, wish, plan);
             draft.Take(budget.Admit(draft.Image, plan), wish.Name, next => next.FindTopic(wish.Name)!);
         }
 

@@ -13,7 +13,7 @@ internal enum Severity
 
 /// <param name="Kind">A stable snake_case name, used as a JSON value, a metric label and in the runbooks.</param>
 /// <param name="Severity">Whether the cluster still counts as healthy.</param>
-/// <param name="Message">The cause and the remedy. Names no topic or group, which a caller may not see.</param>
+/// <param name="Message">The cause and the remedy. Names no topic or group that the caller may not see.</param>
 internal sealed record HealthCondition(string Kind, Severity Severity, string Message);
 
 /// <summary>The checks that one broker's components contribute to cluster health and metrics.</summary>
@@ -28,16 +28,20 @@ internal sealed class HealthConditions
     /// Adds a check that returns a message while its condition holds, and otherwise null. It runs on any thread and
     /// must not block or touch the disk. Several checks may share a kind.
     /// </summary>
-    public void Add(string kind, Severity severity, Func<string?> check) =>
+    public void Add(string kind, Severity severity, Func<string?> check) => Add(kind, severity, _ => check());
+
+    /// <summary>Adds a check whose message may name the topics for which its argument returns true.</summary>
+    public void Add(string kind, Severity severity, Func<Func<string, bool>, string?> check) =>
         ImmutableInterlocked.Update(ref _checks, checks => checks.Add(new Check(kind, severity, check)));
 
-    public IReadOnlyList<HealthCondition> Current() =>
+    /// <param name="canSeeTopic">Selects the topics that messages may name; by default, none.</param>
+    public IReadOnlyList<HealthCondition> Current(Func<string, bool>? canSeeTopic = null) =>
     [
         .. from check in _checks
-           let message = check.Read()
+           let message = check.Read(canSeeTopic ?? (_ => false))
            where message is not null
            select new HealthCondition(check.Kind, check.Severity, message),
     ];
 
-    private sealed record Check(string Kind, Severity Severity, Func<string?> Read);
+    private sealed record Check(string Kind, Severity Severity, Func<Func<string, bool>, string?> Read);
 }

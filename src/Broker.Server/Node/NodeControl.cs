@@ -54,8 +54,9 @@ internal sealed class NodeControl
             _voterRepair = new VoterRepair(decisions, log, voters, disks, balancing, time, logger);
         _balancer = new Balancer(
             decisions, log, sight.Within(SurveyTimeout), disks, _voterRepair, balancing, time, logger);
-        _service = new ControllerService(
-            decisions, log, image => LiveOptions.At(image).TopicDefaults, sight, timings, time, logger, new(Budgets))
+        Func<ClusterImage, TopicDefaults> defaults = image => LiveOptions.At(image).TopicDefaultsIn(
+            image, (log as IMetadataVoters)?.Voters ?? [.. options.MetadataVoters.Select(voter => voter.Id)]);
+        _service = new ControllerService(decisions, log, defaults, sight, timings, time, logger, new(Budgets))
         {
             Disks = disks,
             Balancer = _balancer,
@@ -92,6 +93,7 @@ internal sealed class NodeControl
             IsImpaired = () => Reach.AsksForFence,
             Acknowledged = Reach.MetadataLeaderResponded,
         };
+        new UnreplicatedTopics(View, LiveOptions, defaults).Register(parts.Health);
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
         peers.Mesh.Serve(ControllerRoute.Call, async (_, request, token) => await _service.HandleAsync(request, token));
         sight.Serve();

@@ -41,7 +41,8 @@ internal sealed class HealthService(
         }
 
         hosts.RemoveWhere(cluster.IsAlive);
-        return (default, new(conditions.Current(), [.. links()], hosts, leaderless, degraded, twoReplicas));
+        IReadOnlyList<HealthCondition> current = conditions.Current(topic => authorizer.CanSeeTopic(call, topic));
+        return (default, new(current, [.. links()], hosts, leaderless, degraded, twoReplicas));
     }
 
     private bool IsDegraded(TopicImage topic, int index)

@@ -15,6 +15,8 @@ public sealed class RecordCodecTests
         MetadataRecord[] records =
         [
             new ClusterCreated(Cluster.Id, 1),
+            new ReplicationDefaultSet(3),
+            new SingleReplicaCreated(Cluster.Topic(1), true),
             Cluster.Broker(1, "rack"),
             new BrokerFenced(new(1), new(Guid.NewGuid())),
             new BrokerUnfenced(new(1), new(Guid.NewGuid())),

@@ -17,6 +17,8 @@ public static class DynamicSettings
         OfTopics(Settings.MessageBytes, (topics, value) => topics with { MaxMessageBytes = value }),
         OfTopics(Settings.MinInSyncReplicas, (topics, value) => topics with { MinInSyncReplicas = value }),
         OfTopics(Settings.AutoCreateTopics, (topics, value) => topics with { AutoCreate = value }),
+        OfReplication(Settings.ReplicationFactor, (topics, value) => topics with { ReplicationFactor = value }),
+        OfReplication(Settings.AllowedUnreplicated, (topics, value) => topics with { AllowedUnreplicated = value }),
         DynamicSetting.Of(Settings.CatchUpBytes, (options, value) =>
             options with { Moves = options.Moves with { CatchUpBytesPerSecond = value } }),
         DynamicSetting.Of(Settings.ScrubBytes, (options, value) =>
@@ -111,6 +113,11 @@ public static class DynamicSettings
 
     private static DynamicSetting StoredOnly(SettingDefinition setting) =>
         DynamicSetting.Extended(setting, (options, text) => setting.Read(text) is null ? null : options);
+
+    private static DynamicSetting OfReplication<T>(Setting<T> setting, Func<TopicOptions, T, TopicOptions> with) =>
+        DynamicSetting.Of(
+            setting, (options, value) => options with { Topics = with(options.Topics, value) }, isOfCluster: true)
+            .From(FeatureLevel.DefaultReplication);
 
     private static DynamicSetting OfTopics<T>(Setting<T> setting, Func<TopicOptions, T, TopicOptions> with) =>
         DynamicSetting.Of(setting, (options, value) => options with { Topics = with(options.Topics, value) });

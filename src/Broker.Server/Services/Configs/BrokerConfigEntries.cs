@@ -25,7 +25,7 @@ internal static class BrokerConfigEntries
         }
     }
 
-    /// <param name="internalReplicas">The default replication factor of the internal topics.</param>
+    /// <param name="internalReplicas">The default replication factor of the internal topics: min(3, voters).</param>
     public static IEnumerable<ConfigEntry> OfBroker(BrokerOptions own, ClusterImage image, int internalReplicas) =>
         DefinitionsIn(image, own.Id)
             .Select(setting => Entry(setting, SynonymsOf(setting, own, image, internalReplicas)))
@@ -59,6 +59,15 @@ internal static class BrokerConfigEntries
         ];
         if (setting == Settings.OffsetsReplicas || setting == Settings.TransactionReplicas)
             synonyms[^1] = synonyms[^1] with { Value = internalReplicas.ToString(CultureInfo.InvariantCulture) };
+        if (setting == Settings.ReplicationFactor)
+        {
+            // An embedding program's value has no source of its own.
+            int factor = own.Given.ContainsKey(setting.Key)
+                ? DefaultReplication.BuiltIn(image, internalReplicas)
+                : own.Topics.ReplicationFactorIn(image, internalReplicas);
+            synonyms[^1] = synonyms[^1] with { Value = factor.ToString(CultureInfo.InvariantCulture) };
+        }
+
         return synonyms;
     }
 

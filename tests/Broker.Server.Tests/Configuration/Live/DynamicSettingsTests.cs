@@ -48,11 +48,12 @@ public sealed class DynamicSettingsTests
                 "delete" => "compact",
                 "CreateTime" => "LogAppendTime",
                 "producer" => "zstd",
+                "1" => "7",
                 "0.5" => "0.1",
                 _ when setting.Key.EndsWith(".level", StringComparison.Ordinal) => "5",
                 _ => "1048577",
             };
-            if (setting.Definition == Settings.RebalanceRate || setting.Definition == Settings.MinInSyncReplicas)
+            if (setting.Definition == Settings.RebalanceRate)
                 value = "7";
             BrokerOptions started = TestOptions.With($"--{setting.Key}={value}");
             BrokerOptions changed = setting.Set(own, value)!;

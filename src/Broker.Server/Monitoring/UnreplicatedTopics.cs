@@ -1,0 +1,57 @@
+using Broker.Metadata;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Health;
+
+namespace Broker.Server.Monitoring;
+
+/// <summary>
+/// Warns about topics that have one replica because of a default. Only the metadata leader reports them, so that the
+/// warning appears once.
+/// </summary>
+internal sealed class UnreplicatedTopics(
+    IClusterView cluster, LiveOptions options, Func<ClusterImage, TopicDefaults> defaults)
+{
+    private const int MaxNames = 10;
+
+    public void Register(HealthConditions health) => health.Add("unreplicated_topics", Severity.Warning, Describe);
+
+    private string? Describe(Func<string, bool> canSeeTopic)
+    {
+        ClusterImage image = cluster.Image;
+        if (cluster.Controller != cluster.Self || image.Brokers.Count < 2)
+            return null;
+
+        bool defaultsToOne = defaults(image).ReplicationFactor == 1;
+        string[] topics = [.. Find(image, options.At(image), defaultsToOne)];
+        if (topics.Length == 0)
+            return null;
+
+        List<string> names = [.. topics.Where(canSeeTopic).Take(MaxNames)];
+        if (names.Count > 0 && names.Count < topics.Length)
+            names.Add($"and {topics.Length - names.Count} more");
+        return $"{topics.Length} topic(s) have one replica by default, so one failed disk loses their records"
+            + (names.Count > 0 ? $": {string.Join(", ", names)}. " : ". ")
+            + (image.Brokers.Count < 3 ? "Add a third broker and run" : "Run")
+            + " broker topic set-replication-factor TOPIC 3"
+            + (defaultsToOne ? $", then set {Settings.ReplicationFactor.Key}=3" : "")
+            + $". To keep one replica, list the topic in {Settings.AllowedUnreplicated.Key}.";
+    }
+
+    private static IEnumerable<string> Find(ClusterImage image, BrokerOptions options, bool defaultsToOne)
+    {
+        var allowed = new TopicPatterns(options.Topics.AllowedUnreplicated);
+        return from topic in image.Topics.Values
+               where IsByDefault(topic) && InternalTopics.FewestReplicas(topic) == 1 && !allowed.Matches(topic.Name)
+               select topic.Name;
+
+        // A topic whose origin was not recorded counts as long as the default would give it one replica.
+        bool IsByDefault(TopicImage topic) => topic.Name switch
+        {
+            InternalTopics.ConsumerOffsets or InternalTopics.Schemas => options.Offsets.TopicReplicas != 1,
+            InternalTopics.TransactionState => options.Transactions.TopicReplicas != 1,
+            _ => image.SingleReplicaByDefault.TryGetValue(topic.Id, out bool isDefault) ? isDefault : defaultsToOne,
+        };
+    }
+}
