@@ -56,7 +56,7 @@ internal sealed class LeaderAvoidance(
         _nextAttempt = core.Now + (ElectionTicks << Math.Min(_attempts++, MaxBackoffShift));
     }
 
-    /// <summary>The longest logs first. Ties go by a random order, which spreads the leaderships.</summary>
+    /// <summary>Transfer targets, longest log first. Ties are broken randomly, to spread the leaderships.</summary>
     private BrokerId[] Successors()
     {
         BrokerId[] voters = [.. core.Configuration.Voters.Voters

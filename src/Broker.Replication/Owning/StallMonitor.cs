@@ -69,7 +69,7 @@ internal sealed class StallMonitor(TimeProvider time, TimeSpan tick, int electio
     {
         Stalls++;
 
-        // Loading code and logs says nothing about the load that follows.
+        // Ignore stalls during startup: they come from loading code and logs, and do not predict later ones.
         if (time.GetElapsedTime(_started) < tick * _halfLife)
             return;
 

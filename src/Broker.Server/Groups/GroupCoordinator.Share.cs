@@ -32,7 +32,7 @@ internal sealed partial class GroupCoordinator
         }
     }
 
-    /// <summary>Records that the group consumes a topic without members, creating the group if necessary.</summary>
+    /// <summary>Adds a topic to a share group without a member joining. Creates the group if necessary.</summary>
     public Task<ShareResult> RegisterShareAsync(string group, string topic)
     {
         lock (_gate)

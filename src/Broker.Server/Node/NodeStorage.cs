@@ -11,7 +11,10 @@ namespace Broker.Server.Node;
 /// <summary>A broker's data directory and the resources that all of its logs share.</summary>
 internal sealed class NodeStorage : IDisposable
 {
-    /// <summary>A larger disk holds a longer backlog, so consumers get 1% of it, up to this many reserves.</summary>
+    /// <summary>
+    /// Records leave 1% of the disk free, so that consumers can commit and acknowledge while they work off a backlog.
+    /// This caps that space, as a multiple of <c>disk.reserve.bytes</c>.
+    /// </summary>
     private const int HeadroomReserves = 16;
 
     private const int SegmentsPerDisk = 32;

@@ -68,7 +68,7 @@ internal sealed class SharePartition : Deadline
 
     public bool IsClosed => _isClosed;
 
-    /// <summary>Whether it has no state, long after the fetch that created it.</summary>
+    /// <summary>Whether this share partition still has no delivery state a minute after its creation.</summary>
     public bool IsAbandoned => _machine is null && _resources.Deadlines.Since(_createdAt).TotalMinutes >= 1;
 
     /// <summary>Whether the topic is a queue, and this is its own group.</summary>

@@ -48,7 +48,7 @@ internal sealed class LogState(TailCacheBudget budget)
     /// <summary>The index from which the files must be truncated before the next write.</summary>
     public LogIndex? PendingCut { get; set; }
 
-    /// <summary>The number of truncations. Readers compare it to detect one while they did not hold the gate.</summary>
+    /// <summary>The number of truncations. A reader checks it after unlocked I/O to detect a concurrent one.</summary>
     public int Truncations { get; set; }
 
     public LogIndex LogStartIndex { get; set; } = new(1);

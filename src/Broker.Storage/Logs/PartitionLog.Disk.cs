@@ -7,7 +7,7 @@ public sealed partial class PartitionLog
 {
     private volatile LogOptions? _given;
 
-    /// <summary>Any thread. Whether a disk round has something to do.</summary>
+    /// <summary>Any thread. Whether entries or a truncation are waiting for the disk loop.</summary>
     public bool HasPending => Locked(static state => state.Written < state.LastIndex || state.PendingCut is not null);
 
     /// <summary>Any thread. The bytes that wait to be written; null while a truncation is pending.</summary>

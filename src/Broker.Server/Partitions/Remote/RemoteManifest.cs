@@ -19,7 +19,7 @@ internal sealed record RemoteManifest
     /// </summary>
     public ulong Lineage { get; init; }
 
-    /// <summary>The cluster that started the lineage.</summary>
+    /// <summary>The cluster that started this <see cref="Lineage"/>.</summary>
     public ClusterId Cluster { get; init; }
 
     /// <summary>Entries that end at or below it are garbage. The log start may already be higher.</summary>

@@ -99,7 +99,7 @@ internal sealed partial class CertificateStore
                 + $"see {SecuritySettings.PeerSubjects.Key}";
         }
 
-        // Only the peer port can tell whether the CA is trusted, and its verdict holds for the file.
+        // Only the peer listener checks the CA. A listener that shares its keystore refuses the same certificates.
         return _use.PeerStore is { } peer && peer._options.Keystore == _options.Keystore
             && peer.Refresh(TimeSpan.Zero).Leaf.Thumbprint != candidate.Leaf.Thumbprint
             ? peer._refusal ?? "the keystore changed while it was read"
