@@ -68,6 +68,10 @@ public sealed class ReplicationDefaultTests
         Assert.Equal(1, await CreateAsync(client, "new"));
         Assert.Equal("1", await DescribeFactorAsync(client));
         await UntilWarnedAsync(client, ": new, old. Run broker topic set-replication-factor TOPIC 3, then set");
+        await UntilAsync(
+            () => cluster.Brokers.SelectMany(each => each.Node.Access!.Services.Health.Current(name => name == "old"))
+                .Any(condition => condition.Message.Contains(": old, and 1 more.")),
+            "a topic that the caller may not see is only counted");
 
         await SetAsync(client, Factor, "3");
         Assert.Equal(3, await CreateAsync(client, "replicated"));
