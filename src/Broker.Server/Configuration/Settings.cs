@@ -68,7 +68,7 @@ public static class Settings
         "The default replication factor of a new topic. If not set, a cluster bootstrapped at feature level 10 or "
         + "later uses 3, or the number of metadata voters if that is less.");
 
-    internal static readonly Setting<string> AllowedUnreplicated = new(
+    public static readonly Setting<string> AllowedUnreplicated = new(
         "unreplicated.topics.allowed", "", "a list of topic names, each of which may end with `*`",
         "Topics that may have one replica without a [health warning](runbooks.md#unreplicated-topics).",
         text => TopicPatterns.IsValid(text) ? text : null);
