@@ -369,7 +369,7 @@ public sealed class BrokerNode
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
-        AdminTable.Start(services, router, work);
+        AdminTable.Start(services, control, router, work);
         _tiering?.Serve(services, router);
         parts.Schemas.Start(services, router, parts);
         parts.Listeners.ServeAmqp(router, control.View, parts, work);

@@ -1,4 +1,5 @@
 using Broker.Amqp.Connections;
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Replication;
 using Broker.Server.Routing;
@@ -119,7 +120,8 @@ internal abstract class Link(Session session, Attach request)
         }
 
         // Dead letters are in an ordinary topic, which JMS applications browse as a queue.
-        bool isDeadLetters = operation == AclOperation.Read && address.EndsWith(".dlq", StringComparison.Ordinal);
+        bool isDeadLetters = operation == AclOperation.Read
+            && address.EndsWith(QueueConfigs.DeadLetterSuffix, StringComparison.Ordinal);
         return wantsQueue != !found.IsQueue || (wantsQueue == true && isDeadLetters)
             ? found
             : throw new AmqpFault(

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Broker.Model;
 using Broker.Protocol.Records;
 
@@ -11,46 +9,14 @@ namespace Broker.Client.Queues;
 public sealed record DeadLetter(
     string Group, TopicPartition Partition, Offset Offset, int DeliveryCount, string Reason, DateTimeOffset? Timestamp)
 {
-    internal const string HandlerPrefix = "dead-letter.";
-    internal const string HandlerReason = "handler-failed";
+    internal const string HandlerPrefix = DeadLetterOrigin.HandlerPrefix;
 
     /// <summary>The type and message of a hosted topic handler's exception; null for a share group.</summary>
     public string? Error { get; init; }
 
     /// <summary>Parses a record's dead-letter headers. Returns null if they are missing or malformed.</summary>
-    public static DeadLetter? From(IReadOnlyList<KeyValuePair<string, byte[]?>> headers)
-    {
-        // A record that has failed in both ways has both sets, and the newer one comes last.
-        const string HandlerGroup = HandlerPrefix + "group";
-        bool ofHandler =
-            headers.LastOrDefault(each => each.Key is HandlerGroup or QueueHeaders.DeadLetterGroup).Key == HandlerGroup;
-        string prefix = ofHandler ? HandlerPrefix : QueueHeaders.DeadLetterPrefix;
-        if (Text(prefix + "group") is not { } group
-            || Text(prefix + "topic") is not { } topic
-            || (ofHandler ? HandlerReason : Text(QueueHeaders.DeadLetterReason)) is not { } reason
-            || Number(prefix + "partition", int.MaxValue) is not { } partition
-            || Number(prefix + "offset", long.MaxValue) is not { } offset
-            || Number(prefix + (ofHandler ? "attempts" : "delivery-count"), int.MaxValue) is not { } count)
-        {
-            return null;
-        }
-
-        return new(group, new(topic, (int)partition), new(offset), (int)count, reason, Time(prefix + "timestamp"))
-        {
-            Error = ofHandler ? Text(prefix + "error") : null,
-        };
-
-        DateTimeOffset? Time(string name) => Number(name, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } ms
-            ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
-            : DateTimeOffset.TryParseExact(Text(name), "O", CultureInfo.InvariantCulture, default, out var time) ? time
+    public static DeadLetter? From(IReadOnlyList<KeyValuePair<string, byte[]?>> headers) =>
+        DeadLetterOrigin.From(headers) is var (group, partition, offset, count, reason, time) and { Error: var error }
+            ? new(group, partition, offset, count, reason, time) { Error = error }
             : null;
-
-        string? Text(string name) =>
-            headers.LastOrDefault(each => each.Key == name).Value is { } value ? Encoding.UTF8.GetString(value) : null;
-
-        long? Number(string name, long max) =>
-            long.TryParse(Text(name), NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= max
-                ? number
-                : null;
-    }
 }

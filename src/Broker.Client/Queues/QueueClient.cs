@@ -1,8 +1,10 @@
 using Broker.Client.Administration;
 using Broker.Client.Connections;
+using Broker.Client.Fallbacks;
 using Broker.Client.Groups;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Protocol.Messages;
 
 namespace Broker.Client.Queues;
@@ -12,8 +14,6 @@ namespace Broker.Client.Queues;
 /// </summary>
 public sealed class QueueClient : IQueueClient
 {
-    private const string DeadLetterConfig = QueueLifecycle.DeadLetterConfig;
-
     private readonly BrokerClient _client;
     private readonly ClientOptions _options;
     private readonly CoordinatorCalls _coordinators;
@@ -27,6 +27,8 @@ public sealed class QueueClient : IQueueClient
         _resets = new(client.Admin, _coordinators, new LogBounds(options, pool, client.Admin));
     }
 
+    private AdminOperations Operations => _client.Admin.Operations;
+
     /// <summary>
     /// Creates a topic and a share group of this name, and the dead-letter topic <c>NAME.dlq</c>. The queue keeps each
     /// job until it is finished or dead-lettered. Safe to repeat, also concurrently or after an interruption.
@@ -35,7 +37,16 @@ public sealed class QueueClient : IQueueClient
     public Task<bool> CreateAsync(string name, QueueSettings? settings = null, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return _lifecycle.CreateAsync(name, settings ?? new(), token);
+        return RunAsync(settings ?? new());
+
+        async Task<bool> RunAsync(QueueSettings given)
+        {
+            CreateQueueRequest request =
+                new(name, given.Partitions, given.ReplicationFactor, given.MaxBytes, given.Configs, given.ConvertTopic);
+            CreateQueueResponse? response = await Operations.TryRunAsync(
+                QueueOperations.Create, request, $"queue '{name}' can't be created", token).ConfigureAwait(false);
+            return response?.Created ?? await _lifecycle.CreateAsync(name, given, token).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Whether the topic of this name is a queue. Needs DescribeConfigs on it.</summary>
@@ -47,8 +58,15 @@ public sealed class QueueClient : IQueueClient
     /// which it creates. Configs that are set on the group, or that the cluster does not know, stay as they are.
     /// </summary>
     /// <returns>Whether the group now has a dead-letter topic.</returns>
-    public Task<bool> ApplySafeDefaultsAsync(string group, CancellationToken token = default) =>
-        _lifecycle.ApplySafeDefaultsAsync(group, token);
+    public async Task<bool> ApplySafeDefaultsAsync(string group, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(group);
+        string failed = $"share group '{group}' can't be configured";
+        SafeDefaultsResponse? response = await Operations
+            .TryRunAsync(QueueOperations.ApplySafeDefaults, new(group), failed, token).ConfigureAwait(false);
+        return response?.HasDeadLetterTopic
+            ?? await _lifecycle.ApplySafeDefaultsAsync(group, token).ConfigureAwait(false);
+    }
 
     /// <summary>The share groups of all brokers that respond.</summary>
     public async Task<GroupSurvey> ListAsync(CancellationToken token = default)
@@ -152,6 +170,11 @@ public sealed class QueueClient : IQueueClient
     public async Task<bool> DeleteAsync(string group, bool force, CancellationToken token)
     {
         ArgumentException.ThrowIfNullOrEmpty(group);
+        string failed = $"deleting queue or share group '{group}' failed";
+        DeleteQueueResponse? response = await Operations
+            .TryRunAsync(QueueOperations.Delete, new(group, force), failed, token).ConfigureAwait(false);
+        if (response is not null)
+            return response.WasQueue;
         if (await _lifecycle.TryDeleteAsync(group, force, token).ConfigureAwait(false))
             return true;
         await DeleteGroupAsync(group, token).ConfigureAwait(false);
@@ -175,18 +198,25 @@ public sealed class QueueClient : IQueueClient
         options ??= new();
         ArgumentException.ThrowIfNullOrWhiteSpace(group);
         ArgumentOutOfRangeException.ThrowIfNegative(options.MaxRecords ?? 0, nameof(options.MaxRecords));
+        RedriveRequest request =
+            new(group, options.DeadLetterTopic, options.TargetTopic, options.MaxRecords, options.DryRun);
+        RedriveResult total = new("", 0, 0, false);
         string failed = $"share group '{group}' can't be redriven";
-        string? source = options.DeadLetterTopic ?? (await DescribeConfigsAsync(group, token).ConfigureAwait(false))
-            .FirstOrDefault(config => config.Name == DeadLetterConfig)?.Value;
-        if (string.IsNullOrEmpty(source))
+        while (await Operations.TryRunAsync(QueueOperations.Redrive, request, failed, token).ConfigureAwait(false)
+            is { } step)
         {
-            throw new RequestException(
-                ErrorCode.InvalidConfig, failed, $"it has no {DeadLetterConfig}; name the topic to redrive from");
+            total = new(step.DeadLetterTopic, step.Redriven, step.Skipped, step.IsComplete);
+            if (step.Cursor is null)
+                return total;
+            request = request with { DeadLetterTopic = step.DeadLetterTopic, Cursor = step.Cursor };
+            failed = $"the redrive of group '{group}' stopped after {step.Redriven} records";
         }
 
-        if (source == options.TargetTopic)
-            throw new RequestException(ErrorCode.InvalidRequest, failed, "the target is the dead-letter topic itself");
-        return await new Redrive(_client, _options, group, source, options).RunAsync(token).ConfigureAwait(false);
+        // During a rolling upgrade, a later step can reach an older broker. A dry run then starts over.
+        (long redriven, long skipped) = options.DryRun ? (0, 0) : (total.Redriven, total.Skipped);
+        options = options with { MaxRecords = options.MaxRecords - redriven };
+        RedriveResult rest = await Redrive.RunAsync(_client, _options, group, options, token).ConfigureAwait(false);
+        return rest with { Redriven = redriven + rest.Redriven, Skipped = skipped + rest.Skipped };
     }
 
     private static QueueProgress ProgressOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition partition)

@@ -1,13 +1,15 @@
 using System.ComponentModel;
 using System.Text.Json;
-using Broker.Client;
 using Broker.Client.Queues;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
+using Broker.Model.Quotas;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Server.Security;
+using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -18,9 +20,6 @@ namespace Broker.HttpApi.Queues;
 /// <summary>Work queues, which are share groups.</summary>
 internal static class QueueEndpoints
 {
-    /// <summary>A redrive's fetched records, its current transaction, and their copy in the producer.</summary>
-    private const int RedriveBytes = 32 << 20;
-
     public static void Map(IEndpointRouteBuilder api)
     {
         RouteGroupBuilder queues = api.MapGroup("").WithTags("Queues");
@@ -48,18 +47,16 @@ internal static class QueueEndpoints
     internal static async Task<Results<Created<CreatedQueue>, Ok<CreatedQueue>>> CreateAsync(ApiCall call)
     {
         NewQueue queue = await JsonBody.ReadAsync(call, ApiJson.Default.NewQueue);
-        var settings = new QueueSettings
-        {
-            Partitions = queue.Partitions,
-            ReplicationFactor = queue.ReplicationFactor is { } factor
+        CreateQueueRequest request = new(
+            queue.Name,
+            queue.Partitions,
+            queue.ReplicationFactor is { } factor
                 ? (short)Inputs.InRange("replicationFactor", factor, 1, short.MaxValue)
                 : null,
-            Configs = ConfigEndpoints.ValuesOf(queue.Configs ?? []),
-            ConvertTopic = queue.ConvertTopic,
-        };
-        settings = settings with { MaxBytes = queue.MaxBytes ?? settings.MaxBytes };
-        CreatedQueue result = new(queue.Name, await call.Client.Queues.CreateAsync(queue.Name, settings, call.Token));
-        await call.CatchUpAsync();
+            queue.MaxBytes,
+            ConfigEndpoints.ValuesOf(queue.Configs ?? []),
+            queue.ConvertTopic);
+        CreatedQueue result = new(queue.Name, (await call.RunAsync(QueueOperations.Create, request)).Created);
         return result.Created
             ? TypedResults.Created($"{ApiRoutes.Prefix}/queues/{queue.Name}", result)
             : TypedResults.Ok(result);
@@ -83,12 +80,12 @@ internal static class QueueEndpoints
 
     internal static async Task<NoContent> DeleteAsync(ApiCall call, string group, bool? force)
     {
-        call.Require(AclOperation.Delete, Resource.Group(group));
         try
         {
-            return await call.ChangeAsync(call.Client.Queues.DeleteAsync(group, force == true, call.Token));
+            await call.RunAsync(QueueOperations.Delete, new(group, force == true));
+            return TypedResults.NoContent();
         }
-        catch (RequestException e) when (e.Code == ErrorCode.PolicyViolation)
+        catch (AdminException e) when (e.Code == ErrorCode.PolicyViolation)
         {
             throw new ProblemException(409, ErrorText.NameOf(e.Code), e.Message, "Drain it, or set force=true.");
         }
@@ -102,27 +99,56 @@ internal static class QueueEndpoints
         if (string.IsNullOrWhiteSpace(group))
             throw Inputs.Invalid("a queue", group, "a name that is not blank");
         RedriveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.RedriveRequest);
-        if (request is not { Partition: null, Offset: null })
-            return await SingleRedrive.RunAsync(call, group, request);
-        if (!request.DryRun)
-            call.Require(AclOperation.Write, Resource.TransactionalId($"{group}.redrive"));
-        var options = new RedriveOptions
-        {
-            MaxRecords = request.Limit is { } limit ? Inputs.InRange("limit", limit, 1, long.MaxValue) : null,
-            TargetTopic = request.TargetTopic,
-            DeadLetterTopic = request.DeadLetterTopic,
-            DryRun = request.DryRun,
-        };
-        await call.ReserveAsync(RedriveBytes);
-
-        // Before it runs, because a redrive that fails or is cancelled may have moved records.
-        if (!request.DryRun)
-            call.Services.Audit.Changed(call.Context, "StartRedrive", $"{Resource.Group(group)}");
-        return await call.Client.Queues.RedriveAsync(group, options, call.Token);
+        RedriveResponse result = await (request is { Partition: null, Offset: null }
+            ? RedriveAllAsync(call, group, request)
+            : RedriveOneAsync(call, group, request));
+        return new(result.DeadLetterTopic, result.Redriven, result.Skipped, result.IsComplete);
     }
 
     internal static bool IsQueue(ApiCall call, string name) =>
         call.Services.Cluster.Image.FindTopic(name) is { Settings.IsQueue: true };
+
+    private static async Task<RedriveResponse> RedriveAllAsync(ApiCall call, string group, RedriveRequest request)
+    {
+        long? limit = request.Limit is { } given ? Inputs.InRange("limit", given, 1, long.MaxValue) : null;
+        RedriveResponse? step = null;
+        try
+        {
+            do
+            {
+                call.Token.ThrowIfCancellationRequested();
+                string? source = step?.DeadLetterTopic ?? request.DeadLetterTopic;
+                step = await call.RunAsync(
+                    QueueOperations.Redrive,
+                    new(group, source, request.TargetTopic, limit, request.DryRun, step?.Cursor));
+            }
+            while (step.Cursor is not null);
+
+            return step;
+        }
+        catch (AdminException e) when (step is not null)
+        {
+            throw KafkaErrors.Of(e.Code, $"The redrive stopped after {step.Redriven} records: {e.Message}");
+        }
+    }
+
+    private static async Task<RedriveResponse> RedriveOneAsync(ApiCall call, string group, RedriveRequest request)
+    {
+        if (request is not { Partition: { } partition, Offset: { } offset, Limit: null })
+            throw ProblemException.Invalid("The record is ambiguous.", "Send partition and offset, without limit.");
+        Inputs.InRange("offset", offset, 0, long.MaxValue);
+        call.RequireQuota(ClientQuota.ConsumerByteRate);
+        try
+        {
+            return await call.RunAsync(
+                QueueOperations.RedriveRecord,
+                new(group, partition, offset, request.DeadLetterTopic, request.TargetTopic, request.DryRun));
+        }
+        catch (AdminException e) when (e.Code == ErrorCode.InvalidConfig)
+        {
+            throw ProblemException.Invalid($"'{group}' has no dead-letter topic.", "Send deadLetterTopic.");
+        }
+    }
 }
 
 internal sealed record NewQueue(
@@ -137,6 +163,8 @@ internal sealed record RedriveRequest(
     long? Limit = null, string? TargetTopic = null, bool DryRun = false, string? DeadLetterTopic = null,
     [property: Description("With offset: redrives only this record of the dead-letter topic.")] int? Partition = null,
     long? Offset = null);
+
+internal sealed record RedriveResult(string DeadLetterTopic, long Redriven, long Skipped, bool IsComplete);
 
 internal sealed record QueueInfo(
     string Id, string State, long? Backlog, string? DeadLetterTopic, IReadOnlyList<string> Operations,

@@ -7,8 +7,7 @@ public static class QueueConfigs
 {
     public const string IsQueue = "broker.queue";
     public const string MaxBacklogBytes = "broker.backlog.max.bytes";
-
-    private const string DeadLetterSuffix = ".dlq";
+    public const string DeadLetterSuffix = ".dlq";
 
     internal static readonly ImmutableArray<TopicConfigDefinition> Definitions =
     [
@@ -26,15 +25,38 @@ public static class QueueConfigs
             + "topic's log start; -1 for no limit."),
     ];
 
+    /// <summary>The configs with which a queue's topic is created.</summary>
+    public static ImmutableDictionary<string, string> TopicDefaults { get; } = ImmutableDictionary<string, string>.Empty
+        .Add(MaxBacklogBytes, $"{1L << 30}")
+        .Add(TopicConfigTable.SegmentBytes, $"{64 << 20}");
+
+    /// <summary>The configs with which a dead-letter topic is created. Its records never expire.</summary>
+    public static ImmutableDictionary<string, string> DeadLetterDefaults { get; } = TopicDefaults
+        .Add(TopicConfigTable.CleanupPolicy, "delete")
+        .Add(TopicConfigTable.RetentionMs, "-1")
+        .Add(TopicConfigTable.RetentionBytes, "-1");
+
+    /// <summary>Replace those of Kafka's defaults with which a share group skips records or retries at once.</summary>
+    public static ImmutableDictionary<string, string> SafeGroupDefaults { get; } =
+        ImmutableDictionary<string, string>.Empty
+            .Add(ShareConfigTable.AutoOffsetReset, "earliest")
+            .Add(ShareConfigTable.RetryBackoffMs, "1000");
+
     /// <summary>The group configs whose defaults differ for a queue. Empty for any other group.</summary>
     public static ImmutableDictionary<string, string> GroupDefaults(string group, ClusterImage image) =>
         image.FindTopic(group) is not { Settings.IsQueue: true }
             ? ImmutableDictionary<string, string>.Empty
-            : ImmutableDictionary<string, string>.Empty
-                .Add(ShareConfigTable.AutoOffsetReset, "earliest")
+            : SafeGroupDefaults
                 .Add(ShareConfigTable.IsolationLevel, "read_committed")
-                .Add(ShareConfigTable.RetryBackoffMs, "1000")
                 .Add(ShareConfigTable.DeadLetterTopic, group + DeadLetterSuffix);
+
+    /// <summary>The default dead-letter topic of a group, whose id need not be a valid topic name.</summary>
+    public static string DeadLetterTopicOf(string group)
+    {
+        string name = string.Concat(group.Take(TopicNames.MaxLength - DeadLetterSuffix.Length)
+            .Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-'));
+        return (name.StartsWith("__", StringComparison.Ordinal) ? name.TrimStart('_') : name) + DeadLetterSuffix;
+    }
 
     internal static Refusal? Validate(
         ClusterImage image, string topic, ImmutableSortedDictionary<string, string> configs)

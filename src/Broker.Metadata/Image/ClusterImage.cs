@@ -26,6 +26,7 @@ namespace Broker.Metadata;
 //   GroupConfigsChanged   always
 //   AccessChanged         always
 //   RemoteStorageClaimed  directly after the last claim
+//   QueueDeletionChanged  always
 
 /// <summary>
 /// Everything that the cluster has agreed on, up to one index of the metadata log. Immutable: it may be read and kept
@@ -92,6 +93,10 @@ public sealed record ClusterImage
 
     /// <summary>Null if the cluster has never used remote storage.</summary>
     public RemoteStorageClaimed? RemoteStorageClaim { get; init; }
+
+    /// <summary>The queue deletions in progress, by the queue's name.</summary>
+    public ImmutableSortedDictionary<string, QueueDeletion> QueueDeletions { get; init; } =
+        ImmutableSortedDictionary.Create<string, QueueDeletion>(StringComparer.Ordinal);
 
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
@@ -217,6 +222,9 @@ public sealed record ClusterImage
             GroupConfigsChanged changed => Configure(changed),
             BrokerConfigsChanged changed => Configure(changed),
             RemoteStorageClaimed claimed => Claim(claimed),
+            QueueDeletionChanged { Deletion: { } begun } changed =>
+                this with { QueueDeletions = QueueDeletions.SetItem(changed.Queue, begun with { Index = index }) },
+            QueueDeletionChanged ended => this with { QueueDeletions = QueueDeletions.Remove(ended.Queue) },
             _ => throw new MetadataRecordException($"Unsupported metadata record type {record.GetType().Name}."),
         };
     }

@@ -31,6 +31,7 @@ public static class ImageCodec
                 .Select(pair => new SingleReplicaCreated(pair.Key, pair.Value))],
             BalancesByDefault = image.BalancesByDefault,
             RemoteStorageClaim = image.RemoteStorageClaim,
+            QueueDeletions = image.QueueDeletions,
         };
         return MessagePackSerializer.Serialize(snapshot, MetadataEncoding.Options);
     }
@@ -77,6 +78,8 @@ public static class ImageCodec
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,
             GroupConfigs = snapshot.GroupConfigs?.WithComparers(StringComparer.Ordinal)
                 ?? ClusterImage.Empty.GroupConfigs,
+            QueueDeletions = snapshot.QueueDeletions?.WithComparers(StringComparer.Ordinal)
+                ?? ClusterImage.Empty.QueueDeletions,
             Access = snapshot.Access is { } access ? AccessRules.Empty.Apply(access) : AccessRules.Empty,
         }.WithTopics(snapshot.Topics.Select(topic =>
             new TopicImage(topic.Id, topic.Name, PartitionTable.Of(topic.Partitions), topic.Configs)));

@@ -34,4 +34,7 @@ public sealed record ImageSnapshot(
         get;
         init => field = value.IsDefault ? [] : value;
     } = [];
+
+    [Key(15)]
+    public ImmutableSortedDictionary<string, QueueDeletion>? QueueDeletions { get; init; }
 }

@@ -114,6 +114,9 @@ public static class FeatureLevel
     /// <summary>The metadata stores the built-in replication factor, and why a topic has one replica.</summary>
     public const int DefaultReplication = 10;
 
+    /// <summary>Queues are created and deleted atomically, with write fences in logs and checkpoints.</summary>
+    public const int AtomicQueues = 10;
+
     /// <summary>Budget sizes and expiry times are dynamic configs, and brokers report who fills a budget.</summary>
     public const int DynamicBudgets = 10;
 

@@ -28,6 +28,7 @@ namespace Broker.Metadata;
 [Union(28, typeof(RemoteStorageClaimed))]
 [Union(29, typeof(ReplicationDefaultSet))]
 [Union(30, typeof(SingleReplicaCreated))]
+[Union(32, typeof(QueueDeletionChanged))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Broker.Protocol.Admin;
 
-/// <summary>The admin operations that create and delete queues.</summary>
+/// <summary>The admin operations on queues and share groups.</summary>
 public static class QueueOperations
 {
     public static AdminOperation<CreateQueueRequest, CreateQueueResponse> Create { get; } =
@@ -10,6 +10,24 @@ public static class QueueOperations
         {
             IsIdempotent = true,
         };
+
+    public static AdminOperation<DeleteQueueRequest, DeleteQueueResponse> Delete { get; } =
+        new("DeleteQueue", QueueJson.Default.DeleteQueueRequest, QueueJson.Default.DeleteQueueResponse);
+
+    public static AdminOperation<SafeDefaultsRequest, SafeDefaultsResponse> ApplySafeDefaults { get; } =
+        new("ApplySafeDefaults", QueueJson.Default.SafeDefaultsRequest, QueueJson.Default.SafeDefaultsResponse)
+        {
+            IsIdempotent = true,
+        };
+
+    public static AdminOperation<RedriveRequest, RedriveResponse> Redrive { get; } =
+        new("Redrive", QueueJson.Default.RedriveRequest, QueueJson.Default.RedriveResponse)
+        {
+            IsIdempotent = true,
+        };
+
+    public static AdminOperation<RedriveRecordRequest, RedriveResponse> RedriveRecord { get; } =
+        new("RedriveRecord", QueueJson.Default.RedriveRecordRequest, QueueJson.Default.RedriveResponse);
 }
 
 [JsonSourceGenerationOptions(
@@ -18,4 +36,11 @@ public static class QueueOperations
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(CreateQueueRequest))]
 [JsonSerializable(typeof(CreateQueueResponse))]
+[JsonSerializable(typeof(DeleteQueueRequest))]
+[JsonSerializable(typeof(DeleteQueueResponse))]
+[JsonSerializable(typeof(SafeDefaultsRequest))]
+[JsonSerializable(typeof(SafeDefaultsResponse))]
+[JsonSerializable(typeof(RedriveRequest))]
+[JsonSerializable(typeof(RedriveRecordRequest))]
+[JsonSerializable(typeof(RedriveResponse))]
 internal sealed partial class QueueJson : JsonSerializerContext;

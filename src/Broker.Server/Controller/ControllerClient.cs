@@ -106,6 +106,30 @@ internal sealed class ControllerClient(
         return (FaultOf(reply), reply?.Refusal);
     }
 
+    /// <summary>
+    /// Commits the steps together, and waits until the topics that they create have leaders. Below
+    /// <see cref="FeatureLevel.AtomicQueues"/> it commits them one by one, and stops at the first failure.
+    /// </summary>
+    public async Task<(ControllerFault Fault, Refusal? Refusal)> ChangeAsync(
+        ImmutableArray<ControllerRequest> steps, TimeSpan timeout, CancellationToken cancellation)
+    {
+        long began = time.GetTimestamp();
+        bool isAtomic = watch.Image.Level >= FeatureLevel.AtomicQueues;
+        foreach (ControllerRequest step in isAtomic ? [new AtomicChange(steps)] : steps)
+        {
+            ControllerReply? reply = await route.AskAsync(step, timeout - time.GetElapsedTime(began), cancellation);
+            if (reply is not { Status: ControllerStatus.Done })
+                return (FaultOf(reply), reply?.Refusal);
+            if (watch.Image.Index < reply.Index)
+                return (ControllerFault.TimedOut, null);
+            ImmutableArray<TopicAnswer> topics = await UntilLedAsync(reply.Topics, began, timeout, cancellation);
+            if (topics.FirstOrDefault(topic => topic.Fault != ControllerFault.None) is { } failed)
+                return (failed.Fault, failed.Refusal);
+        }
+
+        return (ControllerFault.None, null);
+    }
+
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) =>
         producerIds.NextAsync(cancellation);
 

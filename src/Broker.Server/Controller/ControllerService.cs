@@ -72,12 +72,6 @@ internal sealed class ControllerService
             RegisterBroker register => await RegisterAsync(register, cancellation),
             UnregisterBroker remove => await _decisions.DecideAsync(image => Unregister(image, remove), cancellation),
             BrokerHeartbeat heartbeat => Hear(heartbeat),
-            CreateTopics create => await _decisions.DecideAsync(
-                image => TopicDecisions.Create(image, create, _defaults(image), Avoided(image), _budget), cancellation),
-            DeleteTopics delete => await _decisions.DecideAsync(
-                image => TopicDecisions.Delete(image, delete), cancellation),
-            CreatePartitions grow => await _decisions.DecideAsync(
-                image => TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image), _budget), cancellation),
             AllocateProducerIds allocate => await AllocateAsync(allocate, cancellation),
             ReassignPartitions reassign => await _decisions.DecideAsync(
                 image => ReassignmentDecisions.Reassign(image, reassign, _defaults(image)), cancellation),
@@ -86,10 +80,7 @@ internal sealed class ControllerService
                     ReassignmentPlanner.Finish(image, finish.Moves), new ControllerReply(ControllerStatus.Done)),
                 cancellation),
             RaiseFeatureLevel raise => await _decisions.DecideAsync(image => Raise(image, raise), cancellation),
-            AlterTopicConfigs alter => await _decisions.DecideAsync(
-                image => TopicDecisions.Alter(image, alter, _defaults(image), _budget), cancellation),
             AlterBrokerConfigs alter => await AlterAsync(alter.Wish, alter.ValidateOnly, cancellation),
-            AlterGroupConfigs alter => await _decisions.DecideAsync(image => Alter(image, alter), cancellation),
             AlterAccess alter => await _decisions.DecideAsync(
                 image => Decision.Of(
                     _budget.Admit(image, AccessRules.Change(image, alter.Change)), new(ControllerStatus.Done)),
@@ -102,7 +93,7 @@ internal sealed class ControllerService
             {
                 Balancer = await Balancer.DescribeAsync(describe.IsPreview, cancellation),
             },
-            _ => new ControllerReply(ControllerStatus.Refused),
+            _ => await _decisions.DecideAsync(image => Decide(image, request), cancellation),
         };
     }
 
@@ -124,6 +115,20 @@ internal sealed class ControllerService
                 await TickAsync(cancellation);
         }
     }
+
+    private Decision Decide(ClusterImage image, ControllerRequest request) => request switch
+    {
+        CreateTopics create => TopicDecisions.Create(image, create, _defaults(image), Avoided(image), _budget),
+        DeleteTopics delete => TopicDecisions.Delete(image, delete),
+        CreatePartitions grow => TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image), _budget),
+        AlterTopicConfigs alter => TopicDecisions.Alter(image, alter, _defaults(image), _budget),
+        AlterGroupConfigs alter => Alter(image, alter),
+        AtomicChange change => Decision.OfAll(image, change.Steps, Decide),
+        BeginQueueDeletion begin => QueueDecisions.Begin(image, begin),
+        CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),
+        EndQueueDeletion end => QueueDecisions.End(image, end),
+        _ => new Decision([], new ControllerReply(ControllerStatus.Refused)),
+    };
 
     private async Task TickAsync(CancellationToken cancellation)
     {

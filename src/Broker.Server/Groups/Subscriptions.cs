@@ -54,6 +54,10 @@ internal static class Subscriptions
             : null;
     }
 
+    public static bool Assigns(ReadOnlyMemory<byte> assignment, string topic) =>
+        Read(assignment, ConsumerProtocolAssignment.MaxVersion, new ConsumerProtocolAssignment()) is { } given
+        && given.AssignedPartitions.Any(each => each.Topic == topic);
+
     /// <summary>Encodes an assignment as the leader of a classic group would.</summary>
     public static byte[] Write(PartitionSet assigned, ImmutableSortedDictionary<string, TopicShape> topics)
     {

@@ -1,12 +1,42 @@
+using Broker.Protocol.Admin;
+using Broker.Server.Controller;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Server.Services.Admin.Queues;
 
 namespace Broker.Server.Node;
 
 /// <summary>The list of all admin operations. One that is not listed here is not served.</summary>
 internal static class AdminTable
 {
-    public static void Start(NodeServices services, Router router, NodeWork work)
+    public static void Start(NodeServices services, NodeControl control, Router router, NodeWork work)
     {
+        AddQueues(services, control, router, work);
         services.Admin.Open();
+    }
+
+    private static void AddQueues(NodeServices services, NodeControl control, Router router, NodeWork work)
+    {
+        (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
+        (TopicService topics, AuditLog audit) = (services.TopicService, services.Audit);
+        QueueRequests groups = new(router.Requests);
+        QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, audit);
+        QueueContents contents = new(cluster, services.ShareStates!, router.Subscriptions, groups, router);
+        QueueDeleter deleter = new(cluster, changes, contents, router.Subscriptions, groups, topics, authorizer, audit);
+        QueueCreator creator =
+            new(cluster, changes, deleter, groups, topics, services.ConfigAlteration, authorizer, audit);
+        Redriver redriver =
+            new(cluster, router, groups, services.LiveOptions, services.Ids, authorizer, audit, services.Time);
+        services.Admin.Add(QueueOperations.Create, creator.CreateAsync);
+        services.Admin.Add(QueueOperations.ApplySafeDefaults, creator.ApplySafeDefaultsAsync);
+        services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
+        services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
+        services.Admin.Add(QueueOperations.RedriveRecord, redriver.CopyAsync);
+
+        AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);
+        abandoned.Register(services.Health);
+        work.Add(abandoned.RunAsync);
     }
 }

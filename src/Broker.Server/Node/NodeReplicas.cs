@@ -216,6 +216,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Schemas = parts.Schemas.Validator,
             Limits = options.Resources,
             Budgets = control.Budgets,
+            Image = () => control.View.Image,
             MayOmitAborts = () => control.View.Image.Level >= FeatureLevel.OmittedAborts,
             HasLostMajority = control.View.HasLostMajority,
             MayLag = control.View.MayLag,

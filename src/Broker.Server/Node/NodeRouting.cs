@@ -47,7 +47,7 @@ internal static class NodeRouting
                 new TransactionalIds(leaders, services.CoordinatorTopics.Transactions, services.LiveOptions),
             Lines = new ReceiveLines(services.Time),
             Subscriptions = subscriptions,
-            TemporaryQueues = new TemporaryQueues(services.Cluster, services.TopicService, subscriptions, services.Ids),
+            TemporaryQueues = new(services.Cluster, services.Admin, services.TopicService, services.Ids),
         };
         lanes.Serve(local);
         fallback.Serve(queues.DeadLetters);

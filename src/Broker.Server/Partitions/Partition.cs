@@ -4,6 +4,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
+using Broker.Server.Partitions.Fencing;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Partitions.Remote;
@@ -47,6 +48,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _intake = new BatchIntake(this, resources);
         Gate = new TransactionGate(id, end => _ = EndTransactionAsync(end));
         Budget = new PartitionBudget(this, resources);
+        Fence = new WriteFence(id.Topic, resources.Image);
     }
 
     public PartitionId Id { get; }
@@ -100,6 +102,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     internal bool HasEvicted => _replica is { } replica && replica.LogStart < replica.LocalStart;
 
     internal TransactionGate Gate { get; }
+
+    internal WriteFence Fence { get; }
 
     internal PartitionBudget Budget { get; }
 
@@ -315,7 +319,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     void IReplicaStateMachine.Restore(ReadOnlySpan<byte> checkpoint)
     {
-        checkpoint = ProducerCheckpoint.ReadOmittedBelow(Remote.Restore(checkpoint), out Offset omittedBelow);
+        checkpoint = Fence.Restore(Remote.Restore(checkpoint));
+        checkpoint = ProducerCheckpoint.ReadOmittedBelow(checkpoint, out Offset omittedBelow);
         if (!ProducerCheckpoint.TryDecode(
             checkpoint, out var state, out ProducerId forgotten, out List<AbortedTransaction> aborted))
         {
@@ -339,6 +344,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     {
         if (entry.Kind == EntryKind.RemoteManifest)
             Remote.Appended(entry);
+        else if (entry.Kind == EntryKind.WriteFence)
+            Fence.Appended(entry);
         if (entry.Kind != EntryKind.Data)
             return;
 
@@ -402,6 +409,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     void IReplicaStateMachine.WriteCheckpoint(IBufferWriter<byte> into)
     {
         Remote.WriteCheckpoint(into);
+        Fence.WriteCheckpoint(into);
         ProducerCheckpoint.WriteOmittedBelow(into, Transactions.OmittedBelow);
         into.Write(ProducerCheckpoint.Encode(
             Producers.CommittedState(), Producers.Forgotten, Transactions.AllAborted()));

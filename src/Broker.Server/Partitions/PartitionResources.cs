@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
@@ -32,6 +33,8 @@ internal sealed record PartitionResources
 
     /// <summary>Whether the feature level lets a partition omit aborted transactions from its index.</summary>
     public Func<bool> MayOmitAborts { get; init; } = () => false;
+
+    public Func<ClusterImage> Image { get; init; } = () => ClusterImage.Empty;
 
     public required TimeProvider Time { get; init; }
 

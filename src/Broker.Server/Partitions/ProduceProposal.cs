@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Budgets;
+using Broker.Server.Partitions.Fencing;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Timing;
@@ -125,6 +126,11 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             return Refuse(PartitionFault.NotEnoughReplicas);
         if (_expectedOffset is { } expected && expected != point.NextOffset)
             return Refuse(PartitionFault.OffsetOutOfRange);
+        if (Target.Fence.IsUp())
+        {
+            End(new ProduceOutcome(PartitionFault.Busy) { Message = WriteFence.Message });
+            return ProposalStep.Done;
+        }
 
         if (_header.IsIdempotent)
         {

@@ -18,6 +18,10 @@ internal interface IShareStates
         TimeSpan timeout,
         CancellationToken cancellation);
 
+    /// <summary>Commits a write fence for the queue deletion that has this metadata index.</summary>
+    Task<ShareStateResult[]> FenceAsync(
+        long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+
     /// <summary>Discards the state, if there is any.</summary>
     Task<ShareStateResult[]> DeleteAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);

@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Partitions.Fencing;
 
 namespace Broker.Server.Queues;
 
@@ -41,6 +42,10 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
     public Task<ShareStateResult[]> DeleteAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new(group, Replaces: true, [.. partitions.Select(id => TargetOf(id))]), timeout, cancellation);
+
+    public Task<ShareStateResult[]> FenceAsync(
+        long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(new("", false, [.. partitions.Select(id => TargetOf(id))], deletion), timeout, cancellation);
 
     private static ShareStateTarget TargetOf(PartitionId id, long? start = null) =>
         new(id.Topic.Value, id.Index, start);
@@ -106,6 +111,13 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
     {
         if (replicas.Find(new PartitionId(new TopicId(target.Topic), target.Index)) is not { } replica)
             return NotLeader;
+        if (call.Fence != 0)
+        {
+            return replica.IsLeading && await new FenceProposal(call.Fence).ProposeAsync(replica.Partition.Replica)
+                ? new ShareStateResult(ErrorCode.None)
+                : NotLeader;
+        }
+
         ErrorCode error = replica.Find(call.Group, create: target.Start is not null, out SharePartition? share);
         if (share is null)
         {
@@ -132,7 +144,12 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
 }
 
 /// <param name="Replaces">False describes the state.</param>
-internal sealed record ShareStateCall(string Group, bool Replaces, ShareStateTarget[] Targets);
+/// <param name="Fence">Unless 0, the call only commits this write fence. Sent from feature level 10.</param>
+internal sealed record ShareStateCall(
+    string Group,
+    bool Replaces,
+    ShareStateTarget[] Targets,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Fence = 0);
 
 /// <param name="Start">The new start offset. A replacement without one deletes the state.</param>
 internal sealed record ShareStateTarget(Guid Topic, int Index, long? Start);

@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Server.Services;
 
 namespace Broker.Server.Routing;
 
@@ -17,4 +18,7 @@ internal readonly record struct Routed<T>(T? Value, RouteError? Error)
     where T : class
 {
     public static implicit operator Routed<T>(RouteError error) => new(null, error);
+
+    /// <summary>For admin operations.</summary>
+    public T OrThrow() => Value ?? throw new AdminException(Error!.Code, Error.Message);
 }

@@ -62,7 +62,16 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
         this,
         new CallerAccess(caller with { Cancellation = default }, Leaders.Cluster, Authorizer),
         locks,
-        unchecked(Interlocked.Increment(ref _sessions) * 2_654_435_761) >> 8);
+        NextSeed());
+
+    /// <summary>Begins a transaction under an id that the caller is authorized for. The caller must end it.</summary>
+    public async Task<Routed<CallerTransaction>> BeginTransactionAsync(CallContext caller, string id, TimeSpan timeout)
+    {
+        var access = new CallerAccess(caller with { Cancellation = default }, Leaders.Cluster, Authorizer);
+        Routed<TransactionalIds.Lease> lease = await TransactionalIds.RentAsync(access.Authorized, timeout, id);
+        return lease.Error ?? new Routed<CallerTransaction>(
+            new(TransactionalIds, lease.Value!, Leaders, access, Options, NextSeed()), null);
+    }
 
     /// <summary>
     /// One attempt. Returns null once the batch is durable, or else the reason, worded to follow the topic's name.
@@ -102,4 +111,6 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
             tunnels.CloseIdle();
         }
     }
+
+    private uint NextSeed() => unchecked(Interlocked.Increment(ref _sessions) * 2_654_435_761) >> 8;
 }

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Server.Budgets;
 
 namespace Broker.Server.Security;
@@ -17,4 +18,8 @@ internal readonly record struct CallContext(
     public bool IsAuthorized { get; init; }
 
     public BudgetClient Client => new(ClientId, Principal.Name, Address);
+
+    /// <summary>For a broker's own background work, which needs no ACLs.</summary>
+    public static CallContext OfBroker(BrokerId broker, CancellationToken stop) =>
+        new(new Principal($"broker-{broker}"), "", "", "", stop) { IsAuthorized = true };
 }

@@ -98,7 +98,7 @@ internal sealed class TopicService(
     }
 
     /// <summary>Create or Delete on the cluster covers every topic.</summary>
-    private (ErrorCode Code, string? Message)? Denial(in CallContext call, AclOperation operation, string topic) =>
+    public (ErrorCode Code, string? Message)? Denial(in CallContext call, AclOperation operation, string topic) =>
         authorizer.Allows(call, operation, Resource.Cluster)
             ? null
             : authorizer.Denial(call, operation, Resource.Topic(topic));

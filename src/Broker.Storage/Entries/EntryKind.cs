@@ -29,4 +29,7 @@ public enum EntryKind : byte
 
     /// <summary>The list of the partition's objects in remote storage. Written from feature level 9.</summary>
     RemoteManifest = 8,
+
+    /// <summary>Stops writes while a queue is being deleted. Written from feature level 10.</summary>
+    WriteFence = 9,
 }

@@ -14,6 +14,10 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(BrokerHeartbeat), "heartbeat")]
 [JsonDerivedType(typeof(CreateTopics), "create-topics")]
 [JsonDerivedType(typeof(DeleteTopics), "delete-topics")]
+[JsonDerivedType(typeof(AtomicChange), "atomic-change")]
+[JsonDerivedType(typeof(BeginQueueDeletion), "begin-queue-deletion")]
+[JsonDerivedType(typeof(CommitQueueDeletion), "commit-queue-deletion")]
+[JsonDerivedType(typeof(EndQueueDeletion), "end-queue-deletion")]
 [JsonDerivedType(typeof(CreatePartitions), "create-partitions")]
 [JsonDerivedType(typeof(AllocateProducerIds), "producer-ids")]
 [JsonDerivedType(typeof(ReassignPartitions), "reassign")]
@@ -59,6 +63,20 @@ internal sealed record DescribeBalancer(bool IsPreview) : ControllerRequest;
 internal sealed record CreateTopics(ImmutableArray<TopicWish> Wishes, bool ValidateOnly) : ControllerRequest;
 
 internal sealed record DeleteTopics(ImmutableArray<TopicId> Topics) : ControllerRequest;
+
+/// <summary>Topic creations and config changes that are committed together, or not at all.</summary>
+internal sealed record AtomicChange(ImmutableArray<ControllerRequest> Steps) : ControllerRequest;
+
+/// <summary>Changes nothing if a deletion of this topic is in progress, so that the sender joins it.</summary>
+internal sealed record BeginQueueDeletion(string Queue, QueueDeletion Deletion) : ControllerRequest;
+
+/// <summary>Deletes a queue's topics and group configs, unless the deletion was rolled back.</summary>
+/// <param name="Partitions">The total of these topics when they were checked.</param>
+internal sealed record CommitQueueDeletion(string Queue, long Index, ImmutableArray<TopicId> Topics, int Partitions)
+    : ControllerRequest;
+
+/// <param name="IsRollback">Applies only before the commit; otherwise the request applies only after it.</param>
+internal sealed record EndQueueDeletion(string Queue, long Index, bool IsRollback) : ControllerRequest;
 
 internal sealed record CreatePartitions(ImmutableArray<PartitionsWish> Wishes, bool ValidateOnly) : ControllerRequest
 {

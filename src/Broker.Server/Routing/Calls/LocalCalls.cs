@@ -105,7 +105,11 @@ internal sealed partial class LocalCalls(
     private PartResult DescribeGroup(DescribeGroupCall call)
     {
         ShareResult found = shareGroups.Describe(call.Caller, call.Group);
-        return new(call.Partition, found.Error, found.Message) { Topics = [.. found.Group.Topics] };
+        return new(call.Partition, found.Error, found.Message)
+        {
+            Topics = [.. found.Group.Topics],
+            End = found.Group.Members.Count,
+        };
     }
 
     [LoggerMessage(LogLevel.Error, "A routed {Kind} call failed")]

@@ -28,7 +28,7 @@ internal sealed record PartResult(int Index, ErrorCode Error, string? Message = 
     /// <summary>The base offset of a write, the offset looked up, or the first offset that a read can return.</summary>
     public long Offset { get; init; } = -1;
 
-    /// <summary>The end of the log at the read's isolation level.</summary>
+    /// <summary>The end of the log at the read's isolation level, or a described group's member count.</summary>
     public long End { get; init; } = -1;
 
     /// <summary>The offsets that a receive locked, or that a browse found unfinished.</summary>

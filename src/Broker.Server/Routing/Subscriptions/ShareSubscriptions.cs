@@ -35,6 +35,14 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         return found.Failure is { } error ? error : new Routed<string[]>(found.Topics, null);
     }
 
+    /// <summary>A coordinator of release 1.0.0 reports no members.</summary>
+    public async Task<(string[] Topics, bool HasMembers, RouteError? Error)> DescribeAsync(
+        CallContext caller, string group)
+    {
+        PartResult found = await CallAsync(CallKind.DescribeGroup, caller, group);
+        return (found.Topics, found.End > 0, found.Failure);
+    }
+
     /// <summary>Also removes the config that creation set, unless the group has others.</summary>
     public async Task<RouteError?> DeleteAsync(CallContext caller, string group)
     {
@@ -52,11 +60,8 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         return null;
     }
 
-    public Task<RouteError?> ConfigureAsync(CallContext caller, string group, string name, string value) =>
+    private Task<RouteError?> ConfigureAsync(CallContext caller, string group, string name, string value) =>
         AlterAsync(caller, new(ConfigResource.Group, group, false, [new(name, ConfigOperation.Set, value)]));
-
-    public Task<RouteError?> ClearConfigsAsync(CallContext caller, string group) =>
-        AlterAsync(caller, new(ConfigResource.Group, group, ReplacesAll: true, []));
 
     private async Task<RouteError?> AlterAsync(CallContext caller, ConfigResource change)
     {

@@ -3,6 +3,7 @@ using System.Globalization;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Server.Controller;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
@@ -11,16 +12,12 @@ using Broker.Server.Services;
 namespace Broker.Server.Routing.Subscriptions;
 
 /// <summary>
-/// Queues and topics that end with their session. A name holds the id of its broker, so a sweep can delete those
-/// of a broker that has restarted or is gone, and those whose deletion failed. Thread-safe.
+/// Tracks the queues and topics that end with their session. A name holds the id of its broker, so a sweep can delete
+/// those of a broker that has restarted or is gone, and those whose deletion failed. Thread-safe.
 /// </summary>
-internal sealed class TemporaryQueues(
-    IClusterView cluster, TopicService topics, ShareSubscriptions subscriptions, RandomIds ids)
+internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, TopicService topics, RandomIds ids)
 {
     private const long MaxBytes = 256 << 20;
-
-    private static readonly ImmutableArray<KeyValuePair<string, string?>> QueueSettings =
-        [new(QueueConfigs.IsQueue, "true"), new(QueueConfigs.MaxBacklogBytes, $"{MaxBytes}")];
 
     private static readonly ImmutableArray<KeyValuePair<string, string?>> TopicRetention =
         [new(TopicConfigTable.RetentionBytes, $"{MaxBytes}"), new(TopicConfigTable.SegmentBytes, $"{MaxBytes / 4}")];
@@ -38,11 +35,10 @@ internal sealed class TemporaryQueues(
 
         lock (_inUse)
             _inUse.Add(name);
-        var spec = new TopicWish(name, TopicId.Empty, 1, -1, [], isQueue ? QueueSettings : TopicRetention);
-        ChangeResult created = (await topics.CreateAsync(access.Authorized, [spec], validateOnly: false))[0];
-        RouteError? error = new PartResult(-1, created.Code, created.Message).Failure;
-        if (error is null && isQueue)
-            error = await subscriptions.ConfigureAsync(access.Authorized, name, ShareConfigTable.DeadLetterTopic, "");
+        CreateQueueRequest queue = new(name, Partitions: 1, MaxBytes: MaxBytes, IsTemporary: true);
+        RouteError? error = isQueue
+            ? await ErrorOf(admin.RunAsync(access.Authorized, QueueOperations.Create, queue))
+            : await CreateTopicAsync(access.Authorized, name);
         if (error is null && cluster.Image.FindTopic(name) is { } topic)
             return new(new Destination(name, topic.Id, 1, isQueue), null);
 
@@ -51,15 +47,13 @@ internal sealed class TemporaryQueues(
         return error ?? new RouteError(ErrorCode.UnknownTopicOrPartition, $"Queue '{name}' was deleted at once.");
     }
 
-    /// <summary>The topic is deleted last, so that a sweep finds the leftovers of a failed deletion.</summary>
+    /// <summary>If it fails, a sweep repeats it.</summary>
     public async Task DeleteAsync(CallContext caller, string name)
     {
-        if (await subscriptions.DeleteAsync(caller, name) is null or { Code: ErrorCode.GroupIdNotFound }
-            && await subscriptions.ClearConfigsAsync(caller, name) is null)
-        {
+        if (cluster.Image.FindTopic(name) is { Settings.IsQueue: true })
+            await ErrorOf(admin.RunAsync(caller, QueueOperations.Delete, new(name, Force: true)));
+        else
             await topics.DeleteAsync(caller, [name]);
-        }
-
         lock (_inUse)
             _inUse.Remove(name);
     }
@@ -69,9 +63,29 @@ internal sealed class TemporaryQueues(
     {
         HashSet<string> before = _orphans;
         _orphans = [.. cluster.Image.Topics.Values.Where(IsOrphan).Select(topic => topic.Name)];
-        var self = new CallContext(new Principal($"broker-{cluster.Self}"), "", "", "", stop) { IsAuthorized = true };
+        var self = CallContext.OfBroker(cluster.Self, stop);
         foreach (string name in _orphans.Where(before.Contains).TakeWhile(_ => !stop.IsCancellationRequested))
             await DeleteAsync(self, name);
+    }
+
+    private static async Task<RouteError?> ErrorOf(Task operation)
+    {
+        try
+        {
+            await operation;
+            return null;
+        }
+        catch (AdminException failure)
+        {
+            return new PartResult(-1, failure.Code, failure.Message).Failure;
+        }
+    }
+
+    private async Task<RouteError?> CreateTopicAsync(CallContext caller, string name)
+    {
+        var spec = new TopicWish(name, TopicId.Empty, 1, -1, [], TopicRetention);
+        ChangeResult created = (await topics.CreateAsync(caller, [spec], validateOnly: false))[0];
+        return new PartResult(-1, created.Code, created.Message).Failure;
     }
 
     private bool IsOrphan(TopicImage topic)

@@ -37,6 +37,15 @@ internal sealed class CallerTransaction : ICallerTransaction, IProducerSource
 
     TransactionClaim? IProducerSource.Transaction => _lease.Claim;
 
+    /// <summary>
+    /// For a write that the caller adds by other means, and completes before it ends the transaction.
+    /// </summary>
+    public TransactionClaim Enlist()
+    {
+        _isUsed = true;
+        return _lease.Claim;
+    }
+
     public async Task<ProduceResult[]> ProduceAsync(Destination topic, IReadOnlyList<OutgoingRecord> records)
     {
         if (_failure is not null || !_calls.TryEnter())

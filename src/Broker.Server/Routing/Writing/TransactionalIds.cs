@@ -21,14 +21,17 @@ internal sealed class TransactionalIds(LeaderCalls leaders, InternalTopic log, L
     private readonly Stack<(Lease Lease, long Since)> _idle = new();
     private int _count;
 
-    public async Task<Routed<Lease>> RentAsync(CallContext caller, TimeSpan timeout)
+    /// <param name="name">An id outside the pool, whose previous user is fenced.</param>
+    public async Task<Routed<Lease>> RentAsync(CallContext caller, TimeSpan timeout, string? name = null)
     {
         TimeSpan max = options.At(leaders.Cluster.Image).Transactions.MaxTimeout;
         timeout = TimeSpan.FromMilliseconds(Math.Clamp(timeout.TotalMilliseconds, 1, max.TotalMilliseconds));
         string id;
         lock (_gate)
         {
-            if (!_idle.TryPop(out var idle))
+            if (name is not null)
+                id = name;
+            else if (!_idle.TryPop(out var idle))
                 id = $"__routed-{leaders.Cluster.Self}-{_count++}";
             else if (idle.Lease.Timeout == timeout && leaders.Deadlines.Since(idle.Since) < MaxIdle)
                 return new(idle.Lease, null);
@@ -36,10 +39,10 @@ internal sealed class TransactionalIds(LeaderCalls leaders, InternalTopic log, L
                 id = idle.Lease.Claim.Id;
         }
 
-        var unused = new Lease(new TransactionClaim(id, ProducerId.None, -1, Joins: true), TimeSpan.Zero);
+        var unused = new Lease(new TransactionClaim(id, ProducerId.None, -1, Joins: true), TimeSpan.Zero, name is null);
         PartResult result = await leaders.CoordinateAsync(log, new InitTransactionCall(caller, unused.Claim, timeout));
         if (result.Failure is not { } error)
-            return new(new Lease(result.Transaction!.Value, timeout), null);
+            return new(unused with { Claim = result.Transaction!.Value, Timeout = timeout }, null);
         Return(unused);
         return error;
     }
@@ -62,10 +65,12 @@ internal sealed class TransactionalIds(LeaderCalls leaders, InternalTopic log, L
     /// <summary>Takes back an id under which nothing was written.</summary>
     public void Return(Lease lease)
     {
+        if (!lease.IsPooled)
+            return;
         lock (_gate)
             _idle.Push((lease, leaders.Deadlines.Now));
     }
 
     /// <param name="Timeout">Zero if the id must be initialized before its next use.</param>
-    public sealed record Lease(TransactionClaim Claim, TimeSpan Timeout);
+    public sealed record Lease(TransactionClaim Claim, TimeSpan Timeout, bool IsPooled);
 }

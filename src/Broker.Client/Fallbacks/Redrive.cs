@@ -1,10 +1,11 @@
 using System.Globalization;
 using Broker.Client.Administration;
+using Broker.Client.Queues;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 
-namespace Broker.Client.Queues;
+namespace Broker.Client.Fallbacks;
 
 /// <summary>
 /// One redrive. Each transaction writes a batch of records together with the position in the dead-letter topic. The
@@ -25,7 +26,26 @@ internal sealed class Redrive(
 
     public static string IdOf(string group) => $"{group}.redrive";
 
-    public async Task<RedriveResult> RunAsync(CancellationToken token)
+    public static async Task<RedriveResult> RunAsync(
+        BrokerClient client, ClientOptions clientOptions, string group, RedriveOptions options, CancellationToken token)
+    {
+        const string DeadLetterConfig = QueueLifecycle.DeadLetterConfig;
+        string failed = $"share group '{group}' can't be redriven";
+        string? source = options.DeadLetterTopic
+            ?? (await client.Queues.DescribeConfigsAsync(group, token).ConfigureAwait(false))
+                .FirstOrDefault(config => config.Name == DeadLetterConfig)?.Value;
+        if (string.IsNullOrEmpty(source))
+        {
+            throw new RequestException(
+                ErrorCode.InvalidConfig, failed, $"it has no {DeadLetterConfig}; name the topic to redrive from");
+        }
+
+        if (source == options.TargetTopic)
+            throw new RequestException(ErrorCode.InvalidRequest, failed, "the target is the dead-letter topic itself");
+        return await new Redrive(client, clientOptions, group, source, options).RunAsync(token).ConfigureAwait(false);
+    }
+
+    private async Task<RedriveResult> RunAsync(CancellationToken token)
     {
         var producer = client.CreateProducer<byte[], byte[]>(new() { TransactionalId = _id });
         await using var closesProducer = producer.ConfigureAwait(false);
@@ -45,20 +65,6 @@ internal sealed class Redrive(
         {
             throw Stopped(ErrorCode.RequestTimedOut, $"topic '{source}' is unavailable", e);
         }
-    }
-
-    /// <summary>Copies one record and keeps the position of full runs. False if a run would skip it.</summary>
-    public async Task<bool> CopyOneAsync(ConsumedRecord<byte[], byte[]> record, CancellationToken token)
-    {
-        if (DeadLetter.From(record.Headers) is not { } origin || origin.Group != group || IsOriginOnly(record))
-            return false;
-
-        await AddAsync(record, origin, token).ConfigureAwait(false);
-        var producer = client.CreateProducer<byte[], byte[]>(new());
-        await using var closesProducer = producer.ConfigureAwait(false);
-        if (!settings.DryRun)
-            await producer.SendAsync(_batch[0], CancellationToken.None).ConfigureAwait(false);
-        return true;
     }
 
     private RequestException Stopped(ErrorCode code, string cause, Exception inner) => new(
@@ -104,10 +110,6 @@ internal sealed class Redrive(
         return true;
     }
 
-    private static bool IsOriginal(KeyValuePair<string, byte[]?> header) =>
-        !header.Key.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal)
-        && !header.Key.StartsWith(DeadLetter.HandlerPrefix, StringComparison.Ordinal);
-
     private static bool IsOriginOnly(ConsumedRecord<byte[], byte[]> record) =>
         record.Headers.Any(header => header.Key == QueueHeaders.DeadLetterOmitted);
 
@@ -118,7 +120,8 @@ internal sealed class Redrive(
             _targets[topic] = target = await DescribeAsync(topic, origin, token).ConfigureAwait(false);
 
         // By default a share group also delivers aborted records, so fail before sending any that would be aborted.
-        KeyValuePair<string, byte[]?>[] headers = [.. record.Headers.Where(IsOriginal)];
+        KeyValuePair<string, byte[]?>[] headers =
+            [.. record.Headers.Where(h => !DeadLetterOrigin.IsAddedHeader(h.Key))];
         int bytes = (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0)
             + headers.Sum(header => header.Key.Length + (header.Value?.Length ?? 0));
         if (bytes + RecordBatchLayout.HeaderSize > target.MaxBytes)
@@ -141,7 +144,7 @@ internal sealed class Redrive(
     private async Task<bool> ReadsOriginAsync(DeadLetter origin, CancellationToken token)
     {
         IEnumerable<TopicPartition> read;
-        if (origin.Reason == DeadLetter.HandlerReason)
+        if (origin.Reason == DeadLetterOrigin.HandlerReason)
         {
             var found = await client.Groups.DescribeAsync(group, token).ConfigureAwait(false);
             read = found.Progress.Select(each => each.Partition)

@@ -1,7 +1,8 @@
+using Broker.Client.Queues;
 using Broker.Model;
 using Broker.Protocol;
 
-namespace Broker.Client.Queues;
+namespace Broker.Client.Fallbacks;
 
 /// <summary>
 /// Throws unless a queue has no unfinished jobs and no dead letters that were not redriven. Neither stale metadata nor

@@ -1,11 +1,12 @@
 using System.Globalization;
 using Broker.Client.Administration;
+using Broker.Client.Queues;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using ConfigMap = System.Collections.Generic.Dictionary<string, string?>;
 
-namespace Broker.Client.Queues;
+namespace Broker.Client.Fallbacks;
 
 /// <summary>
 /// Creates and deletes the parts of a queue. Every step can be repeated, and the queue's topic comes last in both

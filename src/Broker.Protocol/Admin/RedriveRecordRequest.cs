@@ -1,0 +1,10 @@
+namespace Broker.Protocol.Admin;
+
+/// <summary>Copies one dead letter, and leaves the position of the group's redrives as it is.</summary>
+public sealed record RedriveRecordRequest(
+    string Group,
+    int Partition,
+    long Offset,
+    string? DeadLetterTopic = null,
+    string? TargetTopic = null,
+    bool DryRun = false);

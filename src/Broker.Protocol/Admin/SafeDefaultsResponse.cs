@@ -1,0 +1,3 @@
+namespace Broker.Protocol.Admin;
+
+public sealed record SafeDefaultsResponse(bool HasDeadLetterTopic);

@@ -1,0 +1,34 @@
+using Broker.Metadata;
+using Broker.Server.Controller.Messages;
+
+namespace Broker.Server.Controller;
+
+/// <summary>
+/// Plans the steps of a queue deletion. A step whose condition no longer holds changes nothing, so each can be repeated
+/// or arrive late. The sender reads the outcome from the image.
+/// </summary>
+internal static class QueueDecisions
+{
+    public static Decision Begin(ClusterImage image, BeginQueueDeletion request) => When(
+        image.FindTopic(request.Queue)?.Id == request.Deletion.Topic
+            && image.QueueDeletions.GetValueOrDefault(request.Queue)?.Topic != request.Deletion.Topic,
+        new QueueDeletionChanged(request.Queue, request.Deletion));
+
+    /// <summary>A partition that was added after the check has no fence, and may hold jobs.</summary>
+    public static Decision Commit(ClusterImage image, CommitQueueDeletion request) => When(
+        image.QueueDeletions.GetValueOrDefault(request.Queue)?.Index == request.Index
+            && request.Topics.All(id => image.FindTopic(id) is not null)
+            && request.Topics.Sum(id => image.FindTopic(id)!.Partitions.Count) == request.Partitions,
+        [
+            .. request.Topics.Select(id => new TopicDeleted(id)),
+            new GroupConfigsChanged(request.Queue, image.ConfigsOfGroup(request.Queue).Clear()),
+        ]);
+
+    public static Decision End(ClusterImage image, EndQueueDeletion request) => When(
+        image.QueueDeletions.TryGetValue(request.Queue, out QueueDeletion? deletion) && deletion.Index == request.Index
+            && request.IsRollback == (image.FindTopic(deletion.Topic) is not null),
+        new QueueDeletionChanged(request.Queue, null));
+
+    private static Decision When(bool condition, params MetadataRecord[] records) =>
+        new(condition ? records : [], new ControllerReply(ControllerStatus.Done));
+}

@@ -1,0 +1,184 @@
+using System.Globalization;
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Routing.Requests;
+using Broker.Server.Security;
+using Broker.Server.Services.Configs;
+
+namespace Broker.Server.Services.Admin.Queues;
+
+/// <summary>
+/// Creates a queue, or gives another share group a queue's safe defaults. Everything is validated first, and then the
+/// topics and configs are committed as one metadata change. Thread-safe.
+/// </summary>
+internal sealed class QueueCreator(
+    IClusterView cluster,
+    QueueChanges changes,
+    QueueDeleter deleter,
+    QueueRequests groups,
+    TopicService topics,
+    ConfigAlteration configs,
+    Authorizer authorizer,
+    AuditLog audit)
+{
+    private const string DeadLetterConfig = ShareConfigTable.DeadLetterTopic;
+
+    /// <summary>An attempt fails if a client has created one of its two topics meanwhile.</summary>
+    private const int MaxAttempts = 3;
+
+    public Task<CreateQueueResponse> CreateAsync(CallContext call, CreateQueueRequest request) =>
+        RetryAsync(() => TryCreateAsync(call, request));
+
+    public Task<SafeDefaultsResponse> ApplySafeDefaultsAsync(CallContext call, SafeDefaultsRequest request) =>
+        RetryAsync(() => TryApplySafeDefaultsAsync(call, request.Group));
+
+    private static async Task<T> RetryAsync<T>(Func<Task<T>> attempt)
+    {
+        for (int left = MaxAttempts; ; left--)
+        {
+            try
+            {
+                return await attempt();
+            }
+            catch (AdminException e) when (e.Code == ErrorCode.TopicAlreadyExists && left > 1)
+            {
+                // The next attempt plans on an image that has the topic.
+            }
+        }
+    }
+
+    private async Task<CreateQueueResponse> TryCreateAsync(CallContext call, CreateQueueRequest request)
+    {
+        string name = request.Name;
+        Dictionary<string, string?> ofGroup = [];
+        var ofTopic = QueueConfigs.TopicDefaults.ToDictionary(each => each.Key, string? (each) => each.Value);
+        if (request.MaxBytes is { } limit)
+            ofTopic[QueueConfigs.MaxBacklogBytes] = limit.ToString(CultureInfo.InvariantCulture);
+        foreach ((string key, string? value) in request.Configs?.Where(each => each.Value is not null) ?? [])
+            (key.Split('.')[0] is "share" or "errors" ? ofGroup : ofTopic)[key] = value;
+        if (!ofTopic.TryAdd(QueueConfigs.IsQueue, "true"))
+            throw new AdminException(ErrorCode.InvalidConfig, $"leave out {QueueConfigs.IsQueue}; it is always true");
+        if (ofGroup.Remove(DeadLetterConfig, out string? deadLetters)
+            && (deadLetters == "" || deadLetters == name || deadLetters!.StartsWith("__", StringComparison.Ordinal)))
+        {
+            throw new AdminException(ErrorCode.InvalidConfig, $"'{deadLetters}' can't take dead letters");
+        }
+
+        int replicas = request.ReplicationFactor ?? -1;
+        var spec = new TopicWish(name, default, request.Partitions ?? -1, replicas, [], [.. ofTopic]);
+        await ValidateAsync(call, spec);
+        await ValidateAsync(call, ConfigResource.Group, name, ofGroup);
+        ClusterImage image = cluster.Image;
+        TopicImage? topic = image.FindTopic(name);
+        bool exists = topic is { Settings.IsQueue: true };
+        if (topic is not null && !exists && !request.ConvertTopic)
+        {
+            throw new AdminException(
+                ErrorCode.TopicAlreadyExists,
+                "a topic that is not a queue has this name; choose another, or convert the topic with "
+                + $"`broker queue create {name} --convert-topic`");
+        }
+
+        if (topic is not null)
+            await ValidateAsync(call, ConfigResource.Topic, name, ofTopic);
+        if (exists)
+            ofGroup.Clear();
+
+        string? current = image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) is [_, ..] set ? set : null;
+        deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current)
+            ?? (request.IsTemporary ? "" : QueueConfigs.DeadLetterTopicOf(name));
+        if (deadLetters != current)
+            ofGroup[DeadLetterConfig] = deadLetters;
+
+        // Below the feature level the steps are separate. The queue's topic is last, so a retry completes them.
+        List<ControllerRequest> steps = await PlanGroupAsync(call, name, ofGroup, deadLetters, replicas);
+        if (!exists)
+            steps.Add(topic is null ? changes.Create(spec) : QueueChanges.Configure(topic, ofTopic));
+        if (!request.IsTemporary)
+        {
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
+            await deleter.FinishAsync(call, name);
+            await groups.CreateShareGroupAsync(call, name);
+        }
+
+        await changes.CommitAsync(call, steps);
+        if (!exists)
+            audit.Changed(call, "CreateQueue", $"{Resource.Topic(name)}");
+        return new(Created: !exists);
+    }
+
+    private async Task<SafeDefaultsResponse> TryApplySafeDefaultsAsync(CallContext call, string group)
+    {
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.DescribeConfigs, Resource.Group(group)));
+
+        // Workers call this at every start. If nothing is missing, they need no metadata quorum and no other ACL.
+        if (MissingDefaults(group).Count > 0)
+            await changes.CatchUpAsync(call);
+        if (MissingDefaults(group) is { Count: > 0 } missing)
+        {
+            // A caller who may not create the dead-letter topic still gets the other defaults.
+            missing.Remove(DeadLetterConfig, out string? topic);
+            await ValidateAsync(call, ConfigResource.Group, group, missing);
+            await changes.CommitAsync(call, await PlanGroupAsync(call, group, missing, "", -1));
+            missing = topic is null ? [] : new() { [DeadLetterConfig] = topic };
+            await changes.CommitAsync(call, await PlanGroupAsync(call, group, missing, topic ?? "", -1));
+        }
+
+        return new(cluster.Image.ConfigsOfGroup(group).GetValueOrDefault(DeadLetterConfig) != "");
+    }
+
+    private Dictionary<string, string?> MissingDefaults(string group)
+    {
+        ClusterImage image = cluster.Image;
+        return QueueConfigs.SafeGroupDefaults.Add(DeadLetterConfig, QueueConfigs.DeadLetterTopicOf(group))
+            .RemoveRange([.. image.ConfigsOfGroup(group).Keys, .. QueueConfigs.GroupDefaults(group, image).Keys])
+            .ToDictionary(each => each.Key, string? (each) => each.Value);
+    }
+
+    /// <summary>Authorizes and returns the steps that provide the dead-letter topic, if any, and the configs.</summary>
+    private async Task<List<ControllerRequest>> PlanGroupAsync(
+        CallContext call, string group, Dictionary<string, string?> ofGroup, string deadLetters, int replicas)
+    {
+        List<ControllerRequest> steps = [];
+        var defaults = QueueConfigs.DeadLetterDefaults.ToDictionary(each => each.Key, string? (each) => each.Value);
+        TopicImage? existing = cluster.Image.FindTopic(deadLetters);
+        if (existing is null && deadLetters != "")
+        {
+            var spec = new TopicWish(deadLetters, default, 1, replicas, [], [.. defaults]);
+            await ValidateAsync(call, spec);
+            steps.Add(changes.Create(spec));
+        }
+        else if (existing is { Configs.IsEmpty: true } && deadLetters == QueueConfigs.DeadLetterTopicOf(group))
+        {
+            // A reader has auto-created it, with the cluster's retention.
+            await ValidateAsync(call, ConfigResource.Topic, deadLetters, defaults);
+            steps.Add(QueueChanges.Configure(existing, defaults));
+        }
+
+        // The broker writes dead letters on behalf of the user who configured the topic.
+        if (deadLetters != "" && ofGroup.ContainsKey(DeadLetterConfig))
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Write, Resource.Topic(deadLetters)));
+        if (ofGroup.Count > 0)
+            steps.Add(changes.Configure(call, group, ofGroup));
+        return steps;
+    }
+
+    /// <summary>Throws unless the caller could create the topic, or it exists.</summary>
+    private async Task ValidateAsync(CallContext call, TopicWish topic)
+    {
+        (ErrorCode code, string? message) = (await topics.CreateAsync(call, [topic], validateOnly: true))[0];
+        if (code != ErrorCode.TopicAlreadyExists)
+            AdminException.ThrowIfFailed(code, message);
+    }
+
+    /// <summary>Throws unless the caller could set the configs. Afterwards this broker's image is current.</summary>
+    private async Task ValidateAsync(CallContext call, sbyte type, string name, Dictionary<string, string?> values)
+    {
+        ConfigResource resource = new(type, name, ReplacesAll: false, QueueChanges.Set(values));
+        AdminException.ThrowIfFailed((await configs.AlterAsync(call, [resource], validateOnly: true))[0]);
+    }
+}

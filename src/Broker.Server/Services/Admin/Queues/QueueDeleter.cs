@@ -1,0 +1,152 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
+using Broker.Server.Routing.Subscriptions;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services.Admin.Queues;
+
+// The steps of a deletion:
+//   1. record it in the metadata
+//   2. commit a write fence in every partition of the queue and of its dead-letter topic
+//   3. check that both are empty
+//   4. delete both topics and the group's configs in one metadata change, if the record of step 1 still stands
+//   5. delete the share group, and remove the record
+// A failure before step 4 rolls back by removing the record, which lifts the fences. If this broker cannot finish or
+// roll back, AbandonedDeletions does.
+
+/// <summary>Deletes a queue, or another share group. Thread-safe.</summary>
+internal sealed class QueueDeleter(
+    IClusterView cluster,
+    QueueChanges changes,
+    QueueContents contents,
+    ShareSubscriptions subscriptions,
+    QueueRequests groups,
+    TopicService topics,
+    Authorizer authorizer,
+    AuditLog audit)
+{
+    public async Task<DeleteQueueResponse> DeleteAsync(CallContext call, DeleteQueueRequest request)
+    {
+        string name = request.Name;
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
+        await changes.CatchUpAsync(call);
+        ClusterImage image = cluster.Image;
+        if (image.FindTopic(name) is not { Settings.IsQueue: true } queue)
+        {
+            if (await FinishAsync(call, name))
+                return new(WasQueue: true);
+            await groups.DeleteShareGroupAsync(call with { IsAuthorized = true }, name);
+            return new(WasQueue: false);
+        }
+
+        TopicImage? deadLetters = image.FindTopic(QueueConfigs.DeadLetterTopicOf(name));
+        TopicImage[] both = deadLetters is null ? [queue] : [deadLetters, queue];
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
+        foreach (TopicImage topic in both)
+            AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
+
+        // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
+        call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };
+        await contents.RequireUnusedAsync(call, queue, deadLetters, request.Force);
+        if (image.Level >= FeatureLevel.AtomicQueues)
+        {
+            await DeleteAtomicallyAsync(call, queue, deadLetters, both, request.Force);
+        }
+        else
+        {
+            // Older brokers know no fences. The topics come last, so that a retry completes the deletion.
+            if (await subscriptions.DeleteAsync(call, name) is { Code: not ErrorCode.GroupIdNotFound } error)
+                throw QueueRequests.Failure(error.Code, error.Message);
+            await changes.CommitAsync(call, changes.ClearConfigs(name), new DeleteTopics(IdsOf(both)));
+        }
+
+        audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", request.Force ? "force" : "");
+        await LeaveFailureAsync(FinishAsync(call, name));
+        return new(WasQueue: true);
+    }
+
+    /// <summary>Runs the last step of a deletion. False if no deletion of this name has got that far.</summary>
+    public async Task<bool> FinishAsync(CallContext call, string name)
+    {
+        ClusterImage image = cluster.Image;
+        if (image.QueueDeletions.GetValueOrDefault(name) is not { } deletion
+            || image.FindTopic(deletion.Topic) is not null)
+        {
+            return false;
+        }
+
+        // The group stays if a member has joined it, or if it belongs to a new queue by now.
+        RouteError? error = image.FindTopic(name) is { Settings.IsQueue: true }
+            ? null
+            : await subscriptions.DeleteAsync(call with { IsAuthorized = true }, name);
+        if (error is { Code: not (ErrorCode.GroupIdNotFound or ErrorCode.NonEmptyGroup) })
+            throw new AdminException(error.Code, error.Message);
+        await changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: false));
+        return true;
+    }
+
+    /// <summary>Changes nothing if the topics are already deleted.</summary>
+    public Task RollBackAsync(CallContext call, string name, QueueDeletion deletion) =>
+        changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: true));
+
+    private static ImmutableArray<TopicId> IdsOf(TopicImage[] topics) => [.. topics.Select(topic => topic.Id)];
+
+    private static async Task LeaveFailureAsync(Task step)
+    {
+        try
+        {
+            await step;
+        }
+        catch (AdminException)
+        {
+            // The deletion's record remains, so AbandonedDeletions repeats the step.
+        }
+    }
+
+    private async Task DeleteAtomicallyAsync(
+        CallContext call, TopicImage queue, TopicImage? deadLetters, TopicImage[] both, bool force)
+    {
+        var own = new QueueDeletion(queue.Id, cluster.Self, cluster.Image.Brokers[cluster.Self].Process);
+        await changes.CommitAsync(call, new BeginQueueDeletion(queue.Name, own));
+        if (cluster.Image.QueueDeletions.GetValueOrDefault(queue.Name) is { } deletion && deletion.Topic == queue.Id)
+        {
+            try
+            {
+                if (!force)
+                {
+                    await contents.FenceAsync(call, both, deletion);
+                    await contents.RequireUnusedAsync(call, queue, deadLetters, force: false);
+                }
+
+                int count = both.Sum(topic => topic.Partitions.Count);
+                await changes.CommitAsync(
+                    call, new CommitQueueDeletion(queue.Name, deletion.Index, IdsOf(both), count));
+            }
+            catch (AdminException) when (IsDeleted())
+            {
+                // A concurrent call has deleted it.
+            }
+            finally
+            {
+                if (!IsDeleted())
+                    await LeaveFailureAsync(RollBackAsync(call, queue.Name, deletion));
+            }
+        }
+
+        if (!IsDeleted())
+        {
+            throw new AdminException(
+                ErrorCode.RequestTimedOut, "the deletion took too long or met a concurrent change; try again");
+        }
+
+        bool IsDeleted() => cluster.Image.FindTopic(queue.Id) is null;
+    }
+}

@@ -1,0 +1,58 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Broker.Protocol;
+
+namespace Broker.Server.Services.Admin.Queues;
+
+/// <summary>The state of a redrive between two steps. The caller holds it, so any broker can take the next.</summary>
+/// <param name="Run">Identifies the redrive in the offsets that it commits.</param>
+/// <param name="Topic">The id of the dead-letter topic.</param>
+/// <param name="Ends">Fixed at the start, so records that fail again are left for the next redrive.</param>
+internal sealed record RedriveCursor(Guid Run, Guid Topic, long[] Positions, long[] Ends, long Redriven, long Skipped)
+{
+    public static RedriveCursor Decode(string text)
+    {
+        try
+        {
+            if (JsonSerializer.Deserialize(text, RedriveJson.Default.RedriveCursor) is { Ends: not null } cursor
+                && cursor.Positions?.Length == cursor.Ends.Length)
+            {
+                return cursor;
+            }
+        }
+        catch (JsonException)
+        {
+            // Reported below.
+        }
+
+        throw new AdminException(ErrorCode.InvalidRequest, "the cursor is not from a redrive; begin without one");
+    }
+
+    public string Encode() => JsonSerializer.Serialize(this, RedriveJson.Default.RedriveCursor);
+
+    /// <summary>The first partition that has records left; -1 if none has.</summary>
+    public int NextPartition() =>
+        Enumerable.Range(0, Ends.Length).FirstOrDefault(index => Positions[index] < Ends[index], -1);
+
+    /// <summary>The totals are committed with each offset, so a step whose response was lost still counts.</summary>
+    public string ToMetadata() => string.Create(CultureInfo.InvariantCulture, $"{Run:N} {Redriven} {Skipped}");
+
+    /// <summary>Moves past what this or another redrive has committed in a partition.</summary>
+    public RedriveCursor After(int partition, long offset, string? metadata)
+    {
+        RedriveCursor moved = At(partition, offset);
+        return metadata?.Split(' ') is [var run, var first, var second] && run == $"{Run:N}"
+            && long.TryParse(first, CultureInfo.InvariantCulture, out long redriven)
+            && long.TryParse(second, CultureInfo.InvariantCulture, out long skipped)
+            ? moved with { Redriven = Math.Max(Redriven, redriven), Skipped = Math.Max(Skipped, skipped) }
+            : moved;
+    }
+
+    /// <summary>Never moves back.</summary>
+    public RedriveCursor At(int partition, long offset) =>
+        this with { Positions = [.. Positions.Select((at, index) => index == partition ? Math.Max(at, offset) : at)] };
+}
+
+[JsonSerializable(typeof(RedriveCursor))]
+internal sealed partial class RedriveJson : JsonSerializerContext;
