@@ -13,6 +13,7 @@ using Broker.Server.Http;
 using Broker.Server.Node;
 using Broker.Server.Routing;
 using Broker.Server.Security;
+using Broker.Server.Services;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -36,13 +37,18 @@ public sealed class ApiCall
     private ICallerSession? _session;
     private long _reserved;
     private int _places;
+    private bool _isAdmin;
 
     internal ApiCall(
         HttpContext http, BrokerNode node, CallContext context, ClientPool clients, RequestAdmission admission)
     {
         (Http, Node, Access, Context, Limits) = (http, node, node.Access!, context, admission.Limits);
         (_clients, _admission) = (clients, admission);
-        _lease = new(() => clients.Rent(Access, context, MaxClients));
+        _lease = new(() =>
+        {
+            BeginAdmin();
+            return clients.Rent(Access, context);
+        });
     }
 
     /// <summary>The broker that received the request.</summary>
@@ -62,6 +68,8 @@ public sealed class ApiCall
 
     internal NodeServices Services => Access.Services;
 
+    internal NodeAdmin Admin => Access.Admin;
+
     internal PeerMesh Mesh => Access.Mesh;
 
     internal CallerClient Lease => _lease.Value;
@@ -73,7 +81,7 @@ public sealed class ApiCall
     /// <summary>For records and acknowledgements. It ends with the request, and its locks outlive it.</summary>
     internal ICallerSession Session => _session ??= OpenSession(Context.Timeout);
 
-    private int MaxClients => Limits.MaxClients(Services.Cluster.Image.Brokers.Count);
+    private int MaxAdminRequests => Limits.MaxAdminRequests(Services.Cluster.Image.Brokers.Count);
 
     /// <summary>The call of a request under <c>/api</c>.</summary>
     public static ApiCall Of(HttpContext context) => context.Features.GetRequiredFeature<ApiCall>();
@@ -87,7 +95,20 @@ public sealed class ApiCall
     internal Task<TResponse> RunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request)
         where TRequest : class
-        where TResponse : class => Services.Admin.RunAsync(Context, operation, request);
+        where TResponse : class => RunAsync(caller => Services.Admin.RunAsync(caller, operation, request));
+
+    /// <summary>Calls a service, within the limit on administrative requests and the request-time quota.</summary>
+    internal Task<T> RunAsync<T>(Func<CallContext, Task<T>> service)
+    {
+        BeginAdmin();
+        return MeterAsync(() => service(Context));
+    }
+
+    internal Task<NoContent> RunAsync(Func<CallContext, Task> service) => RunAsync<NoContent>(async caller =>
+    {
+        await service(caller);
+        return TypedResults.NoContent();
+    });
 
     internal void RequireCluster(AclOperation operation) => Require(operation, Resource.Cluster);
 
@@ -146,7 +167,9 @@ public sealed class ApiCall
         _session?.Dispose();
         ReleaseMemory();
         if (HasLease)
-            _clients.Return(Lease, MaxClients);
+            _clients.Return(Lease, MaxAdminRequests);
+        if (_isAdmin)
+            _admission.EndAdmin();
         _admission.Leave(Context.Principal, _places);
     }
 
@@ -156,7 +179,8 @@ public sealed class ApiCall
         Require(operation, Resource.Topic(name));
         if (Services.Cluster.Image.FindTopic(name) is { } known)
             return known;
-        Broker.Client.Metadata.TopicNames.Validate(name);
+        if (TopicNames.Check(name) is { } invalid)
+            throw KafkaErrors.Of(ErrorCode.InvalidTopicException, invalid.Message);
         await CatchUpAsync();
         return Services.Cluster.Image.FindTopic(name)
             ?? throw KafkaErrors.Of(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
@@ -167,6 +191,12 @@ public sealed class ApiCall
 
     /// <summary>Waits briefly for committed metadata, so that the caller's next request sees its change.</summary>
     internal async Task CatchUpAsync() => await Services.Cluster.BarrierAsync(CatchUpTimeout, Token);
+
+    internal Task<NoContent> ChangeAsync(Func<CallContext, Task> service) => ChangeAsync(RunAsync(service));
+
+    /// <summary>For a service that returns its error.</summary>
+    internal Task<NoContent> ChangeAsync(Func<CallContext, Task<(ErrorCode Code, string? Message)>> service) =>
+        ChangeAsync(async caller => AdminException.ThrowIfFailed(await service(caller)));
 
     internal async Task<NoContent> ChangeAsync(Task metadataChange)
     {
@@ -199,7 +229,7 @@ public sealed class ApiCall
     internal void ReleaseMemory() => Limits.Memory.Release(Interlocked.Exchange(ref _reserved, 0));
 
     /// <summary>
-    /// Applies the request-time quota to a routed call. As for a Kafka request, the time until it first waits counts,
+    /// Applies the request-time quota to a call. As for a Kafka request, the time until it first waits counts,
     /// and a caller over its quota is delayed.
     /// </summary>
     internal async Task<T> MeterAsync<T>(Func<Task<T>> routed)
@@ -227,5 +257,12 @@ public sealed class ApiCall
                 RetryAfter = pause,
             };
         }
+    }
+
+    private void BeginAdmin()
+    {
+        if (!_isAdmin)
+            _admission.BeginAdmin(MaxAdminRequests);
+        _isAdmin = true;
     }
 }

@@ -374,7 +374,8 @@ public sealed class BrokerNode
         parts.Schemas.Start(services, router, parts);
         parts.Listeners.ServeAmqp(router, control.View, parts, work);
         Access = new NodeAccess(
-            services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas));
+            services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas),
+            new NodeAdmin(services, router));
     }
 
     // First transfers the leadership of active partitions and, once producers have moved, that of the idle ones. Then

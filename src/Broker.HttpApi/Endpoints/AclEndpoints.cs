@@ -1,6 +1,8 @@
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
+using Broker.Server.Services;
+using Broker.Server.Services.Access;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -28,7 +30,9 @@ internal static class AclEndpoints
         string? patternType, string? host, string? permission, string? search, string? after, int? limit)
     {
         AclFilter filter = FilterOf(principal, operation, resourceType, resourceName, patternType, host, permission);
-        IEnumerable<AclBinding> acls = (await call.Client.Acls.ListAsync(filter, call.Token))
+        AclMatches found = (await call.RunAsync(caller => call.Services.AclService.DescribeAsync(caller, [filter])))[0];
+        AdminException.ThrowIfFailed(found.Error);
+        IEnumerable<AclBinding> acls = found.Acls
             .Where(acl => Paging.Matches(acl.Principal, search) || Paging.Matches(acl.ResourceName, search));
         return Paging.Of(acls, acl => acl.ToString(), after, limit).Select(Acl.Of);
     }
@@ -37,7 +41,11 @@ internal static class AclEndpoints
     {
         AclList request = await JsonBody.ReadAsync(call, ApiJson.Default.AclList);
         AclBinding[] acls = [.. Inputs.Items("acls", request.Acls, MaxAcls).Select(acl => acl.ToBinding())];
-        return await call.ChangeAsync(call.Client.Acls.CreateAsync(acls, call.Token));
+        return await call.ChangeAsync(async caller =>
+        {
+            foreach (var (acl, result) in acls.Zip(await call.Services.AclService.CreateAsync(caller, acls)))
+                AdminException.ThrowIfFailed($"Cannot create ACL '{acl}'", result.Code, result.Message);
+        });
     }
 
     internal static async Task<AclList> DeleteAsync(
@@ -48,9 +56,10 @@ internal static class AclEndpoints
         if (string.IsNullOrEmpty(principal) && string.IsNullOrEmpty(resourceName))
             throw ProblemException.Invalid("The filter could match every ACL.", "Pass principal or resourceName.");
         AclFilter filter = FilterOf(principal, operation, resourceType, resourceName, patternType, host, permission);
-        IReadOnlyList<AclBinding> deleted = await call.Client.Acls.DeleteAsync([filter], call.Token);
+        AclMatches deleted = (await call.RunAsync(caller => call.Services.AclService.DeleteAsync(caller, [filter])))[0];
+        AdminException.ThrowIfFailed(deleted.Error);
         await call.CatchUpAsync();
-        return new AclList([.. deleted.Select(Acl.Of)]);
+        return new AclList([.. deleted.Acls.Select(Acl.Of)]);
     }
 
     private static AclFilter FilterOf(

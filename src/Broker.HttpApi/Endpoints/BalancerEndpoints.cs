@@ -1,9 +1,10 @@
 using System.ComponentModel;
-using Broker.Client.Moving;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Server.Controller.Balancing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -31,21 +32,18 @@ internal static class BalancerEndpoints
             .WithName("endMaintenance").WithSummary("End maintenance mode");
     }
 
-    internal static async Task<BalancerInfo> DescribeAsync(ApiCall call) =>
-        BalancerInfo.Of(await call.Client.Balancer.DescribeAsync(call.Token));
+    internal static Task<BalancerInfo> DescribeAsync(ApiCall call) => ReportAsync(call, isPreview: false);
 
-    internal static async Task<BalancerInfo> PreviewAsync(ApiCall call) =>
-        BalancerInfo.Of(await call.Client.Balancer.PreviewAsync(call.Token));
+    internal static Task<BalancerInfo> PreviewAsync(ApiCall call) => ReportAsync(call, isPreview: true);
 
     internal static async Task<NoContent> ChangeAsync(ApiCall call)
     {
         call.RequireCluster(AclOperation.AlterConfigs);
-        BalancerClient balancer = call.Client.Balancer;
-        return await call.ChangeAsync(await JsonBody.ReadAsync(call, ApiJson.Default.BalancerChange) switch
+        BalancerChange change = await JsonBody.ReadAsync(call, ApiJson.Default.BalancerChange);
+        return await call.ChangeAsync(caller => change switch
         {
-            { Enabled: { } enabled, Paused: null } => balancer.SetEnabledAsync(enabled, call.Token),
-            { Enabled: null, Paused: true } => balancer.PauseAsync(call.Token),
-            { Enabled: null, Paused: false } => balancer.ResumeAsync(call.Token),
+            { Enabled: { } enabled, Paused: null } => call.Admin.Placement.EnableBalancerAsync(caller, enabled),
+            { Enabled: null, Paused: { } paused } => call.Admin.Placement.PauseBalancerAsync(caller, paused),
             _ => throw ProblemException.Invalid("The change is missing or ambiguous.", "Send enabled or paused."),
         });
     }
@@ -54,15 +52,18 @@ internal static class BalancerEndpoints
     {
         call.RequireCluster(AclOperation.Alter);
         await call.RequireTopicAsync(topic, AclOperation.Describe);
-        return await call.ChangeAsync(call.Client.Balancer.UnpinAsync(topic, call.Token));
+        return await call.ChangeAsync(caller => call.Admin.Placement.UnpinAsync(caller, topic));
     }
 
-    // Unlike a change of the broker's configs, this works while the broker is down.
+    private static async Task<BalancerInfo> ReportAsync(ApiCall call, bool isPreview) => BalancerInfo.Of(
+        await call.RunAsync(caller => call.Admin.Placement.DescribeBalancerAsync(caller, isPreview)),
+        call.Services.Cluster.Image);
+
     private static Task<NoContent> SetMaintenanceAsync(ApiCall call, int id, bool isOn)
     {
         call.RequireCluster(AclOperation.AlterConfigs);
         BrokerId broker = ClusterEndpoints.RequireBroker(call, id);
-        return call.ChangeAsync(call.Client.Balancer.SetMaintenanceAsync(broker, isOn, call.Token));
+        return call.ChangeAsync(caller => call.Admin.Placement.SetMaintenanceAsync(caller, broker, isOn));
     }
 }
 
@@ -79,9 +80,9 @@ internal sealed record BalancerInfo(
     IReadOnlyList<MoveInfo> Planned,
     IReadOnlyList<MoveInfo> Recent)
 {
-    public static BalancerInfo Of(BalancerStatus status) => new(
+    public static BalancerInfo Of(BalancerReport status, ClusterImage image) => new(
         $"{status.State}", status.Message, status.PlannedMoves, status.PlannedBytes, status.PinnedPartitions,
-        [.. status.Brokers.Select(BrokerLoad.Of)], [.. status.Running.Select(MoveInfo.Of)],
+        [.. status.Brokers.Select(each => BrokerLoad.Of(each, image))], [.. status.Running.Select(MoveInfo.Of)],
         [.. status.Planned.Select(MoveInfo.Of)], [.. status.Recent.Select(MoveInfo.Of)]);
 }
 
@@ -89,15 +90,16 @@ internal sealed record BrokerLoad(
     int Id, string? Rack, bool Alive, bool Draining, bool Maintenance, int Replicas, int Leaders, long Bytes,
     long BytesPerSecond, [property: Description("0 to 1.")] double DiskUsed)
 {
-    public static BrokerLoad Of(BalancerBroker each) => new(
-        each.Id.Value, each.Rack, each.IsAlive, each.IsDraining, each.IsInMaintenance, each.Replicas, each.Leaders,
+    public static BrokerLoad Of(BrokerLoadReport each, ClusterImage image) => new(
+        each.Broker.Value, image.Brokers.GetValueOrDefault(each.Broker)?.Rack, image.IsAlive(each.Broker),
+        image.IsDraining(each.Broker), image.IsInMaintenance(each.Broker), each.Replicas, each.Leaders,
         each.Bytes, each.BytesPerSecond, each.DiskUsed);
 }
 
 internal sealed record MoveInfo(
     string Topic, int Partition, int[] From, int[] To, long Bytes, string Reason, string Explanation)
 {
-    public static MoveInfo Of(BalancerMove move) => new(
+    public static MoveInfo Of(MoveReport move) => new(
         move.Topic, move.Partition, ClusterEndpoints.IdsOf(move.From), ClusterEndpoints.IdsOf(move.To), move.Bytes,
         move.Reason, move.Explanation);
 }

@@ -1,12 +1,13 @@
 using System.ComponentModel;
-using Broker.Client;
-using Broker.Client.Groups;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
+using Broker.Server.Services.Admin;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -32,40 +33,36 @@ internal static class GroupEndpoints
 
     public static async Task<GroupPage> ListAsync(ApiCall call, bool isShare, string? search, string? after, int? limit)
     {
-        GroupSurvey survey = await call.Client.Groups.ListAsync(call.Token);
-        IEnumerable<GroupSummary> groups = survey.Groups
+        var (all, unavailable) = await call.RunAsync(caller => call.Admin.Groups.ListAsync(caller));
+        IEnumerable<GroupSummary> groups = all
             .Where(group => (group.Type == "share") == isShare && Paging.Matches(group.Id, search))
             .Select(each => new GroupSummary(
                 each.Id, each.Type, each.State, each.ProtocolType, each.Coordinator.Value));
         Page<GroupSummary> page = Paging.Of(groups, group => group.Id, after, limit);
-        return new GroupPage(page.Items, page.Total, page.Next, ClusterEndpoints.IdsOf(survey.Silent.Keys.Order()));
+        return new GroupPage(page.Items, page.Total, page.Next, ClusterEndpoints.IdsOf(unavailable));
     }
 
     internal static async Task<GroupInfo> DescribeAsync(ApiCall call, string group)
     {
-        GroupDescription found = await call.Client.Groups.DescribeAsync(group, call.Token);
-        bool isLagKnown = found.Progress.All(each => each.Committed is null || each.Lag is not null);
+        var (found, partitions) = await call.RunAsync(caller => call.Admin.Groups.DescribeAsync(caller, group));
+        bool isLagKnown = partitions.All(each => each.Committed is null || each.Lag is not null);
         return new GroupInfo(
-            found.Id, found.State, found.ProtocolType, found.Protocol, found.Coordinator.Value,
-            isLagKnown ? found.Progress.Sum(each => each.Lag) : null, [.. found.Members.Select(GroupMemberInfo.Of)])
+            group, found.State, found.ProtocolType, found.Protocol, found.Coordinator.Value,
+            isLagKnown ? partitions.Sum(each => each.Lag) : null, [.. found.Members.Select(GroupMemberInfo.Of)])
         {
             Operations = call.OperationsOn(Resource.Group(group)),
         };
     }
 
-    internal static async Task<NoContent> DeleteAsync(ApiCall call, string group)
-    {
-        await call.Client.Groups.DeleteAsync(group, call.Token);
-        return TypedResults.NoContent();
-    }
+    internal static Task<NoContent> DeleteAsync(ApiCall call, string group) =>
+        call.RunAsync(caller => call.Admin.Groups.DeleteAsync(caller, group));
 
     internal static async Task<Page<GroupOffset>> ListOffsetsAsync(
         ApiCall call, string group, string? after, int? limit)
     {
-        GroupDescription found = await call.Client.Groups.DescribeAsync(group, call.Token);
-        IEnumerable<GroupOffset> offsets = found.Progress.Select(each => new GroupOffset(
-            each.Partition.Topic, each.Partition.Partition, each.Committed?.Value, each.LogEnd?.Value, each.Lag,
-            each.Owner));
+        var (_, partitions) = await call.RunAsync(caller => call.Admin.Groups.DescribeAsync(caller, group));
+        IEnumerable<GroupOffset> offsets = partitions.Select(each => new GroupOffset(
+            each.Partition.Topic, each.Partition.Partition, each.Committed, each.End, each.Lag, each.Member));
         return Paging.Of(offsets, each => Paging.KeyOf(each.Topic, each.Partition), after, limit);
     }
 
@@ -75,29 +72,18 @@ internal static class GroupEndpoints
     public static async Task<ResetResult> ResetOffsetsAsync(ApiCall call, string group, bool isShare)
     {
         ResetRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.ResetRequest);
-        StartPosition target = request.Target();
+        (long? offset, long timestamp) = request.Target();
         AclOperation operation = request.DryRun ? AclOperation.Describe : AclOperation.Read;
         call.Require(operation, Resource.Group(group));
         TopicImage topic = await call.RequireTopicAsync(request.Topic, operation);
-        HashSet<int>? only = request.Partitions?.Select(index => Inputs.Partition(topic, index)).ToHashSet();
-        IReadOnlyList<OffsetReset> all = isShare
-            ? await call.Client.Queues.PlanResetAsync(group, topic.Name, target, call.Token)
-            : await call.Client.Groups.PlanResetAsync(group, topic.Name, target, call.Token);
-        OffsetReset[] plan = [.. all.Where(each => only?.Contains(each.Partition.Partition) != false)];
-        if (!request.DryRun && isShare)
+        int[]? only = request.Partitions?.Select(index => Inputs.Partition(topic, index)).ToArray();
+        OffsetResetSpec spec = new(group, topic, only, offset, timestamp)
         {
-            // The coordinator audits this change.
-            await call.Client.Queues.ResetAsync(group, plan, CancellationToken.None);
-        }
-        else if (!request.DryRun)
-        {
-            await call.Client.Groups.ResetAsync(group, plan, CancellationToken.None);
-            call.Services.Audit.Changed(call.Context, "ResetOffsets", $"{Resource.Group(group)}", topic.Name);
-        }
-
-        return new ResetResult(
-            !request.DryRun,
-            [.. plan.Select(p => new ResetOffset(topic.Name, p.Partition.Partition, p.From?.Value, p.To.Value))]);
+            IsShare = isShare,
+            IsDryRun = request.DryRun,
+        };
+        var plan = await call.RunAsync(caller => call.Admin.Groups.ResetAsync(caller, spec));
+        return new(!request.DryRun, [.. plan.Select(p => new ResetOffset(topic.Name, p.Partition, p.From, p.To))]);
     }
 }
 
@@ -117,8 +103,8 @@ internal sealed record GroupInfo(
 internal sealed record GroupMemberInfo(
     string Id, string? InstanceId, string ClientId, string Host, IReadOnlyList<TopicPartition> Assignment)
 {
-    public static GroupMemberInfo Of(MemberDescription member) =>
-        new(member.Id, member.InstanceId, member.ClientId, member.Host.TrimStart('/'), member.Assigned ?? []);
+    public static GroupMemberInfo Of(AssignedMember member) =>
+        new(member.Id, member.InstanceId, member.ClientId, member.Host.TrimStart('/'), member.Assignment);
 }
 
 internal sealed record GroupOffset(
@@ -128,12 +114,12 @@ internal sealed record ResetRequest(
     string Topic, [property: Description("earliest or latest. Pass one of to, offset and time.")] string? To = null,
     long? Offset = null, long? Time = null, int[]? Partitions = null, bool DryRun = false)
 {
-    public StartPosition Target() => (To, Offset, Time) switch
+    public (long? Offset, long Timestamp) Target() => (To, Offset, Time) switch
     {
-        ("earliest", null, null) => StartPosition.Earliest,
-        ("latest", null, null) => StartPosition.Latest,
-        (null, { } offset, null) => StartPosition.At(new(Inputs.InRange("offset", offset, 0, long.MaxValue))),
-        (null, null, { } time) => StartPosition.From(Inputs.Time("time", time)),
+        ("earliest", null, null) => (null, ReadPosition.Earliest),
+        ("latest", null, null) => (null, ReadPosition.Latest),
+        (null, { } offset, null) => (Inputs.InRange("offset", offset, 0, long.MaxValue), 0),
+        (null, null, { } time) => (null, Inputs.Time("time", time).ToUnixTimeMilliseconds()),
         _ => throw ProblemException.Invalid(
             "The target is missing, invalid or ambiguous.", "Send one of: to (earliest or latest), offset, time."),
     };

@@ -3,6 +3,7 @@ using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
+using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -23,7 +24,9 @@ internal static class QuotaEndpoints
 
     internal static async Task<Page<EntityQuotas>> ListAsync(ApiCall call, string? search, string? after, int? limit)
     {
-        IEnumerable<IGrouping<QuotaEntity, ClientQuota>> entities = (await call.Client.Quotas.ListAsync(call.Token))
+        var (error, quotas) = await call.RunAsync(caller => call.Services.QuotaService.ListAsync(caller));
+        AdminException.ThrowIfFailed(error);
+        IEnumerable<IGrouping<QuotaEntity, ClientQuota>> entities = quotas
             .Where(each => Paging.Matches(each.Entity.ToString(), search)).GroupBy(each => each.Entity);
         return Paging.Of(entities, each => $"{each.Key.User}\n{each.Key.ClientId}\n{each.Key.Ip}", after, limit)
             .Select(each => new EntityQuotas(
@@ -39,7 +42,8 @@ internal static class QuotaEndpoints
             throw ProblemException.Invalid("'limits' is empty.", "Send a limit, such as producer_byte_rate.");
 
         QuotaEntity entity = new(change.User, change.ClientId, change.Ip);
-        return await call.ChangeAsync(call.Client.Quotas.AlterAsync(entity, change.Limits, call.Token));
+        return await call.ChangeAsync(caller => call.Services.QuotaService.AlterAsync(
+            caller, entity, [.. change.Limits.Select(limit => (limit.Key, limit.Value))], validateOnly: false));
     }
 }
 

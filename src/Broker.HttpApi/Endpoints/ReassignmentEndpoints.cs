@@ -25,11 +25,14 @@ internal static class ReassignmentEndpoints
     internal static async Task<Page<ReassignmentInfo>> ListAsync(
         ApiCall call, string? search, string? after, int? limit)
     {
-        IEnumerable<ReassignmentInfo> moves = (await call.Client.Admin.ListReassignmentsAsync(call.Token))
-            .Where(each => Paging.Matches(each.Topic, search))
-            .Select(each => new ReassignmentInfo(
-                each.Topic, each.Partition, ClusterEndpoints.IdsOf(each.Replicas), ClusterEndpoints.IdsOf(each.Adding),
-                ClusterEndpoints.IdsOf(each.Removing)));
+        IEnumerable<ReassignmentInfo> moves =
+            from moving in await call.RunAsync(caller => call.Admin.Placement.ListReassignmentsAsync(caller))
+            where Paging.Matches(moving.Topic.Name, search)
+            from index in moving.Partitions
+            let each = moving.Topic.Partitions[index]
+            select new ReassignmentInfo(
+                moving.Topic.Name, index, ClusterEndpoints.IdsOf(each.Replicas), ClusterEndpoints.IdsOf(each.Adding),
+                ClusterEndpoints.IdsOf(each.Removing));
         return Paging.Of(moves, each => Paging.KeyOf(each.Topic, each.Partition), after, limit);
     }
 
@@ -37,11 +40,12 @@ internal static class ReassignmentEndpoints
     {
         NewReassignment request = await JsonBody.ReadAsync(call, ApiJson.Default.NewReassignment);
         BrokerId[] replicas = [.. Inputs.Items("replicas", request.Replicas, 1000).Select(id => new BrokerId(id))];
-        return await call.ChangeAsync(call.Client.Admin.ReassignAsync(topic, partition, replicas, call.Token));
+        return await call.ChangeAsync(
+            caller => call.Admin.Placement.ReassignAsync(caller, topic, partition, [.. replicas]));
     }
 
     internal static Task<NoContent> CancelAsync(ApiCall call, string topic, int partition) =>
-        call.ChangeAsync(call.Client.Admin.ReassignAsync(topic, partition, null, call.Token));
+        call.ChangeAsync(caller => call.Admin.Placement.ReassignAsync(caller, topic, partition, null));
 }
 
 internal sealed record NewReassignment([property: Description("Broker ids, preferred leader first.")] int[] Replicas);

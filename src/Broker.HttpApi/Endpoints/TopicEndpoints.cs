@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Broker.Client;
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Server.Security;
+using Broker.Server.Services.Admin;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -35,8 +36,9 @@ internal static class TopicEndpoints
         string? sort, bool? descending, bool? usage)
     {
         TopicListing.Sort by = Inputs.Choice<TopicListing.Sort>("sort", sort) ?? TopicListing.Sort.Name;
-        IEnumerable<TopicDescription> topics = (await call.Client.Admin.ListTopicsAsync(call.Token))
-            .Where(topic => (withInternal == true || !topic.IsInternal) && Paging.Matches(topic.Name, search));
+        IEnumerable<TopicImage> topics = (await call.RunAsync(caller => call.Admin.Topics.ListAsync(caller)))
+            .Where(topic => withInternal == true || !InternalTopics.IsInternal(topic.Name))
+            .Where(topic => Paging.Matches(topic.Name, search));
         return (await TopicListing.PageAsync(call, topics, by, descending == true, usage == true, after, limit))
             .Select(each => Describe(call, each.Topic) with { Usage = each.Usage });
     }
@@ -44,15 +46,12 @@ internal static class TopicEndpoints
     internal static async Task<Created<CreatedTopic>> CreateAsync(ApiCall call)
     {
         NewTopic topic = await JsonBody.ReadAsync(call, ApiJson.Default.NewTopic);
-        var settings = new TopicSettings
-        {
-            Partitions = topic.Partitions,
-            ReplicationFactor = topic.ReplicationFactor is { } factor
-                ? (short)Inputs.InRange("replicationFactor", factor, 1, short.MaxValue)
-                : null,
-            Configs = ConfigEndpoints.ValuesOf(topic.Configs ?? []),
-        };
-        TopicId id = await call.Client.Admin.CreateTopicAsync(topic.Name, settings, call.Token);
+        int factor =
+            topic.ReplicationFactor is { } given ? Inputs.InRange("replicationFactor", given, 1, short.MaxValue) : -1;
+        var spec = new TopicWish(
+            topic.Name, TopicId.Empty, topic.Partitions ?? -1, factor, [],
+            [.. ConfigEndpoints.ValuesOf(topic.Configs ?? [])]);
+        TopicId id = await call.RunAsync(caller => call.Admin.Topics.CreateAsync(caller, spec));
         await call.CatchUpAsync();
         return TypedResults.Created($"{ApiRoutes.Prefix}/topics/{topic.Name}", new CreatedTopic(topic.Name, $"{id}"));
     }
@@ -60,46 +59,48 @@ internal static class TopicEndpoints
     internal static async Task<TopicInfo> DescribeAsync(ApiCall call, string topic)
     {
         await call.RequireTopicAsync(topic, AclOperation.Describe);
-        return Describe(call, await call.Client.Admin.DescribeTopicAsync(topic, call.Token));
+        return Describe(call, await call.RunAsync(caller => call.Admin.Topics.DescribeAsync(caller, topic)));
     }
 
     internal static async Task<NoContent> ExpandAsync(ApiCall call, string topic)
     {
         TopicChange change = await JsonBody.ReadAsync(call, ApiJson.Default.TopicChange);
-        return await call.ChangeAsync(call.Client.Admin.AddPartitionsAsync(topic, change.Partitions, call.Token));
+        return await call.ChangeAsync(caller => call.Admin.Topics.AddPartitionsAsync(caller, topic, change.Partitions));
     }
 
     internal static Task<NoContent> DeleteAsync(ApiCall call, string topic) =>
-        call.ChangeAsync(call.Client.Admin.DeleteTopicAsync(topic, call.Token));
+        call.ChangeAsync(caller => call.Admin.Topics.DeleteAsync(caller, topic));
 
     internal static async Task<Page<PartitionInfo>> ListPartitionsAsync(
         ApiCall call, string topic, string? after, int? limit)
     {
         await call.RequireTopicAsync(topic, AclOperation.Describe);
-        TopicDescription found = await call.Client.Admin.DescribeTopicAsync(topic, call.Token);
-        var page = Paging.Of(found.Partitions, each => Paging.KeyOf(topic, each.Index), after, limit);
-        TopicPartition[] led =
-            [.. page.Items.Where(p => p.Leader != BrokerId.None).Select(p => new TopicPartition(topic, p.Index))];
-        var starts = await call.Lease.Bounds.FindAsync(led, StartPosition.Earliest, call.Token);
-        var ends = await call.Lease.Bounds.FindAsync(starts.Keys, StartPosition.Latest, call.Token);
+        TopicAdmin topics = call.Admin.Topics;
+        TopicImage found = await call.RunAsync(caller => topics.DescribeAsync(caller, topic));
+        var page = Paging.Of(topics.PartitionsOf(found), each => Paging.KeyOf(topic, each.Index), after, limit);
+        var bounds = await call.RunAsync(caller => topics.FindBoundsAsync(caller, topic, page.Items));
         return page.Select(each => new PartitionInfo(
-            each.Index, ClusterEndpoints.IdOf(each.Leader), each.LeaderEpoch.Value,
+            each.Index, ClusterEndpoints.IdOf(each.Leader), each.Epoch.Value,
             ClusterEndpoints.IdsOf(each.Replicas), ClusterEndpoints.IdsOf(each.InSync),
             ClusterEndpoints.IdsOf(each.Offline))
         {
-            StartOffset = starts.TryGetValue(new(topic, each.Index), out Offset start) ? start.Value : null,
-            EndOffset = ends.TryGetValue(new(topic, each.Index), out Offset end) ? end.Value : null,
+            StartOffset = bounds.GetValueOrDefault(each.Index).Start,
+            EndOffset = bounds.GetValueOrDefault(each.Index).End,
         });
     }
 
-    private static TopicInfo Describe(ApiCall call, TopicDescription topic) => new(
-        topic.Name, topic.Id.ToString(), topic.IsInternal, topic.Partitions.Count,
-        topic.Partitions.Min(each => each.Replicas.Count),
-        topic.Partitions.Count(each => each.Leader == BrokerId.None),
-        topic.Partitions.Count(each => each.InSync.Count < each.Replicas.Count))
+    private static TopicInfo Describe(ApiCall call, TopicImage topic)
     {
-        Operations = call.OperationsOn(Resource.Topic(topic.Name)),
-    };
+        PartitionReplicas[] partitions = call.Admin.Topics.PartitionsOf(topic);
+        return new(
+            topic.Name, topic.Id.ToString(), InternalTopics.IsInternal(topic.Name), partitions.Length,
+            partitions.Min(each => each.Replicas.Count),
+            partitions.Count(each => each.Leader == BrokerId.None),
+            partitions.Count(each => each.InSync.Count < each.Replicas.Count))
+        {
+            Operations = call.OperationsOn(Resource.Topic(topic.Name)),
+        };
+    }
 }
 
 internal sealed record NewTopic(

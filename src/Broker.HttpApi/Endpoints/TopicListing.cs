@@ -1,6 +1,6 @@
 using System.ComponentModel;
-using Broker.Client;
 using Broker.HttpApi.Statistics;
+using Broker.Metadata;
 using Broker.Server.Monitoring;
 
 namespace Broker.HttpApi.Endpoints;
@@ -19,8 +19,8 @@ internal static class TopicListing
         Consumers,
     }
 
-    public static async Task<Page<(TopicDescription Topic, TopicUsageInfo? Usage)>> PageAsync(
-        ApiCall call, IEnumerable<TopicDescription> topics, Sort sort, bool descending, bool withUsage, string? after,
+    public static async Task<Page<(TopicImage Topic, TopicUsageInfo? Usage)>> PageAsync(
+        ApiCall call, IEnumerable<TopicImage> topics, Sort sort, bool descending, bool withUsage, string? after,
         int? limit)
     {
         if (!withUsage && sort is (Sort.Name or Sort.Partitions))
@@ -32,12 +32,12 @@ internal static class TopicListing
         LagSurvey lags = await surveying;
         return PageOf(UsageOf) with { Unavailable = ClusterEndpoints.IdsOf(usage.Unavailable.Union(lags.Unavailable)) };
 
-        Page<(TopicDescription Topic, TopicUsageInfo? Usage)> PageOf(Func<TopicDescription, TopicUsageInfo?> usageOf) =>
+        Page<(TopicImage Topic, TopicUsageInfo? Usage)> PageOf(Func<TopicImage, TopicUsageInfo?> usageOf) =>
             Paging.Of(
                 topics.Select(topic => (Topic: topic, Usage: usageOf(topic))),
                 each => KeyOf(sort, each.Topic, each.Usage), after, limit, descending);
 
-        TopicUsageInfo UsageOf(TopicDescription topic)
+        TopicUsageInfo UsageOf(TopicImage topic)
         {
             TopicUsage? found = usage.Topics.GetValueOrDefault(topic.Id.Value);
             return new(
@@ -47,7 +47,7 @@ internal static class TopicListing
     }
 
     // An unknown value sorts below 0.
-    private static string KeyOf(Sort sort, TopicDescription topic, TopicUsageInfo? usage)
+    private static string KeyOf(Sort sort, TopicImage topic, TopicUsageInfo? usage)
     {
         double? value = sort switch
         {

@@ -1,6 +1,8 @@
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
+using Broker.Protocol.Security;
+using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -22,9 +24,10 @@ internal static class UserEndpoints
 
     internal static async Task<Page<UserInfo>> ListAsync(ApiCall call, string? search, string? after, int? limit)
     {
-        IEnumerable<UserInfo> users = (await call.Client.Users.ListAsync(call.Token))
-            .Where(each => Paging.Matches(each.User, search))
-            .GroupBy(each => each.User, each => each.Mechanism, (name, kinds) => new UserInfo(name, [.. kinds]));
+        var (error, stored) = await call.RunAsync(caller => call.Services.UserService.ListAsync(caller));
+        AdminException.ThrowIfFailed(error);
+        IEnumerable<UserInfo> users = stored!.Where(user => Paging.Matches(user.Key, search))
+            .Select(user => new UserInfo(user.Key, [.. user.Select(each => $"{ScramMechanism.Find(each.Mechanism)}")]));
         return Paging.Of(users, user => user.Name, after, limit);
     }
 
@@ -33,14 +36,14 @@ internal static class UserEndpoints
         call.RequireCluster(AclOperation.Alter);
         string password = (await JsonBody.ReadAsync(call, ApiJson.Default.NewPassword)).Password;
         return password.Length > 0
-            ? await call.ChangeAsync(call.Client.Users.SetPasswordAsync(user, password, token: call.Token))
+            ? await call.ChangeAsync(caller => call.Services.UserService.SetPasswordAsync(caller, user, password))
             : throw ProblemException.Invalid("The password is empty.", "Send at least one character.");
     }
 
     internal static Task<NoContent> DeleteAsync(ApiCall call, string user)
     {
         call.RequireCluster(AclOperation.Alter);
-        return call.ChangeAsync(call.Client.Users.DeleteAsync(user, call.Token));
+        return call.ChangeAsync(caller => call.Services.UserService.DeleteAsync(caller, user));
     }
 }
 

@@ -1,4 +1,3 @@
-using Broker.Client;
 using Broker.Protocol;
 
 namespace Broker.HttpApi.Errors;
@@ -47,7 +46,13 @@ internal static class KafkaErrors
         ErrorCode.RequestTimedOut => (504, UnavailableRemedy),
         ErrorCode.CorruptMessage => (500, "Restore the object in remote storage, or read from a later offset."),
         ErrorCode.UnknownServerError => (500, "See the brokers' logs."),
-        _ when code == ErrorCode.BrokerNotAvailable || Retriable.Is(code) => (503, UnavailableRemedy),
+        ErrorCode.BrokerNotAvailable or ErrorCode.NetworkException or ErrorCode.NotController
+            or ErrorCode.LeaderNotAvailable or ErrorCode.NotLeaderOrFollower or ErrorCode.ReplicaNotAvailable
+            or ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch or ErrorCode.OffsetNotAvailable
+            or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.KafkaStorageError
+            or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator
+            or ErrorCode.ConcurrentTransactions or ErrorCode.UnstableOffsetCommit
+            or ErrorCode.InconsistentTopicId => (503, UnavailableRemedy),
         _ => (400, InvalidRemedy),
     };
 }

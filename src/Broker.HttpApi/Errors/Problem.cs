@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
-using Broker.Client;
+using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Subjects;
 using Broker.Protocol;
 using Broker.SchemaRegistry;
@@ -28,11 +28,9 @@ internal sealed record Problem(string Title, int Status, string Code, string Det
             Results = known.Results,
         },
         AdminException failed => From(KafkaErrors.Of(failed.Code, failed.Message)),
-        RequestException refused => From(KafkaErrors.Of(refused.Code, refused.Message)),
         RegistryException registry => RegistryAccess.ProblemOf(registry),
-        UnreachableException => Of(503, "BROKER_NOT_AVAILABLE", failure.Message, KafkaErrors.UnavailableRemedy),
         BadHttpRequestException bad => Of(bad.StatusCode, "INVALID_REQUEST", bad.Message, KafkaErrors.InvalidRemedy),
-        _ => null,
+        _ => CallerClient.ProblemOf(failure) is { } known ? From(known) : null,
     };
 
     public static Problem Of(int status, string code, string detail, string remedy) =>

@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using Broker.Client;
-using Broker.Client.Groups;
+using Broker.HttpApi.Errors;
 using Broker.Metadata;
+using Broker.Protocol;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
 using Broker.Server.Security;
@@ -9,7 +10,7 @@ using Broker.Server.Services;
 
 namespace Broker.HttpApi.Pipeline;
 
-/// <summary>An SDK client for administration, whose connections run as one caller. One request uses it.</summary>
+/// <summary>The SDK client of <see cref="ApiCall.Client"/>, whose connections run as one caller.</summary>
 internal sealed class CallerClient : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -41,10 +42,16 @@ internal sealed class CallerClient : IAsyncDisposable
 
     public BrokerClient Client { get; }
 
-    public LogBounds Bounds => new(Client.Options, Client.Connections, Client.Admin);
-
     public bool IsExpired =>
         _isRetired || Stopwatch.GetElapsedTime(_created) > MaxAge || Stopwatch.GetElapsedTime(_lastUsed) > MaxIdle;
+
+    /// <summary>Null unless the failure is one that the SDK reports.</summary>
+    public static ProblemException? ProblemOf(Exception failure) => failure switch
+    {
+        RequestException refused => KafkaErrors.Of(refused.Code, refused.Message),
+        Broker.Client.UnreachableException => KafkaErrors.Of(ErrorCode.BrokerNotAvailable, failure.Message),
+        _ => null,
+    };
 
     public bool IsFor(NodeAccess node, in CallContext caller) => ReferenceEquals(node, _node)
         && (caller.Principal, caller.Address, caller.ClientId) == (_caller.Principal, _caller.Address, _caller.ClientId)
@@ -54,16 +61,6 @@ internal sealed class CallerClient : IAsyncDisposable
 
     /// <summary>Prevents reuse, because abandoned requests may still block its connections.</summary>
     public void Retire() => _isRetired = true;
-
-    /// <summary>Refreshes cached metadata if the topic is new, was created again, or has more partitions.</summary>
-    public async ValueTask TrackAsync(TopicImage topic, CancellationToken token)
-    {
-        if (Client.MetadataCache.Current.Topics.GetValueOrDefault(topic.Name) is not { } known
-            || known.Id != topic.Id || known.Leaders.Length < topic.Partitions.Count)
-        {
-            await Client.MetadataCache.RefreshAsync([topic.Name], token);
-        }
-    }
 
     public ValueTask DisposeAsync() => Client.DisposeAsync();
 }

@@ -1,4 +1,3 @@
-using Broker.HttpApi.Errors;
 using Broker.Server.Node;
 using Broker.Server.Security;
 
@@ -14,21 +13,17 @@ internal sealed class ClientPool : IAsyncDisposable
     // Least recently used first.
     private readonly List<CallerClient> _idle = [];
     private readonly Timer _sweep;
-    private int _rented;
     private bool _isClosed;
 
     public ClientPool() => _sweep = new Timer(state => _ = TrimAsync(int.MaxValue), null, SweepInterval, SweepInterval);
 
-    public CallerClient Rent(NodeAccess node, CallContext caller, int maxRented)
+    public CallerClient Rent(NodeAccess node, CallContext caller)
     {
         lock (_gate)
         {
-            if (_rented >= maxRented)
-                throw ProblemException.Overloaded($"This broker is at its limit of {maxRented} admin requests.");
             CallerClient client =
                 _idle.FindLast(each => each.IsFor(node, caller) && !each.IsExpired) ?? new CallerClient(node, caller);
             _idle.Remove(client);
-            _rented++;
             return client;
         }
     }
@@ -37,11 +32,7 @@ internal sealed class ClientPool : IAsyncDisposable
     {
         client.MarkUsed();
         lock (_gate)
-        {
             _idle.Add(client);
-            _rented--;
-        }
-
         _ = TrimAsync(maxIdle);
     }
 

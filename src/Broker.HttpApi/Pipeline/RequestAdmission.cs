@@ -16,6 +16,7 @@ internal sealed class RequestAdmission(HttpApiLimits limits)
     private readonly Lock _gate = new();
     private readonly Dictionary<Principal, int> _waiting = [];
     private int _allWaiting;
+    private int _admin;
 
     public HttpApiLimits Limits => limits;
 
@@ -26,6 +27,23 @@ internal sealed class RequestAdmission(HttpApiLimits limits)
             throw ProblemException.Overloaded(
                 $"This broker is at its limit of {limits.MaxConcurrentRequests} concurrent HTTP requests.");
         }
+    }
+
+    /// <summary>Counts a request that has its turn as administrative, until <see cref="EndAdmin"/>.</summary>
+    public void BeginAdmin(int limit)
+    {
+        lock (_gate)
+        {
+            if (_admin >= limit)
+                throw ProblemException.Overloaded($"This broker is at its limit of {limit} admin requests.");
+            _admin++;
+        }
+    }
+
+    public void EndAdmin()
+    {
+        lock (_gate)
+            _admin--;
     }
 
     /// <summary>Exchanges the request's turn for places. If that throws, it keeps its turn.</summary>

@@ -8,6 +8,7 @@ using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
@@ -64,15 +65,15 @@ internal static class QueueEndpoints
 
     internal static async Task<QueueInfo> DescribeAsync(ApiCall call, string group)
     {
-        QueueDescription queue = await call.Client.Queues.DescribeAsync(group, call.Token);
+        var (queue, partitions) = await call.RunAsync(caller => call.Admin.Groups.DescribeShareAsync(caller, group));
         string[] operations = call.OperationsOn(Resource.Group(group));
         string? deadLetters = operations.Contains(nameof(AclOperation.DescribeConfigs))
             ? call.Services.Options.Groups.Share.For(group, call.Services.Cluster.Image).DeadLetterTopic
             : null;
-        bool isKnown = queue.Partitions.All(each => each.Error is null);
+        bool isKnown = partitions.All(each => each.Error is null);
         return new QueueInfo(
-            queue.Id, queue.State, isKnown ? queue.Partitions.Sum(each => each.Backlog) : null, deadLetters, operations,
-            [.. queue.Members.Select(GroupMemberInfo.Of)], [.. queue.Partitions.Select(QueuePartition.Of)])
+            group, queue.State, isKnown ? partitions.Sum(each => each.Backlog) : null, deadLetters, operations,
+            [.. queue.Members.Select(GroupMemberInfo.Of)], [.. partitions.Select(QueuePartition.Of)])
         {
             OwnsTopic = IsQueue(call, group),
         };
@@ -181,9 +182,9 @@ internal sealed record QueuePartition(
 
     public required string? Error { get; init; }
 
-    public static QueuePartition Of(QueueProgress each) => new(
-        each.Partition.Topic, each.Partition.Partition, each.StartOffset?.Value, each.Backlog, each.InFlight,
-        each.Delayed, (long?)each.OldestAge?.TotalMilliseconds)
+    public static QueuePartition Of(PartitionBacklog each) => new(
+        each.Partition.Topic, each.Partition.Partition, each.StartOffset, each.Backlog, each.InFlight,
+        each.Delayed, each.OldestAgeMs)
     {
         PendingDeadLetters = each.PendingDeadLetters,
         Error = each.Error ?? each.DeadLetterError,

@@ -1,11 +1,8 @@
 using System.ComponentModel;
-using Broker.Client;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
-using Broker.Model;
 using Broker.Model.Acls;
-using Broker.Server.Routing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -26,35 +23,8 @@ internal static class PurgeEndpoint
         if (request is { Before: not null, Partition: null })
             throw ProblemException.Invalid("An offset belongs to one partition.", "Send partition with before.");
 
-        TopicPartition[] partitions = request.Partition is { } only
-            ? [new(topic, Inputs.Partition(image, only))]
-            : [.. Enumerable.Range(0, image.Partitions.Count).Select(index => new TopicPartition(topic, index))];
-
-        // All bounds come first: without a leader nothing is deleted, and later records are kept.
-        var purged = new Destination(topic, image.Id, image.Partitions.Count, image.Settings.IsQueue);
-        long[] starts = await ReadStart.LookUpAsync(call, purged, request.Partition, ReadPosition.Earliest);
-        long[] ends = await ReadStart.LookUpAsync(call, purged, request.Partition, ReadPosition.Latest);
-        if (request.Before is { } before)
-            ends[0] = Inputs.InRange("before", before, 0, ends[0]);
-
-        await call.Lease.TrackAsync(image, call.Token);
-        long deleted = 0;
-        for (int i = 0; i < partitions.Length; i++)
-        {
-            if (ends[i] <= starts[i])
-                continue;
-            try
-            {
-                await call.Client.Admin.DeleteRecordsAsync(partitions[i], new Offset(ends[i]), call.Token);
-                deleted += ends[i] - starts[i];
-            }
-            catch (RequestException e) when (deleted > 0)
-            {
-                throw KafkaErrors.Of(e.Code, $"Only the partitions before {partitions[i]} were purged. {e.Message}");
-            }
-        }
-
-        return new PurgeResult(deleted);
+        int? only = request.Partition is { } index ? Inputs.Partition(image, index) : null;
+        return new(await call.RunAsync(caller => call.Admin.Topics.PurgeAsync(caller, topic, only, request.Before)));
     }
 }
 

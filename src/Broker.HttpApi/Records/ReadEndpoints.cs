@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Broker.Client;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
@@ -91,7 +90,7 @@ internal static class ReadEndpoints
         bool? original)
     {
         PayloadEncoding format = Inputs.Choice<PayloadEncoding>("encoding", encoding) ?? PayloadEncoding.Text;
-        Isolation level = Inputs.Choice<Isolation>("isolation", isolation) ?? Isolation.ReadCommitted;
+        ReadIsolation level = Inputs.Choice<ReadIsolation>("isolation", isolation) ?? ReadIsolation.ReadCommitted;
         Destination found = await call.ResolveAsync(topic, AclOperation.Read);
         call.RequireQuota(ClientQuota.ConsumerByteRate);
         ReadCursor cursor = await (start with { Isolation = level }).ResolveAsync(call, found, defaultFrom);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Broker.Client;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Server.Routing;
@@ -9,17 +8,7 @@ namespace Broker.HttpApi.Records;
 /// <summary>The parameters that select where a read begins.</summary>
 internal sealed record ReadStart(int? Partition, string? From, string? Time, string? Cursor)
 {
-    public Isolation Isolation { get; init; }
-
-    /// <param name="partition">Null for all.</param>
-    public static async Task<long[]> LookUpAsync(
-        ApiCall call, Destination topic, int? partition, long timestamp, bool readCommitted = false)
-    {
-        (ReadPosition[]? found, RouteError? error) =
-            await call.Session.FindOffsetsAsync(topic, timestamp, readCommitted, partition);
-        call.Require(error);
-        return Array.ConvertAll(found!, position => position.Offset);
-    }
+    public ReadIsolation Isolation { get; init; }
 
     public async Task<ReadCursor> ResolveAsync(ApiCall call, Destination topic, string defaultFrom)
     {
@@ -38,8 +27,14 @@ internal sealed record ReadStart(int? Partition, string? From, string? Time, str
 
     private async Task<IEnumerable<long>> OffsetsAsync(ApiCall call, Destination topic, string from)
     {
-        Task<long[]> AtAsync(long timestamp) =>
-            LookUpAsync(call, topic, Partition, timestamp, Isolation == Isolation.ReadCommitted);
+        async Task<long[]> AtAsync(long timestamp)
+        {
+            (ReadPosition[]? found, RouteError? error) = await call.Session.FindOffsetsAsync(
+                topic, timestamp, Isolation == ReadIsolation.ReadCommitted, Partition);
+            call.Require(error);
+            return Array.ConvertAll(found!, position => position.Offset);
+        }
+
         if (Time is not null)
         {
             // The ends come first, so that a record written in between is not skipped.
@@ -57,4 +52,10 @@ internal sealed record ReadStart(int? Partition, string? From, string? Time, str
             await AtAsync(ReadPosition.Latest),
             (start, end) => Math.Max(start, Math.Min(offset < 0 ? end + offset : offset, end)));
     }
+}
+
+internal enum ReadIsolation
+{
+    ReadUncommitted,
+    ReadCommitted,
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Broker.Client;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
@@ -10,7 +9,7 @@ namespace Broker.HttpApi.Records;
 
 /// <summary>Reads pages of records from a cursor.</summary>
 internal sealed class TopicReader(
-    ApiCall call, string topic, ReadCursor cursor, RecordFormatter formatter, Isolation isolation)
+    ApiCall call, string topic, ReadCursor cursor, RecordFormatter formatter, ReadIsolation isolation)
 {
     /// <summary>After each such wait, the cursor is extended by the partitions that were added.</summary>
     private static readonly TimeSpan MaxPoll = TimeSpan.FromSeconds(5);
@@ -53,7 +52,7 @@ internal sealed class TopicReader(
         ReadPosition[] positions = [.. cursor.Partitions.Select(index => new ReadPosition(index, cursor[index]))];
         var options = new FetchOptions(limit, wait)
         {
-            ReadCommitted = isolation == Isolation.ReadCommitted,
+            ReadCommitted = isolation == ReadIsolation.ReadCommitted,
             Memory = call.Limits.Memory,
         };
         FetchResult result = await call.MeterAsync(() => call.Session.ReadAsync(found, positions, options, call.Token));

@@ -7,15 +7,17 @@ namespace Broker.Server.Configuration;
 /// <summary>The settings of the balancer. The metadata leader's values apply, and all are dynamic.</summary>
 internal static class BalancerSettings
 {
+    public const string EnableKey = "balancer.enable", PausedKey = "balancer.paused";
+
     private static readonly BalancerOptions Defaults = new();
 
     private static readonly Setting<string> Enable = new(
-        "balancer.enable", "auto", "true, false, auto",
+        EnableKey, "auto", "true, false, auto",
         "Whether the [balancer](balancing.md) runs. `auto`: unless the cluster was upgraded from an older release.",
         text => text == "auto" || bool.TryParse(text, out _) ? text : null);
 
     private static readonly Setting<bool> Paused = SettingKind.Flag(
-        "balancer.paused", false, "Whether the balancer starts no moves and replaces no voters.");
+        PausedKey, false, "Whether the balancer starts no moves and replaces no voters.");
 
     private static readonly Setting<TimeSpan> Delay = SettingKind.Milliseconds(
         "balancer.delay.ms", (long)Defaults.Delay.TotalMilliseconds, 0, int.MaxValue,

@@ -58,6 +58,17 @@ internal static class Subscriptions
         Read(assignment, ConsumerProtocolAssignment.MaxVersion, new ConsumerProtocolAssignment()) is { } given
         && given.AssignedPartitions.Any(each => each.Topic == topic);
 
+    /// <summary>The partitions of an assignment, in order. Empty if it is malformed.</summary>
+    public static TopicPartition[] PartitionsOf(ReadOnlyMemory<byte> assignment) =>
+        !assignment.IsEmpty
+        && Read(assignment, ConsumerProtocolAssignment.MaxVersion, new ConsumerProtocolAssignment()) is { } given
+            ? [
+                .. from topic in given.AssignedPartitions.OrderBy(each => each.Topic, StringComparer.Ordinal)
+                from partition in topic.Partitions.Order()
+                select new TopicPartition(topic.Topic, partition),
+            ]
+            : [];
+
     /// <summary>Encodes an assignment as the leader of a classic group would.</summary>
     public static byte[] Write(PartitionSet assigned, ImmutableSortedDictionary<string, TopicShape> topics)
     {

@@ -6,7 +6,7 @@ namespace Broker.Server.Http;
 /// <summary>The configured limits of the HTTP API, lowered to fit the heap and file descriptors.</summary>
 internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resources, int maxConnections)
 {
-    private const int HeapPerClient = 16 << 20;
+    private const int HeapPerAdmin = 16 << 20;
 
     public int MaxRequestBytes => resources.Share(96, options.MaxRequestBytes);
 
@@ -23,10 +23,10 @@ internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resou
     /// <summary>One user always leaves an eighth of the slots to other users.</summary>
     public int MaxWaitingPerUser => Math.Min(options.MaxWaitingRequestsPerUser, MaxWaiting - (MaxWaiting / 8));
 
-    /// <summary>An administrative request uses an SDK client, which may hold a connection to every broker.</summary>
-    public int MaxClients(int brokers)
+    /// <summary>An administrative request may hold a tunnel to every broker, and their responses.</summary>
+    public int MaxAdminRequests(int brokers)
     {
-        long fitting = Math.Min(resources.HeapBytes / HeapPerClient, resources.Descriptors / 32 / Math.Max(brokers, 1));
+        long fitting = Math.Min(resources.HeapBytes / HeapPerAdmin, resources.Descriptors / 32 / Math.Max(brokers, 1));
         return (int)Math.Min(options.MaxConcurrentRequests, Math.Max(fitting, 8));
     }
 }

@@ -7,4 +7,5 @@ namespace Broker.Server.Node;
 
 /// <summary>The components of a running broker that the HTTP API uses.</summary>
 internal sealed record NodeAccess(
-    NodeServices Services, PeerMesh Mesh, ClientTunnels Tunnels, IRouter Router, ActivityReports Activity);
+    NodeServices Services, PeerMesh Mesh, ClientTunnels Tunnels, IRouter Router, ActivityReports Activity,
+    NodeAdmin Admin);

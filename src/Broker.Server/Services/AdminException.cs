@@ -8,6 +8,13 @@ internal sealed class AdminException(ErrorCode code, string? message) : Exceptio
 {
     public ErrorCode Code => code;
 
+    /// <param name="subject">Precedes the message, for errors whose text does not name the resource.</param>
+    public static void ThrowIfFailed(string subject, ErrorCode code, string? message = null)
+    {
+        if (code != ErrorCode.None)
+            throw new AdminException(code, $"{subject}: {message ?? ErrorText.MessageFor(code)}");
+    }
+
     public static void ThrowIfFailed(ErrorCode code, string? message = null)
     {
         if (code != ErrorCode.None)

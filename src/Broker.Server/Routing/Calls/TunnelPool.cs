@@ -26,22 +26,29 @@ internal sealed class TunnelPool(ClientTunnels tunnels, bool authorizes, TimePro
     // Least recently used first. The key is the broker and the tunnel's header.
     private readonly List<(string Key, Stream Stream)> _idle = [];
 
+    /// <param name="abandon">Ends the wait as the timeout does.</param>
     /// <exception cref="TunnelException">There was no response.</exception>
     public async Task<TResponse> SendAsync<TResponse>(
-        BrokerRegistration broker, CallContext caller, IRequestFor<TResponse> request, short version)
+        BrokerRegistration broker,
+        CallContext caller,
+        IRequestFor<TResponse> request,
+        short version,
+        CancellationToken abandon = default)
         where TResponse : class, IResponse, new()
     {
         var header = new TunnelHeader(caller.Principal, caller.Address, authorizes && caller.IsAuthorized);
         string key = $"{broker.Id} {broker.Process} {Convert.ToBase64String(header.ToBytes())}";
-        Stream? stream = null;
+        Stream? stream = null, idle = null;
         Turns? entered = null;
         using var timeout = new CancellationTokenSource(caller.Timeout + NetworkTimeout, time);
+        using CancellationTokenRegistration link = abandon.Register(timeout.Cancel);
         try
         {
             Turns turns = TurnsOf(broker.Id);
             await turns.EnterAsync(timeout.Token);
             entered = turns;
-            stream = TakeIdle(key) ?? await tunnels.OpenAsync(BrokerAddresses.OfTunnel(broker), header, timeout.Token);
+            idle = TakeIdle(key);
+            stream = idle ?? await tunnels.OpenAsync(BrokerAddresses.OfTunnel(broker), header, timeout.Token);
             using var writer = new ProtocolWriter();
             Frame.WriteRequest(writer, RequestHeader.For(request.ApiKey, version, 0, caller.ClientId), request);
             await stream.WriteAsync(writer.ToArray(), timeout.Token);
@@ -58,7 +65,10 @@ internal sealed class TunnelPool(ClientTunnels tunnels, bool authorizes, TimePro
         catch (Exception e) when (e is OperationCanceledException or ProtocolException || TunnelTransport.IsBroken(e))
         {
             stream?.Dispose();
-            throw new TunnelException(e, wasSent: stream is not null);
+            throw new TunnelException(e, wasSent: stream is not null)
+            {
+                WasStale = idle is not null && !timeout.IsCancellationRequested,
+            };
         }
         finally
         {
@@ -111,4 +121,7 @@ internal sealed class TunnelPool(ClientTunnels tunnels, bool authorizes, TimePro
 internal sealed class TunnelException(Exception cause, bool wasSent) : Exception(cause.Message, cause)
 {
     public bool WasSent => wasSent;
+
+    /// <summary>The tunnel was reused and may have broken while it was idle, so another one may work.</summary>
+    public bool WasStale { get; init; }
 }

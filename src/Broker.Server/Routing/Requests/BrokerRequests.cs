@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Coordination;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
@@ -13,26 +14,21 @@ namespace Broker.Server.Routing.Requests;
 /// or coordinator. Every release serves these, so they work during a rolling upgrade. The receiver checks the caller's
 /// ACLs unless <see cref="CallContext.IsAuthorized"/> is set; release 1.0.0 always checks them. Thread-safe.
 /// </summary>
+/// <remarks>
+/// The <c>To</c> methods ignore the caller's cancellation, and throw if there is no response. The <c>Try</c> methods
+/// can be cancelled, and return such a failure.
+/// </remarks>
 internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, InternalTopic groupLog)
 {
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(250);
+
     /// <summary>One attempt, within the caller's timeout.</summary>
     /// <param name="version">One that every supported release serves.</param>
     /// <exception cref="AdminException">BROKER_NOT_AVAILABLE: there was no response.</exception>
     public async Task<TResponse> ToBrokerAsync<TResponse>(
         CallContext caller, BrokerId broker, IRequestFor<TResponse> request, short version)
-        where TResponse : class, IResponse, new()
-    {
-        if (!leaders.Cluster.Image.Brokers.TryGetValue(broker, out BrokerRegistration? registration))
-            throw new AdminException(ErrorCode.BrokerNotAvailable, $"Broker {broker} is not registered.");
-        try
-        {
-            return await tunnels.SendAsync(registration, caller, request, version);
-        }
-        catch (TunnelException e)
-        {
-            throw new AdminException(ErrorCode.BrokerNotAvailable, $"Broker {broker} is unreachable: {e.Message}");
-        }
-    }
+        where TResponse : class, IResponse, new() =>
+        (await AttemptAsync(Uncancelled(caller), broker, request, version, () => false)).OrThrow();
 
     /// <summary>Retries an idempotent request until the caller's timeout, while its error is retriable.</summary>
     /// <returns>The last response, which may hold an error.</returns>
@@ -43,32 +39,8 @@ internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, In
         IRequestFor<TResponse> request,
         short version,
         Func<TResponse, ErrorCode> errorOf)
-        where TResponse : class, IResponse, new()
-    {
-        long deadline = leaders.Deadlines.After(caller.Timeout);
-        if (caller.Timeout > LeaderCalls.AttemptTimeout)
-            caller = caller with { Timeout = LeaderCalls.AttemptTimeout };
-        for (int attempt = 0; ; attempt++)
-        {
-            TopicImage topic = leaders.Cluster.Image.FindTopic(partition.Topic)
-                ?? throw new AdminException(ErrorCode.UnknownTopicOrPartition, "The topic was deleted.");
-            try
-            {
-                BrokerId leader = leaders.Cluster.LeaderOf(topic, partition.Index).Leader;
-                TResponse response = await ToBrokerAsync(caller, leader, request, version);
-                if (!new PartResult(-1, errorOf(response)).IsRetriable || !await leaders.PauseAsync(attempt, deadline))
-                    return response;
-            }
-            catch (AdminException)
-            {
-                if (!await leaders.PauseAsync(attempt, deadline))
-                {
-                    throw new AdminException(
-                        ErrorCode.LeaderNotAvailable, $"{topic.Name}-{partition.Index} has no reachable leader.");
-                }
-            }
-        }
-    }
+        where TResponse : class, IResponse, new() =>
+        (await TryLeaderAsync(Uncancelled(caller), partition, request, version, errorOf)).OrThrow();
 
     /// <summary>Like <see cref="ToLeaderAsync"/>, for the coordinator of a group.</summary>
     public async Task<TResponse> ToCoordinatorAsync<TResponse>(
@@ -77,12 +49,128 @@ internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, In
         IRequestFor<TResponse> request,
         short version,
         Func<TResponse, ErrorCode> errorOf)
+        where TResponse : class, IResponse, new() =>
+        (await TryCoordinatorAsync(Uncancelled(caller), group, request, version, errorOf)).OrThrow();
+
+    /// <summary>Sends an idempotent request, and repeats it only if a reused tunnel was broken.</summary>
+    /// <param name="isObsolete">Polled during the wait. True abandons the request.</param>
+    public async Task<BrokerReply<TResponse>> TryBrokerAsync<TResponse>(
+        CallContext caller, BrokerId broker, IRequestFor<TResponse> request, short version, Func<bool> isObsolete)
         where TResponse : class, IResponse, new()
     {
-        (TopicImage? log, string? reason) = await groupLog.EnsureAsync();
-        if (log is null)
-            throw new AdminException(ErrorCode.CoordinatorNotAvailable, reason);
-        var partition = new PartitionId(log.Id, KeyPartitions.Of(group, log.Partitions.Count));
-        return await ToLeaderAsync(caller, partition, request, version, errorOf);
+        while (true)
+        {
+            if (await AttemptAsync(caller, broker, request, version, isObsolete) is { WasStale: false } reply)
+                return reply;
+        }
     }
+
+    public async Task<BrokerReply<TResponse>> TryLeaderAsync<TResponse>(
+        CallContext caller,
+        PartitionId partition,
+        IRequestFor<TResponse> request,
+        short version,
+        Func<TResponse, ErrorCode> errorOf)
+        where TResponse : class, IResponse, new()
+    {
+        long start = leaders.Deadlines.Time.GetTimestamp(), deadline = leaders.Deadlines.After(caller.Timeout);
+        bool isUncertain = false;
+        for (int attempt = 0; ; attempt++)
+        {
+            if (leaders.Cluster.Image.FindTopic(partition.Topic) is not { } topic)
+                return new(BrokerId.None, null, ErrorCode.UnknownTopicOrPartition, "The topic was deleted.");
+
+            // An attempt may take all the remaining time, because the receiver may itself wait for other brokers.
+            TimeSpan left = caller.Timeout - leaders.Deadlines.Time.GetElapsedTime(start);
+            BrokerId leader = LeaderOf(partition);
+            BrokerReply<TResponse> reply = await AttemptAsync(
+                caller with { Timeout = left > TimeSpan.Zero ? left : TimeSpan.Zero }, leader, request, version,
+                () => LeaderOf(partition) != leader);
+            var result = new PartResult(-1, reply.Response is { } got ? errorOf(got) : ErrorCode.LeaderNotAvailable);
+            isUncertain |= reply.IsUncertain || result.IsUncertain || result.Error == ErrorCode.CoordinatorNotAvailable;
+            if (result.IsRetriable && await leaders.PauseAsync(attempt, deadline))
+                continue;
+
+            string? why = reply.Response is null ? $"{topic.Name}-{partition.Index} has no reachable leader." : null;
+            return new(leader, reply.Response, result.Error, why) { IsUncertain = isUncertain };
+        }
+    }
+
+    public async Task<BrokerReply<TResponse>> TryCoordinatorAsync<TResponse>(
+        CallContext caller,
+        string group,
+        IRequestFor<TResponse> request,
+        short version,
+        Func<TResponse, ErrorCode> errorOf)
+        where TResponse : class, IResponse, new()
+    {
+        long deadline = leaders.Deadlines.After(caller.Timeout);
+        for (int attempt = 0; ; attempt++)
+        {
+            caller.Cancellation.ThrowIfCancellationRequested();
+            (TopicImage? log, string? reason) = await groupLog.EnsureAsync();
+            if (log is not null)
+            {
+                var partition = new PartitionId(log.Id, KeyPartitions.Of(group, log.Partitions.Count));
+                BrokerReply<TResponse> reply = await TryLeaderAsync(caller, partition, request, version, errorOf);
+                return reply.Response is null ? reply with { Error = ErrorCode.CoordinatorNotAvailable } : reply;
+            }
+
+            if (!await leaders.PauseAsync(attempt, deadline, maxMs: 1000))
+                return new(BrokerId.None, null, ErrorCode.CoordinatorNotAvailable, reason);
+        }
+    }
+
+    private static CallContext Uncancelled(in CallContext caller) => caller with { Cancellation = default };
+
+    private BrokerId LeaderOf(PartitionId partition) => leaders.Cluster.Image.FindTopic(partition.Topic) is { } topic
+        ? leaders.Cluster.LeaderOf(topic, partition.Index).Leader
+        : BrokerId.None;
+
+    private async Task<BrokerReply<TResponse>> AttemptAsync<TResponse>(
+        CallContext caller, BrokerId broker, IRequestFor<TResponse> request, short version, Func<bool> isObsolete)
+        where TResponse : class, IResponse, new()
+    {
+        caller.Cancellation.ThrowIfCancellationRequested();
+        if (!leaders.Cluster.Image.Brokers.TryGetValue(broker, out BrokerRegistration? registration))
+            return new(broker, null, ErrorCode.BrokerNotAvailable, $"Broker {broker} is not registered.");
+
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(caller.Cancellation);
+        try
+        {
+            Task<TResponse> sending = tunnels.SendAsync(registration, caller, request, version, abandon.Token);
+            while (!await sending.WithinAsync(WatchInterval, leaders.Deadlines.Time, CancellationToken.None))
+            {
+                if (isObsolete() || leaders.Stopping.IsCancellationRequested)
+                    abandon.Cancel();
+            }
+
+            return new(broker, await sending, ErrorCode.None, null);
+        }
+        catch (TunnelException e)
+        {
+            caller.Cancellation.ThrowIfCancellationRequested();
+            string cause = e.InnerException is OperationCanceledException ? "it did not respond." : e.Message;
+            return new(broker, null, ErrorCode.BrokerNotAvailable, $"Broker {broker} is unreachable: {cause}")
+            {
+                IsUncertain = e.WasSent,
+                WasStale = e.WasStale,
+            };
+        }
+    }
+}
+
+/// <param name="Response">Null if there was none.</param>
+/// <param name="Error">Why there was no response, or the error of a leader's or coordinator's response.</param>
+internal sealed record BrokerReply<TResponse>(BrokerId Broker, TResponse? Response, ErrorCode Error, string? Message)
+    where TResponse : class
+{
+    /// <summary>An attempt may have taken effect without reporting success.</summary>
+    public bool IsUncertain { get; init; }
+
+    /// <inheritdoc cref="TunnelException.WasStale"/>
+    public bool WasStale { get; init; }
+
+    /// <summary>The response, which may hold an error.</summary>
+    public TResponse OrThrow() => Response ?? throw new AdminException(Error, Message);
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -15,6 +16,7 @@ internal sealed record CredentialSpec(string User, int Mechanism, int Iterations
 internal sealed class UserService(IClusterView cluster, IController controller, Authorizer authorizer, AuditLog audit)
 {
     private const int MaxLength = 255;
+    private const int SaltBytes = 32;
 
     /// <summary>Linearizable. Returns no keys.</summary>
     public async Task<((ErrorCode Code, string? Message) Error, ILookup<string, (int Mechanism, int Iterations)>?)>
@@ -52,6 +54,33 @@ internal sealed class UserService(IClusterView cluster, IController controller, 
         }
 
         return result;
+    }
+
+    /// <summary>Creates or replaces the user's credentials for all mechanisms.</summary>
+    public async Task<(ErrorCode Code, string? Message)> SetPasswordAsync(
+        CallContext call, string user, string password)
+    {
+        const int Iterations = ScramMechanism.MinIterations;
+        IEnumerable<CredentialSpec> specs =
+            from mechanism in ScramMechanism.All
+            let salt = RandomNumberGenerator.GetBytes(SaltBytes)
+            select new CredentialSpec(
+                user, mechanism.Id, Iterations, salt, mechanism.SaltPassword(password, salt, Iterations));
+
+        // Deriving the keys is expensive, so the caller is authorized first.
+        return authorizer.Denial(call, AclOperation.Alter, Resource.Cluster) ?? await AlterAsync(call, [.. specs]);
+    }
+
+    /// <summary>Deletes all credentials of the user.</summary>
+    public async Task<(ErrorCode Code, string? Message)> DeleteAsync(CallContext call, string user)
+    {
+        var (error, stored) = await ListAsync(call);
+        if (stored is null)
+            return error;
+        CredentialSpec[] specs = [.. stored[user].Select(c => new CredentialSpec(user, c.Mechanism, 0, [], null))];
+        return specs.Length > 0
+            ? await AlterAsync(call, specs)
+            : (ErrorCode.ResourceNotFound, $"Cannot delete '{user}': there is no such user.");
     }
 
     private static ScramCredential ToCredential(CredentialSpec spec) => spec.SaltedPassword is { } salted

@@ -1,0 +1,116 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Routing.Requests;
+
+/// <summary>
+/// Reads and changes groups on their coordinators, which authorize the caller. Failures are
+/// <see cref="AdminException"/>s. Thread-safe.
+/// </summary>
+internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders)
+{
+    private const string HasMembers = "it has members; stop them first, or wait for their sessions to time out.";
+
+    /// <summary>The groups that a broker coordinates. Null if it does not respond, or keeps loading them.</summary>
+    public async Task<CoordinatedGroup[]?> ListAsync(CallContext call, BrokerId broker)
+    {
+        long deadline = leaders.Deadlines.After(call.Timeout);
+        for (int attempt = 0; ; attempt++)
+        {
+            BrokerReply<ListGroupsResponse> reply = await requests.TryBrokerAsync(
+                call, broker, new ListGroupsRequest(), 5, () => !leaders.Cluster.IsAlive(broker));
+            if (reply.Response is { ErrorCode: ErrorCode.None } listed)
+            {
+                return [.. listed.Groups.Select(each =>
+                    new CoordinatedGroup(each.GroupId, each.GroupType, each.GroupState, each.ProtocolType, broker))];
+            }
+
+            if (reply.Response is null || !await leaders.PauseAsync(attempt, deadline))
+                return null;
+        }
+    }
+
+    public async Task<GroupMembership> DescribeAsync(CallContext call, string group)
+    {
+        // Version 5 is the last that also describes groups of the consumer protocol (KIP-848).
+        var reply = await requests.TryCoordinatorAsync(
+            call, group, new DescribeGroupsRequest { Groups = { group } }, 5, each => each.Groups[0].ErrorCode);
+        Check(group, reply.Error, reply.Message);
+        DescribeGroupsResponse.DescribedGroup found = reply.Response!.Groups[0];
+        if (found.GroupState == "Dead")
+            Check(group, ErrorCode.GroupIdNotFound, "the group does not exist: it has no members or offsets.");
+
+        IEnumerable<AssignedMember> members = found.Members
+            .OrderBy(each => each.ClientId, StringComparer.Ordinal)
+            .ThenBy(each => each.MemberId, StringComparer.Ordinal)
+            .Select(each => new AssignedMember(
+                each.MemberId, each.GroupInstanceId, each.ClientId, each.ClientHost,
+                found.ProtocolType == Groups.Subscriptions.ProtocolType
+                    ? Groups.Subscriptions.PartitionsOf(each.MemberAssignment)
+                    : []));
+        return new(found.GroupState, found.ProtocolType, found.ProtocolData, reply.Broker, [.. members]);
+    }
+
+    public async Task<Dictionary<TopicPartition, long>> FetchOffsetsAsync(CallContext call, string group)
+    {
+        var request = new OffsetFetchRequest();
+        request.Groups.Add(new() { GroupId = group, Topics = null });
+        var reply = await requests.TryCoordinatorAsync(call, group, request, 9, each => each.Groups[0].ErrorCode);
+        Check(group, reply.Error, reply.Message);
+        Dictionary<TopicPartition, long> committed = [];
+        foreach (var topic in reply.Response!.Groups[0].Topics)
+        {
+            foreach (var partition in topic.Partitions)
+            {
+                Check(group, partition.ErrorCode, null);
+                if (partition.CommittedOffset >= 0)
+                    committed[new(topic.Name, partition.PartitionIndex)] = partition.CommittedOffset;
+            }
+        }
+
+        return committed;
+    }
+
+    /// <summary>Commits without being a member, which only an empty group accepts.</summary>
+    public async Task CommitAsync(CallContext call, string group, string topic, IEnumerable<ReadPosition> offsets)
+    {
+        var request = new OffsetCommitRequest { GroupId = group };
+        request.Topics.Add().Name = topic;
+        foreach ((int partition, long offset) in offsets)
+        {
+            request.Topics[0].Partitions.Add(
+                new() { PartitionIndex = partition, CommittedOffset = offset, CommittedMetadata = "" });
+        }
+
+        var reply = await requests.TryCoordinatorAsync(call, group, request, 9, response => response.Topics
+            .SelectMany(each => each.Partitions, (_, each) => each.ErrorCode)
+            .FirstOrDefault(code => code != ErrorCode.None));
+        Check(group, reply.Error == ErrorCode.UnknownMemberId ? ErrorCode.NonEmptyGroup : reply.Error, reply.Message);
+    }
+
+    public async Task DeleteAsync(CallContext call, string group)
+    {
+        var reply = await requests.TryCoordinatorAsync(
+            call, group, new DeleteGroupsRequest { GroupsNames = { group } }, 2, each => each.Results[0].ErrorCode);
+
+        // An attempt whose response was lost may have deleted the group.
+        if (reply is not { Error: ErrorCode.GroupIdNotFound, IsUncertain: true })
+            Check(group, reply.Error, reply.Message);
+    }
+
+    public static void Check(string group, ErrorCode code, string? message) =>
+        AdminException.ThrowIfFailed($"Group '{group}'", code, code == ErrorCode.NonEmptyGroup ? HasMembers : message);
+}
+
+internal sealed record CoordinatedGroup(
+    string Id, string Type, string State, string ProtocolType, BrokerId Coordinator);
+
+internal sealed record GroupMembership(
+    string State, string ProtocolType, string Protocol, BrokerId Coordinator, AssignedMember[] Members);
+
+internal sealed record AssignedMember(
+    string Id, string? InstanceId, string ClientId, string Host, TopicPartition[] Assignment);
