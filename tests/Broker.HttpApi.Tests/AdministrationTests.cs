@@ -27,6 +27,8 @@ public sealed class AdministrationTests(ApiCluster cluster)
     [InlineData("topics/configured", "retention.ms")]
     [InlineData("groups/configured", "consumer.session.timeout.ms")]
     [InlineData("brokers/default", "log.retention.bytes")]
+    [InlineData("brokers/1", "log.retention.bytes")]
+    [InlineData("brokers/2", "log.retention.bytes")]
     public async Task A_config_is_set_and_reset(string resource, string name)
     {
         await Api.SendAsync("POST topics", "{'name':'configured'}");
@@ -58,6 +60,53 @@ public sealed class AdministrationTests(ApiCluster cluster)
         Assert.Contains(group, Column((await Api.OkAsync("GET groups"))["items"], "id"));
         await Api.OkAsync($"DELETE {path}");
         (await Api.SendAsync($"GET {path}")).Problem(404);
+    }
+
+    [Theory]
+    [InlineData("groups", "lag")]
+    [InlineData("queues", "backlog")]
+    public async Task A_reset_stays_within_the_purged_log(string kind, string remaining)
+    {
+        string name = $"purged-{kind}";
+        await Api.CreateAsync(name, 2);
+        await Api.ProduceAsync(name, Enumerable.Repeat("{'value':1,'partition':1}", 5));
+        await (kind == "groups"
+            ? cluster.Sdk.Groups.ResetAsync(name, [new(new(name, 1), null, new(0))], Token)
+            : cluster.Sdk.Queues.ResetAsync(name, [new(new(name, 1), null, new(0))], Token));
+
+        (await Api.SendAsync($"POST topics/{name}/purge", "{'partition':1,'before':6}")).Problem(400, "0 to 5");
+        JsonNode purged = await Api.OkAsync($"POST topics/{name}/purge", "{'partition':1,'before':2}");
+        Assert.Equal(2, (int)purged["deleted"]!);
+        await Api.UntilAsync($"GET {kind}/{name}", reply => (int?)reply.Json[remaining] == 3);
+        (string Target, string To)[] resets =
+        [
+            ("'offset':0", "2"), ("'offset':9", "5"), ("'time':0", "2"), ("'time':9000000000000", "5"),
+            ("'to':'latest'", "5"), ("'to':'earliest'", "2"), ("'offset':4", "4"),
+        ];
+        foreach ((string target, string to) in resets)
+        {
+            string body = $"{{'topic':'{name}','partitions':[1,1],{target}}}";
+            Assert.Equal([to], Column((await Api.OkAsync($"POST {kind}/{name}/offsets/reset", body))["offsets"], "to"));
+        }
+
+        Assert.Equal(1, (int)(await Api.OkAsync($"GET {kind}/{name}"))[remaining]!);
+    }
+
+    [Fact]
+    public async Task A_group_with_a_member_shows_its_assignment_and_cannot_be_changed()
+    {
+        await Api.CreateAsync("busy");
+        await Api.ProduceAsync("busy", "{'value':1}");
+        await using var consumer = cluster.Sdk.CreateConsumer<string, string>(new() { GroupId = "busy" });
+        consumer.Subscribe("busy");
+        await using var records = consumer.ReadAsync(Token).GetAsyncEnumerator(Token);
+        await records.MoveNextAsync();
+
+        JsonNode? members = (await Api.OkAsync("GET groups/busy"))["members"];
+        Assert.Equal(["busy"], Column(members![0]!["assignment"], "topic"));
+        Assert.Equal(Column(members, "id"), Column((await Api.OkAsync("GET groups/busy/offsets"))["items"], "member"));
+        (await Api.SendAsync("DELETE groups/busy")).Problem(409, "has members");
+        (await Api.SendAsync("POST groups/busy/offsets/reset", "{'topic':'busy','offset':0}")).Problem(409);
     }
 
     [Fact]

@@ -14,6 +14,27 @@ public sealed class FailoverTests
     public Task Records_are_written_once_and_in_order_when_leaders_are_isolated_or_stop() =>
         RunAsync("isolate", "stop");
 
+    [Fact]
+    public async Task A_group_is_administered_after_its_coordinator_hangs()
+    {
+        await using var cluster = new ApiCluster();
+        await cluster.InitializeAsync();
+        await cluster.Api.CreateAsync("orders");
+        await cluster.Api.ProduceAsync("orders", "{'value':1}");
+        await cluster.Sdk.Groups.ResetAsync("g", [new(new("orders", 0), null, new(0))], Token);
+        int hung = (int)(await cluster.Api.OkAsync("GET groups/g"))["coordinator"]!;
+        ApiClient api = await cluster.ConnectAsync((hung % 3) + 1);
+        await api.OkAsync("GET groups/g");
+
+        using IDisposable pause = cluster.Cluster[hung].Pause();
+        Task<Reply> configs = api.SendAsync($"GET brokers/{hung}/configs");
+
+        Assert.NotEqual(hung, (int)(await api.OkAsync("GET groups/g"))["coordinator"]!);
+        Assert.Equal(["g"], Column((await api.OkAsync("GET groups"))["items"], "id"));
+        Assert.Equal(1, (int)(await api.OkAsync("POST topics/orders/purge", "{}"))["deleted"]!);
+        (await configs).Problem(503, "BROKER_NOT_AVAILABLE");
+    }
+
     private static async Task RunAsync(params string[] faults)
     {
         await using var cluster = new ApiCluster();

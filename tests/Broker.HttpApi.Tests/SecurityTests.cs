@@ -88,6 +88,17 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
     }
 
     [Fact]
+    public async Task An_added_route_uses_the_SDK_as_its_caller()
+    {
+        await cluster.Admin.CreateAsync("custom");
+        await cluster.Admin.ProduceAsync("custom", "{'value':1}");
+        ApiClient reader = await UserAsync("custom", "Read Topic custom");
+
+        (await reader.SendAsync("DELETE custom/custom")).Problem(403, "TOPIC_AUTHORIZATION_FAILED");
+        Assert.Equal("1", (await cluster.Admin.SendAsync("DELETE custom/custom")).Text);
+    }
+
+    [Fact]
     public async Task Records_are_decoded_and_encoded_only_with_schemas_that_the_caller_may_read()
     {
         const string Read = "GET topics/guarded/records?encoding=schema";

@@ -4,6 +4,8 @@ using Broker.Client;
 using Broker.Model;
 using Broker.Server.Http;
 using Broker.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 
 namespace Broker.HttpApi.Tests.Support;
 
@@ -32,8 +34,11 @@ public class ApiCluster : IAsyncLifetime
 
     public async Task<ApiClient> ConnectAsync(int broker, string? certificateFile = null)
     {
-        HttpServer server = await _servers.GetOrAdd(
-            broker, id => HttpApiServer.StartAsync(new(new HostAndPort("127.0.0.1", 0), () => Cluster[id].Node, Log)));
+        HttpServer server = await _servers.GetOrAdd(broker, id => HttpApiServer.StartAsync(
+            new(new HostAndPort("127.0.0.1", 0), () => Cluster[id].Node, Log)
+            {
+                MapRoutes = api => api.MapDelete("/custom/{topic}", CustomRouteAsync).ExcludeFromDescription(),
+            }));
         var handler = new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 };
         if (Cluster.Security?.Authority is { } authority)
         {
@@ -65,4 +70,12 @@ public class ApiCluster : IAsyncLifetime
     }
 
     protected virtual Task<TestCluster> StartAsync(TestClusterOptions options) => TestCluster.StartAsync(options);
+
+    /// <summary>An application's own route, which deletes the records of partition 0 with the SDK.</summary>
+    private static async Task CustomRouteAsync(HttpContext http)
+    {
+        var partition = new TopicPartition($"{http.Request.RouteValues["topic"]}", 0);
+        Offset start = await ApiCall.Of(http).Client.Admin.DeleteRecordsAsync(partition, null, http.RequestAborted);
+        await http.Response.WriteAsync($"{start.Value}", http.RequestAborted);
+    }
 }
