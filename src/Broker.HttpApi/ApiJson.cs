@@ -30,6 +30,7 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(SessionInfo))]
 [JsonSerializable(typeof(ClusterInfo))]
 [JsonSerializable(typeof(HealthInfo))]
+[JsonSerializable(typeof(CanStopInfo))]
 [JsonSerializable(typeof(LinkList))]
 [JsonSerializable(typeof(Page<TopicInfo>))]
 [JsonSerializable(typeof(Page<PartitionInfo>))]

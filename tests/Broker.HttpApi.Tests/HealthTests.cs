@@ -24,6 +24,16 @@ public sealed class HealthTests
         Reply counted = await monitor.UntilAsync("GET health", IsHealthy);
         Assert.EndsWith(": 1 that you may not describe", CauseOf(counted.Json["warnings"], "two_replicas"));
 
+        Reply blocked = await monitor.UntilAsync("GET can-stop?brokers=1", each => each.Text.Contains("2 partition"));
+        Assert.False((bool)blocked.Json["canStop"]!);
+        Assert.DoesNotMatch("mirrored|orders", blocked.Text);
+        Assert.Contains("mirrored/0", $"{await cluster.Admin.OkAsync("GET can-stop?brokers=1,2")}");
+        (await monitor.SendAsync("GET can-stop?brokers=9")).Problem(404);
+        (await monitor.SendAsync("GET can-stop?brokers=1,x")).Problem(400);
+        (await monitor.SendAsync("GET can-stop")).Problem(400);
+        (await cluster.WithToken("stranger").SendAsync("GET can-stop?brokers=1")).Problem(403);
+        (await cluster.WithToken("stranger").SendAsync("GET health")).Problem(403);
+
         await cluster.Cluster[3].KillAsync();
         Reply outage = await monitor.UntilAsync(
             "GET health",

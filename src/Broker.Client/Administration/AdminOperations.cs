@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Broker.Client.Connections;
 using Broker.Client.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Messages;
@@ -18,12 +19,6 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
         where TRequest : class
         where TResponse : class
     {
-        AdminRequest message = new()
-        {
-            Operation = operation.Name,
-            TimeoutMs = admin.TimeoutMs,
-            Body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request),
-        };
         Backoff backoff = new(options);
         long deadline = Deadlines.After(options, options.OperationTimeout);
         while (true)
@@ -32,14 +27,8 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
                 .ThroughOutageAsync(admin.ConnectToControllerAsync, deadline, token).ConfigureAwait(false);
             try
             {
-                AdminResponse response =
-                    await connection.SendAsync(message, options.RequestTimeout, token).ConfigureAwait(false);
-                AdminClient.ThrowIfFailed(response.ErrorCode, failed, response.ErrorMessage);
-                return JsonSerializer.Deserialize(response.Body.Span, operation.Response);
-            }
-            catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
-            {
-                return null;
+                return await SendAsync(connection, operation, request, failed, options.RequestTimeout, token)
+                    .ConfigureAwait(false);
             }
             catch (Exception e) when (
                 operation.IsIdempotent && IsTransient(e) && !Deadlines.HasPassed(options, deadline))
@@ -47,6 +36,67 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
                 await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
                 await metadata.RefreshThroughOutageAsync(deadline, token).ConfigureAwait(false);
             }
+        }
+    }
+
+    /// <summary>
+    /// Runs a slow, read-only operation on the first of these brokers that responds. It opens its own connection,
+    /// because it would delay the later responses on a shared one.
+    /// </summary>
+    /// <returns>Null if that broker is too old for the operation.</returns>
+    public async Task<TResponse?> TryRunOnAnyAsync<TRequest, TResponse>(
+        IReadOnlyList<HostAndPort> brokers,
+        AdminOperation<TRequest, TResponse> operation,
+        TRequest request,
+        string failed,
+        TimeSpan timeout,
+        CancellationToken token)
+        where TRequest : class
+        where TResponse : class
+    {
+        ConnectionPool own = new(options);
+        await using (own.ConfigureAwait(false))
+        {
+            for (int i = 0; ; i++)
+            {
+                try
+                {
+                    BrokerConnection broker = await own.GetAsync(brokers[i], token).ConfigureAwait(false);
+                    return await SendAsync(broker, operation, request, failed, timeout, token).ConfigureAwait(false);
+                }
+                catch (Exception e) when (e is UnreachableException or RequestException && i + 1 < brokers.Count)
+                {
+                    // Even a rejection may concern only this broker, such as one of its certificate.
+                }
+            }
+        }
+    }
+
+    private async Task<TResponse?> SendAsync<TRequest, TResponse>(
+        BrokerConnection connection,
+        AdminOperation<TRequest, TResponse> operation,
+        TRequest request,
+        string failed,
+        TimeSpan timeout,
+        CancellationToken token)
+        where TRequest : class
+        where TResponse : class
+    {
+        AdminRequest message = new()
+        {
+            Operation = operation.Name,
+            TimeoutMs = admin.TimeoutMs,
+            Body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request),
+        };
+        try
+        {
+            AdminResponse response = await connection.SendAsync(message, timeout, token).ConfigureAwait(false);
+            AdminClient.ThrowIfFailed(response.ErrorCode, failed, response.ErrorMessage);
+            return JsonSerializer.Deserialize(response.Body.Span, operation.Response);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.UnsupportedVersion)
+        {
+            return null;
         }
     }
 

@@ -122,6 +122,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     public short VersionOf(ApiKey api) => _versions.Choose(api);
 
+    public bool Supports(ApiKey api) => _versions.Supports(api);
+
     /// <summary>As <see cref="FetchAsync"/> for any request. The caller applies the throttle time.</summary>
     public async Task<(TResponse Response, ResponseBuffer Buffer)> SendPooledAsync<TResponse>(
         IRequestFor<TResponse> request, TimeSpan timeout, CancellationToken token)

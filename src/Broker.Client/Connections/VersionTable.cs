@@ -35,6 +35,8 @@ internal sealed class VersionTable
                 $"{_broker} and this client have no version of {key} in common; upgrade the older one"
             );
 
+    public bool Supports(ApiKey key) => _highest.ContainsKey(key);
+
     /// <summary>As for its API, except that a commit without topic ids needs a version that has names.</summary>
     public short Choose(IRequest request) =>
         request is OffsetCommitRequest commit && commit.Topics.Any(topic => topic.TopicId.IsEmpty)

@@ -1,139 +1,69 @@
-using Broker.Client.Disks;
-using Broker.Client.Features;
-using Broker.Client.Replicas;
-using Broker.Client.Voters;
+using Broker.Client.Fallbacks;
 using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Health;
 
 namespace Broker.Client.Health;
 
-/// <summary>The check behind <c>broker cluster health</c>, the HTTP API and the web console.</summary>
+/// <summary>
+/// The checks behind <c>broker cluster health</c> and <c>can-stop</c>. They need Describe on the cluster. They cover
+/// all topics, and name only those that the caller may describe. A broker that this client cannot reach counts as not
+/// responding. Thread-safe.
+/// </summary>
 public static class ClusterHealthCheck
 {
-    private const int Retries = 3;
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
-    /// <summary>Queries every broker. Needs Describe on the cluster, and names only the visible topics.</summary>
+    /// <summary>Checks the brokers, the metadata quorum and every partition. Works without a quorum.</summary>
     /// <exception cref="UnreachableException">No broker responds.</exception>
     public static async Task<ClusterHealthReport> RunAsync(BrokerClient client, CancellationToken token = default)
     {
-        IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token).ConfigureAwait(false);
-        IReadOnlyList<BrokerDescription> brokers =
-            (await client.Admin.DescribeClusterAsync(token).ConfigureAwait(false)).Brokers;
-        (TopicPartition Name, PartitionDescription Partition)[] partitions =
-        [
-            .. topics.SelectMany(topic => topic.Partitions.Select(
-                partition => (new TopicPartition(topic.Name, partition.Index), partition))),
-        ];
-        BrokerFindings findings = await BrokerFindings.CollectAsync(client, brokers, token).ConfigureAwait(false);
-        BrokerDescription[] reporting = [.. brokers.Where(broker => !findings.Silent.ContainsKey(broker.Id))];
-        ReplicaSurvey survey = await client.Replicas.SurveyAsync(
-            reporting, [.. partitions.Select(partition => partition.Name)], token).ConfigureAwait(false);
-        IReadOnlySet<BrokerId> draining = await client.Draining.FindAsync(brokers, token).ConfigureAwait(false);
-        BrokerId[] hosts = [.. brokers.Select(broker => broker.Id).Where(broker => !draining.Contains(broker))];
-        DiskSurvey disks = partitions.Any(each => each.Partition.Offline.Count > 0)
-            ? await client.Disks.SurveyAsync(reporting, token).ConfigureAwait(false)
-            : DiskSurvey.Nothing;
-
-        // A voter that does not respond at all must not be reported as having lost its log.
-        BrokerDescription[] responding = [.. reporting.Where(broker => !survey.Silent.ContainsKey(broker.Id))];
-        (QuorumDescription? quorum, string? quorumSilent) =
-            await VotersAsync(client, responding, token).ConfigureAwait(false);
-        IReadOnlyList<QuorumReplica> voters = quorum?.Voters ?? [];
-        return new ClusterHealthReport
+        ListenerProbe probe = await ListenerProbe.RunAsync(client, token).ConfigureAwait(false);
+        try
         {
-            Partitions =
-            [
-                .. partitions.Select(each => new PartitionHealth(each.Name, each.Partition, survey, hosts, disks))
-                    .Where(partition => partition.HasProblem),
-            ],
-            Failures = [.. findings.Failures()],
-            Warnings = [.. findings.Warnings(TwoReplicaTopics(survey))],
-            Links = [.. findings.Links],
-            Down = NotAmong(brokers, partitions.SelectMany(each => each.Partition.Replicas).Concat(findings.Down)),
-            VotersDown = NotAmong(brokers, voters.Select(voter => voter.Broker)),
-            VotesLost = Voteless(responding, voters),
-            QuorumSilent = quorumSilent,
-            QuorumLost = QuorumLoss(voters),
-            MetadataMismatch = quorum?.Diverged ?? [],
-            Silent = [.. survey.Silent.Concat(findings.Silent).OrderBy(broker => broker.Key)],
-            Draining = ReplicasLeft(draining, topics),
-            Features = await FeaturesAsync(client, token).ConfigureAwait(false),
-        };
+            HealthResponse? response = await probe
+                .TryRunAsync(HealthOperations.Check, new(probe.Unreachable), "cannot check the cluster's health", token)
+                .ConfigureAwait(false);
+            return response is null
+                ? await HealthFallback.RunAsync(client, probe, token).ConfigureAwait(false)
+                : HealthReports.Of(response);
+        }
+        catch (RequestException denial) when (denial.Code == ErrorCode.ClusterAuthorizationFailed)
+        {
+            return HealthReports.OfDenial(denial, probe.Unreachable);
+        }
     }
 
     /// <summary>Only <see cref="ClusterHealthReport.Links"/>, without the cost of checking every partition.</summary>
     /// <exception cref="UnreachableException">No broker responds.</exception>
+    /// <exception cref="RequestException">The caller is not authorized.</exception>
     public static async Task<IReadOnlyList<BrokerLink>> DescribeLinksAsync(
         BrokerClient client, CancellationToken token = default)
     {
-        IReadOnlyList<BrokerDescription> brokers =
-            (await client.Admin.DescribeClusterAsync(token).ConfigureAwait(false)).Brokers;
-        return [.. (await BrokerFindings.CollectAsync(client, brokers, token).ConfigureAwait(false)).Links];
+        ListenerProbe probe = await ListenerProbe.RunAsync(client, token).ConfigureAwait(false);
+        IReadOnlyList<LinkStatus>? links = await probe
+            .TryRunAsync(HealthOperations.DescribeLinks, new(), "cannot describe the links", token)
+            .ConfigureAwait(false);
+        return [.. links?.Select(HealthReports.Of) ?? new BrokerFindings(probe).Links];
     }
 
-    // Counts Raft voters, not assigned replicas: Apache Kafka reports none, and does tolerate a stop with two replicas.
-    private static IEnumerable<string> TwoReplicaTopics(ReplicaSurvey survey) => survey.Replicas
-        .Where(each => (survey.LeaderOf(each.Key) ?? each.Value[0]).Voters.Count == 2)
-        .Select(each => each.Key.Topic).Distinct().Order(StringComparer.Ordinal);
-
-    private static BrokerId[] NotAmong(IReadOnlyList<BrokerDescription> alive, IEnumerable<BrokerId> brokers) =>
-        [.. brokers.Distinct().Where(broker => alive.All(each => each.Id != broker)).Order()];
-
-    private static BrokerId[] Voteless(IReadOnlyList<BrokerDescription> alive, IReadOnlyList<QuorumReplica> voters) =>
-        [.. voters.Where(voter => voter.LogEnd < 0 && alive.Any(broker => broker.Id == voter.Broker))
-            .Select(voter => voter.Broker)];
-
-    private static string? QuorumLoss(IReadOnlyList<QuorumReplica> voters)
+    /// <summary>
+    /// Checks whether every partition and the metadata quorum would stay writable without these brokers. It reserves
+    /// nothing. While a broker runs a release before 1.1.0, it also needs Describe and DescribeConfigs on all topics.
+    /// </summary>
+    /// <returns>An empty list if the brokers can be stopped together.</returns>
+    /// <exception cref="ArgumentException">No broker is given.</exception>
+    /// <exception cref="RequestException">
+    /// A broker is unknown (<see cref="ErrorCode.BrokerIdNotRegistered"/>), or the caller is not authorized.
+    /// </exception>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
+    public static async Task<IReadOnlyList<StopBlocker>> FindStopBlockersAsync(
+        BrokerClient client, IReadOnlyList<BrokerId> brokers, CancellationToken token = default)
     {
-        BrokerId[] missing = [.. voters.Where(voter => voter.LogEnd < 0).Select(voter => voter.Broker)];
-        return missing.Length > 0 && 2 * missing.Length >= voters.Count
-            ? $"{missing.Length} of {voters.Count} voters ({string.Join(", ", missing)}) are unreachable or have "
-                + "lost their metadata log"
-            : null;
-    }
-
-    private static bool IsDoubtful(IReadOnlyList<BrokerDescription> alive, QuorumDescription quorum) =>
-        Voteless(alive, quorum.Voters).Length > 0
-        || (quorum.Leader == BrokerId.None && QuorumLoss(quorum.Voters) is null);
-
-    // A voter that does not answer in time looks like one without a vote: it is asked again before that is said.
-    private static async Task<(QuorumDescription? Quorum, string? Silent)> VotersAsync(
-        BrokerClient client, IReadOnlyList<BrokerDescription> alive, CancellationToken token)
-    {
-        try
-        {
-            QuorumDescription quorum = await client.Quorum.DescribeAsync(token).ConfigureAwait(false);
-            for (int i = 0; i < Retries && IsDoubtful(alive, quorum); i++)
-            {
-                await Task.Delay(Pause, token).ConfigureAwait(false);
-                quorum = await client.Quorum.DescribeAsync(token).ConfigureAwait(false);
-            }
-
-            return (quorum, quorum.Leader == BrokerId.None ? "it has no leader" : null);
-        }
-        catch (Exception e) when (e is RequestException or UnreachableException)
-        {
-            return (null, e.Message);
-        }
-    }
-
-    private static IReadOnlyList<KeyValuePair<BrokerId, int>> ReplicasLeft(
-        IReadOnlySet<BrokerId> draining, IReadOnlyList<TopicDescription> topics) =>
-    [
-        .. draining.Order().Select(broker => KeyValuePair.Create(
-            broker,
-            topics.Sum(topic => topic.Partitions.Count(partition => partition.Replicas.Contains(broker))))),
-    ];
-
-    private static async Task<FeatureDescription?> FeaturesAsync(BrokerClient client, CancellationToken token)
-    {
-        try
-        {
-            return await client.Features.DescribeAsync(token).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is RequestException or UnreachableException)
-        {
-            return null;
-        }
+        ArgumentOutOfRangeException.ThrowIfZero(brokers.Count);
+        ListenerProbe probe = await ListenerProbe.RunAsync(client, token).ConfigureAwait(false);
+        CanStopResponse? response = await probe
+            .TryRunAsync(HealthOperations.CanStop, new(brokers, probe.Unreachable), "cannot check the brokers", token)
+            .ConfigureAwait(false);
+        return response?.Blockers
+            ?? await StopCheckFallback.RunAsync(client, probe, [.. brokers], token).ConfigureAwait(false);
     }
 }

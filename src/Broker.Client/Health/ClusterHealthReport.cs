@@ -63,73 +63,8 @@ public sealed class ClusterHealthReport
     public HealthSeverity Severity =>
         Partitions.Count > 0 ? Error : ClusterProblems().Select(problem => problem.Severity).Append(Note).Max();
 
+    internal IReadOnlyList<HealthProblem> Problems { get; set; } = [];
+
     /// <summary>The findings about brokers and the metadata quorum.</summary>
-    public IEnumerable<HealthProblem> ClusterProblems()
-    {
-        foreach (BrokerId id in Down)
-            yield return Of(id, Error, $"broker {id} is down", null, "start it, or decommission it if it is lost");
-        foreach (HealthProblem problem in QuorumProblems())
-            yield return problem;
-        foreach ((BrokerId id, string why) in Silent)
-            yield return Of(id, Error, $"broker {id} is not responding: {why}", null, "check its process and network");
-        foreach (HealthProblem problem in Failures)
-            yield return problem;
-        foreach ((BrokerId id, int left) in Draining)
-        {
-            yield return Of(
-                id, Note, $"broker {id} is being drained and has {left} replicas left", null, "stop it when empty");
-        }
-
-        if (LevelToFinalize is { } level)
-        {
-            yield return Of(
-                null, Note, $"note: all brokers support feature level {level}, the cluster is at {Features!.Level}",
-                ": ", "broker cluster finalize raises it");
-        }
-    }
-
-    private IEnumerable<HealthProblem> QuorumProblems()
-    {
-        if (QuorumLost is not null)
-        {
-            yield return Of(
-                null, Error, $"metadata quorum lost: {QuorumLost}. Topics cannot be changed and brokers cannot join",
-                ". ", "Start those voters with their data; if it is gone for good, see broker recover --help");
-            yield break;
-        }
-
-        if (QuorumSilent is not null)
-        {
-            yield return Of(
-                null, Error,
-                $"the metadata quorum is not responding, so topics cannot be created or reassigned: {QuorumSilent}",
-                null, "check that a majority of the metadata voters is running and connected");
-        }
-
-        foreach (BrokerId id in MetadataMismatch)
-        {
-            yield return Of(
-                id, Error, $"metadata mismatch: broker {id} has different metadata than the other brokers", ". ",
-                "Stop it, move metadata/ out of its data.dir and start it: it copies the metadata from the quorum");
-        }
-
-        foreach (BrokerId id in VotersDown)
-        {
-            yield return Of(
-                id, Warning, $"metadata voter {id} is down", ": ",
-                $"start it, or remove it (broker cluster voters remove {id}) and add another "
-                + "(broker cluster voters add ID)");
-        }
-
-        foreach (BrokerId id in VotesLost)
-        {
-            yield return Of(
-                id, Warning, $"metadata voter {id} lost its log and has not rejoined the quorum yet", ". ",
-                $"If this persists, run broker cluster voters remove {id}, then broker cluster voters add {id}");
-        }
-    }
-
-    private static HealthProblem Of(
-        BrokerId? broker, HealthSeverity severity, string cause, string? separator, string remedy) =>
-        new(severity, cause, remedy) { Broker = broker, Separator = separator };
+    public IEnumerable<HealthProblem> ClusterProblems() => Problems;
 }

@@ -1,9 +1,11 @@
-using Broker.Client.Health;
+using System.Globalization;
 using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.RaftState;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Health;
 using Broker.SchemaRegistry;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
@@ -25,6 +27,8 @@ internal static class ClusterEndpoints
         routes.MapGet("/session", DescribeSession).WithName("getSession").WithSummary("Describe the caller");
         routes.MapGet("/cluster", DescribeCluster).WithName("getCluster").WithSummary("List the live brokers");
         routes.MapGet("/health", CheckHealthAsync).WithName("getHealth").WithSummary("List problems and remedies");
+        routes.MapGet("/can-stop", CanStopAsync).WithName("canStopBrokers")
+            .WithSummary("Check whether brokers can be stopped together without an outage");
     }
 
     public static int? IdOf(BrokerId broker) => broker == BrokerId.None ? null : broker.Value;
@@ -57,27 +61,43 @@ internal static class ClusterEndpoints
 
     internal static async Task<HealthInfo> CheckHealthAsync(ApiCall call)
     {
-        call.RequireCluster(AclOperation.Describe);
-        ClusterHealthReport report = await ClusterHealthCheck.RunAsync(call.Client, call.Token);
-        HealthProblem[] problems = [.. report.ClusterProblems(), .. report.Partitions.Select(each => each.ToProblem())];
+        HealthResponse report = await call.RunAsync(HealthOperations.Check, new());
+        IEnumerable<HealthProblemInfo> problems = report.Problems.Select(each => Describe(each))
+            .Concat(report.Partitions.Select(each => Describe(each.Problem, each.Name)));
         string status = report.Severity switch
         {
-            HealthSeverity.Error => "unhealthy",
-            HealthSeverity.Warning => "warning",
+            FindingSeverity.Error => "unhealthy",
+            FindingSeverity.Warning => "warning",
             _ => "healthy",
         };
         return new HealthInfo(
-            status, Describe(problems), problems.Length, Describe(report.Warnings),
+            status, [.. problems.Take(MaxProblems)], report.Problems.Count + report.Partitions.Count,
+            [.. report.Warnings.Take(MaxProblems).Select(each => Describe(each))],
             [.. report.Links.Select(LinkInfo.Of)]);
     }
 
-    private static HealthProblemInfo[] Describe(IEnumerable<HealthProblem> problems) =>
-    [
-        .. problems.Take(MaxProblems).Select(each => new HealthProblemInfo(
-            each.Severity.ToString().ToLowerInvariant(), each.Cause, each.Remedy, each.Broker?.Value,
-            each.Partition?.Topic, each.Partition?.Partition, each.Condition)),
-    ];
+    internal static async Task<CanStopInfo> CanStopAsync(ApiCall call, string brokers)
+    {
+        BrokerId[] ids = [.. brokers.Split(',').Select(Parse).Distinct().Order()];
+        IReadOnlyList<StopBlocker> blockers = (await call.RunAsync(HealthOperations.CanStop, new(ids))).Blockers;
+        IEnumerable<StopBlockerInfo> listed = blockers.Take(MaxProblems)
+            .Select(each => new StopBlockerInfo(each.Partition?.Topic, each.Partition?.Partition, each.Reason));
+        return new CanStopInfo(IdsOf(ids), blockers.Count == 0, [.. listed], blockers.Count);
+
+        static BrokerId Parse(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out int id)
+            ? new BrokerId(id)
+            : throw Inputs.Invalid(nameof(brokers), text, "broker ids separated by commas");
+    }
+
+    private static HealthProblemInfo Describe(Finding finding, TopicPartition? partition = null) => new(
+        finding.Severity.ToString().ToLowerInvariant(), finding.Cause, finding.Remedy, finding.Broker?.Value,
+        partition?.Topic, partition?.Partition, finding.Condition);
 }
+
+internal sealed record CanStopInfo(
+    int[] Brokers, bool CanStop, IReadOnlyList<StopBlockerInfo> Blockers, int BlockerCount);
+
+internal sealed record StopBlockerInfo(string? Topic, int? Partition, string Reason);
 
 internal sealed record SessionInfo(
     string Principal, bool Authenticated, IReadOnlyList<string> Roles, int Broker, IReadOnlyList<string> Operations,

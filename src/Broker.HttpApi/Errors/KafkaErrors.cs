@@ -28,6 +28,7 @@ internal static class KafkaErrors
             (404, "Check the topic and partition. GET /api/v1/topics lists topics, and POST creates one."),
         ErrorCode.GroupIdNotFound => (404, "Check the name against /api/v1/groups and /api/v1/queues."),
         ErrorCode.ResourceNotFound => (404, "Check the name."),
+        ErrorCode.BrokerIdNotRegistered => (404, "GET /api/v1/cluster lists the live brokers."),
         ErrorCode.NoReassignmentInProgress => (404, "GET /api/v1/reassignments lists those in progress."),
         ErrorCode.TopicAlreadyExists => (409, "Use the existing topic, or choose another name."),
         ErrorCode.NonEmptyGroup => (409, "Stop the group's consumers first."),

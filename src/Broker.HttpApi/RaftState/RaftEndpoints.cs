@@ -1,14 +1,11 @@
-using Broker.Client;
-using Broker.Client.Health;
-using Broker.Client.Replicas;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Health;
 using Broker.Server.Controller;
 using Broker.Server.Monitoring;
-using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
@@ -19,8 +16,6 @@ namespace Broker.HttpApi.RaftState;
 /// <summary>The live state of Raft groups. Reading it needs no quorum and wakes no hibernating group.</summary>
 internal static class RaftEndpoints
 {
-    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(3);
-
     public static void Map(IEndpointRouteBuilder api)
     {
         RouteGroupBuilder raft = api.MapGroup("/raft").WithTags("Raft");
@@ -34,11 +29,8 @@ internal static class RaftEndpoints
             .WithSummary("Describe a partition's leader, replicas and elections");
     }
 
-    internal static async Task<LinkList> ListLinksAsync(ApiCall call)
-    {
-        call.RequireCluster(AclOperation.Describe);
-        return new([.. (await ClusterHealthCheck.DescribeLinksAsync(call.Client, call.Token)).Select(LinkInfo.Of)]);
-    }
+    internal static async Task<LinkList> ListLinksAsync(ApiCall call) =>
+        new([.. (await call.RunAsync(HealthOperations.DescribeLinks, new())).Select(LinkInfo.Of)]);
 
     internal static async Task<RaftGroup> GetMetadataAsync(ApiCall call)
     {
@@ -58,7 +50,7 @@ internal static class RaftEndpoints
         call.RequireCluster(AclOperation.Describe);
         TopicImage image = await call.RequireTopicAsync(topic, AclOperation.Describe);
         var group = new Group(image, Inputs.Partition(image, partition));
-        return PartitionGroups.Describe(group.Topic, group.Index, await SurveyAsync(call, [group]), Now(call));
+        return (await DescribeAsync(call, [group]))[group.Id];
     }
 
     internal static async Task<Page<RaftGroup>> ListAsync(
@@ -77,8 +69,8 @@ internal static class RaftEndpoints
             .Where(group => degraded != true || IsDegraded(call, group));
 
         Page<Group> page = Paging.Of(groups, group => Paging.KeyOf(group.Topic.Name, group.Index), after, limit);
-        ReplicaSurvey survey = await SurveyAsync(call, page.Items);
-        return page.Select(group => PartitionGroups.Describe(group.Topic, group.Index, survey, Now(call)));
+        Dictionary<TopicPartition, RaftGroup> described = await DescribeAsync(call, page.Items);
+        return page.Select(group => described[group.Id]);
     }
 
     private static long Now(ApiCall call) => call.Services.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -90,39 +82,14 @@ internal static class RaftEndpoints
             id => group.Image.InSync.Contains(id) && cluster.IsAlive(id) && call.Node.Reports!.IsConnected(id));
     }
 
-    // Brokers are queried concurrently, so that one that hangs does not delay the others' reports.
-    private static async Task<ReplicaSurvey> SurveyAsync(ApiCall call, IReadOnlyList<Group> groups)
+    private static async Task<Dictionary<TopicPartition, RaftGroup>> DescribeAsync(
+        ApiCall call, IReadOnlyList<Group> groups)
     {
-        var results = await Task.WhenAll(groups
-            .SelectMany(group => group.Image.Replicas, (group, broker) => (group.Id, Broker: broker))
-            .GroupBy(each => each.Broker, each => each.Id)
-            .Select(async hosted => (Broker: hosted.Key, Reports: await QueryAsync(call, hosted.Key, [.. hosted]))));
-        return new ReplicaSurvey(
-            results.Where(result => result.Reports is not null).SelectMany(result => result.Reports!)
-                .GroupBy(report => report.Key, report => report.Value)
-                .ToDictionary(each => each.Key, IReadOnlyList<ReplicaDescription> (each) => [.. each]),
-            results.Where(result => result.Reports is null)
-                .ToDictionary(result => result.Broker, _ => RaftReplica.Unreachable));
-    }
-
-    private static async Task<IReadOnlyDictionary<TopicPartition, ReplicaDescription>?> QueryAsync(
-        ApiCall call, BrokerId id, TopicPartition[] partitions)
-    {
-        if (!call.Node.Reports!.IsConnected(id) || !call.Services.Cluster.Image.Brokers.TryGetValue(id, out var broker))
-            return null;
-
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Token);
-        timeout.CancelAfter(ReportTimeout);
-        try
-        {
-            var target = new BrokerDescription(id, BrokerAddresses.OfTunnel(broker), broker.Rack);
-            return await call.Client.Replicas.DescribeAsync(target, partitions, timeout.Token);
-        }
-        catch (Exception error) when (error is UnreachableException or RequestException or OperationCanceledException)
-        {
-            call.Lease.Retire();
-            return null;
-        }
+        ReplicasResponse response =
+            await call.RunAsync(HealthOperations.DescribeReplicas, new([.. groups.Select(group => group.Id)]));
+        ILookup<TopicPartition, ReplicaReport> reports = response.Replicas.ToLookup(each => each.Partition);
+        return groups.ToDictionary(group => group.Id, group => PartitionGroups.Describe(
+            group.Topic, group.Index, [.. reports[group.Id]], response.Unreachable, Now(call)));
     }
 
     private sealed record Group(TopicImage Topic, int Index)

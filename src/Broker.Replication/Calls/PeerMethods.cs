@@ -29,6 +29,8 @@ public static class PeerMethods
     public static readonly PeerMethod TopicActivity = new(152);
     public static readonly PeerMethod ConsumerLags = new(153);
     public static readonly PeerMethod Connections = new(154);
+    public static readonly PeerMethod BrokerHealth = new(155);
+    public static readonly PeerMethod ReplicaReports = new(156);
     public static readonly PeerMethod ShareState = new(160);
 
     /// <summary>Called only below feature level 9.</summary>

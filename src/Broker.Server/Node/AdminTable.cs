@@ -1,9 +1,11 @@
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Health;
 using Broker.Server.Controller;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Admin.Checks;
 using Broker.Server.Services.Admin.Queues;
 
 namespace Broker.Server.Node;
@@ -14,6 +16,7 @@ internal static class AdminTable
     public static void Start(NodeServices services, NodeControl control, Router router, NodeWork work)
     {
         AddQueues(services, control, router, work);
+        AddChecks(services, router, control.Probe);
         services.Admin.Open();
     }
 
@@ -38,5 +41,17 @@ internal static class AdminTable
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);
         abandoned.Register(services.Health);
         work.Add(abandoned.RunAsync);
+    }
+
+    private static void AddChecks(NodeServices services, Router router, IBrokerProbe probe)
+    {
+        var inspection = new ClusterInspection(
+            services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
+        var health = new HealthCheck(services.Cluster, inspection, probe, services.Authorizer);
+        var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
+        services.Admin.Add(HealthOperations.Check, health.RunAsync);
+        services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);
+        services.Admin.Add(HealthOperations.DescribeLinks, inspection.DescribeLinksAsync);
+        services.Admin.Add(HealthOperations.DescribeReplicas, inspection.DescribeReplicasAsync);
     }
 }

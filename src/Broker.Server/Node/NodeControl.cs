@@ -52,8 +52,8 @@ internal sealed class NodeControl
         var disks = new DiskLevels(image => balancing(image).DiskThresholdPercent);
         if (log is IMetadataVoters voters)
             _voterRepair = new VoterRepair(decisions, log, voters, disks, balancing, time, logger);
-        _balancer = new Balancer(
-            decisions, log, sight.Within(SurveyTimeout), disks, _voterRepair, balancing, time, logger);
+        Probe = sight.Within(SurveyTimeout);
+        _balancer = new Balancer(decisions, log, Probe, disks, _voterRepair, balancing, time, logger);
         Func<ClusterImage, TopicDefaults> defaults = image => LiveOptions.At(image).TopicDefaultsIn(
             image, (log as IMetadataVoters)?.Voters ?? [.. options.MetadataVoters.Select(voter => voter.Id)]);
         _service = new ControllerService(decisions, log, defaults, sight, timings, time, logger, new(Budgets))
@@ -106,6 +106,8 @@ internal sealed class NodeControl
     public StateBudgets Budgets { get; }
 
     public BlockedMoves BlockedMoves { get; } = new();
+
+    public IBrokerProbe Probe { get; }
 
     public MetadataWatch Watch { get; }
 

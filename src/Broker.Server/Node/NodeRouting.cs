@@ -2,6 +2,7 @@ using Broker.Replication;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Inspection;
 using Broker.Server.Routing.Lanes;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Requests;
@@ -32,10 +33,13 @@ internal static class NodeRouting
         var leaders = new LeaderCalls(services.Cluster, local, lanes, fallback, services.Deadlines);
         var subscriptions =
             new ShareSubscriptions(leaders, services.CoordinatorTopics.Offsets, services.ConfigAlteration);
+        var requests = new BrokerRequests(leaders, pool, services.CoordinatorTopics.Offsets);
+        var inspection = new LocalInspection(services.Cluster, services.Partitions, services.Health, services.Links);
         var router = new Router(lanes, pool)
         {
             Leaders = leaders,
-            Requests = new BrokerRequests(leaders, pool, services.CoordinatorTopics.Offsets),
+            Requests = requests,
+            Inspector = new BrokerInspector(mesh, inspection, new TunnelInspection(requests), services.Time),
             Authorizer = services.Authorizer,
             Quotas = services.QuotaLimiter,
             Metadata = services.MetadataService,
@@ -49,6 +53,7 @@ internal static class NodeRouting
             Subscriptions = subscriptions,
             TemporaryQueues = new(services.Cluster, services.Admin, services.TopicService, services.Ids),
         };
+        router.Inspector.Serve();
         lanes.Serve(local);
         fallback.Serve(queues.DeadLetters);
         queues.DeadLetters.Route = router.AppendDeadLettersAsync;

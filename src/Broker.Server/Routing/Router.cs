@@ -5,6 +5,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Inspection;
 using Broker.Server.Routing.Lanes;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
@@ -32,6 +33,8 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
     public required LeaderCalls Leaders { get; init; }
 
     public required BrokerRequests Requests { get; init; }
+
+    public required BrokerInspector Inspector { get; init; }
 
     public required Authorizer Authorizer { get; init; }
 

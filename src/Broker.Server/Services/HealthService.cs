@@ -11,7 +11,7 @@ using Broker.Server.Security;
 
 namespace Broker.Server.Services;
 
-/// <summary>This broker's contribution to a cluster health check. Uses no disk and no peer. Thread-safe.</summary>
+/// <summary>This broker's report for a client that checks health itself. Uses no disk or peer. Thread-safe.</summary>
 internal sealed class HealthService(
     IClusterView cluster, IPartitions partitions, HealthConditions conditions,
     Func<IEnumerable<PeerLinkState>> links, Authorizer authorizer)

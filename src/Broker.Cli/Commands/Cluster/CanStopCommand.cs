@@ -2,7 +2,10 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.Health;
 using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Health;
 
 namespace Broker.Cli.Commands.Cluster;
 
@@ -27,8 +30,7 @@ internal sealed class CanStopCommand : WatchableCommand
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
     {
         int[] ids = [.. parsed.GetRequiredValue(_brokers).Distinct().Order()];
-        IReadOnlyList<StopBlocker> blockers =
-            await StopCheck.RunAsync(client, [.. ids.Select(id => new BrokerId(id))], token);
+        IReadOnlyList<StopBlocker> blockers = await CheckAsync(client, [.. ids.Select(id => new BrokerId(id))], token);
         bool canStop = blockers.Count == 0;
         ExitCode = canStop ? 0 : 1;
         if (format == OutputFormat.Json)
@@ -54,5 +56,18 @@ internal sealed class CanStopCommand : WatchableCommand
         if (blockers.Count > MaxLines)
             Console.WriteLine($"  and {blockers.Count - MaxLines} more; --format json lists all");
         return canStop;
+    }
+
+    private static async Task<IReadOnlyList<StopBlocker>> CheckAsync(
+        BrokerClient client, BrokerId[] brokers, CancellationToken token)
+    {
+        try
+        {
+            return await ClusterHealthCheck.FindStopBlockersAsync(client, brokers, token);
+        }
+        catch (RequestException unknown) when (unknown.Code == ErrorCode.BrokerIdNotRegistered)
+        {
+            throw new UsageException(unknown.Message);
+        }
     }
 }

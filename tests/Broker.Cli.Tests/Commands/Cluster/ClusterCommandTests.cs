@@ -82,7 +82,7 @@ public sealed class ClusterCommandTests(CliFixture cli)
             foreach (string command in (string[])["can-stop 2", "decommission 2 --plan", "decommission 2"])
             {
                 CliResult result = await cli.RunAsync(["cluster", .. command.Split(' '), "--command-config", profile]);
-                Assert.Contains("has 1 replicas of topics", result.Output + result.Error);
+                Assert.Matches(@" 1 (replicas|partition\(s\)) of topics", result.Output + result.Error);
                 Assert.DoesNotContain("secret", result.Output + result.Error);
                 Assert.Equal(1, result.Code);
             }

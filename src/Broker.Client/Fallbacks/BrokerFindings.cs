@@ -1,41 +1,30 @@
-using Broker.Client.Connections;
+using Broker.Client.Health;
 using Broker.Model;
 using Broker.Protocol.Messages;
 using BrokerHealth = Broker.Protocol.Messages.DescribeClusterResponse.BrokerHealth;
 
-namespace Broker.Client.Health;
+namespace Broker.Client.Fallbacks;
 
 /// <summary>
 /// What each broker reports about itself and about the topics that the caller cannot see. Older releases and Apache
 /// Kafka ignore the request's tagged field, and respond without findings.
 /// </summary>
-internal sealed class BrokerFindings(IReadOnlyList<BrokerHealth> reports, IReadOnlyDictionary<BrokerId, string> silent)
+internal sealed class BrokerFindings(ListenerProbe probe)
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
-
     /// <summary>The brokers that did not respond, with the reason.</summary>
-    public IReadOnlyDictionary<BrokerId, string> Silent => silent;
+    public IReadOnlyDictionary<BrokerId, string> Silent { get; } =
+        probe.Unreachable.ToDictionary(each => new BrokerId(each.Key), each => each.Value);
 
     /// <summary>Brokers that have replicas of any topic, and that some broker regards as down.</summary>
-    public IEnumerable<BrokerId> Down => reports.SelectMany(report => report.Down);
+    public IEnumerable<BrokerId> Down => probe.Reports.SelectMany(report => report.Down);
 
     /// <summary>A link from a broker that did not report is described by its other end.</summary>
-    public IEnumerable<BrokerLink> Links => reports
+    public IEnumerable<BrokerLink> Links => probe.Reports
         .SelectMany(report => report.Links.Select(each => Outbound(report, each)))
-        .Concat(reports.SelectMany(
+        .Concat(probe.Reports.SelectMany(
             report => report.Links.Select(each => new BrokerLink(each.Peer, report.BrokerId, each.IsInboundUp))))
         .DistinctBy(link => (link.From, link.To))
         .OrderBy(link => (link.From, link.To));
-
-    public static async Task<BrokerFindings> CollectAsync(
-        BrokerClient client, IReadOnlyList<BrokerDescription> brokers, CancellationToken token)
-    {
-        (BrokerId Broker, BrokerHealth? Report, string? Error)[] results =
-            await Task.WhenAll(brokers.Select(broker => QueryAsync(client, broker, token))).ConfigureAwait(false);
-        return new BrokerFindings(
-            [.. results.Select(result => result.Report).OfType<BrokerHealth>()],
-            results.Where(result => result.Error is not null).ToDictionary(each => each.Broker, each => each.Error!));
-    }
 
     public IEnumerable<HealthProblem> Failures()
     {
@@ -69,28 +58,6 @@ internal sealed class BrokerFindings(IReadOnlyList<BrokerHealth> reports, IReadO
         }
     }
 
-    private static async Task<(BrokerId, BrokerHealth?, string?)> QueryAsync(
-        BrokerClient client, BrokerDescription broker, CancellationToken token)
-    {
-        TimeSpan timeout = client.Options.RequestTimeout < MaxWait ? client.Options.RequestTimeout : MaxWait;
-        try
-        {
-            BrokerConnection connection =
-                await client.Connections.GetAsync(broker.Address, token).ConfigureAwait(false);
-            DescribeClusterResponse response = await connection
-                .SendAsync(new DescribeClusterRequest { IncludeHealth = true }, timeout, token).ConfigureAwait(false);
-            AdminClient.ThrowIfFailed(
-                response.ErrorCode, $"cannot describe the health of broker {broker.Id}", response.ErrorMessage);
-            return response.Health is { } report && report.BrokerId != broker.Id
-                ? (broker.Id, null, $"its advertised address {broker.Address} leads to broker {report.BrokerId}")
-                : (broker.Id, response.Health, null);
-        }
-        catch (Exception e) when (e is UnreachableException or RequestException)
-        {
-            return (broker.Id, null, e.Message);
-        }
-    }
-
     private static BrokerLink Outbound(BrokerHealth report, DescribeClusterResponse.PeerLink link) =>
         new(report.BrokerId, link.Peer, link.IsOutboundUp)
         {
@@ -109,7 +76,7 @@ internal sealed class BrokerFindings(IReadOnlyList<BrokerHealth> reports, IReadO
         };
 
     private IEnumerable<HealthProblem> Conditions(HealthSeverity severity) =>
-        from report in reports
+        from report in probe.Reports
         from condition in report.Conditions
         where condition.IsFailure == (severity == HealthSeverity.Error)
         select new HealthProblem(
@@ -123,5 +90,5 @@ internal sealed class BrokerFindings(IReadOnlyList<BrokerHealth> reports, IReadO
         };
 
     // Every broker counts the whole cluster.
-    private int Highest(Func<BrokerHealth, int> count) => reports.Select(count).DefaultIfEmpty().Max();
+    private int Highest(Func<BrokerHealth, int> count) => probe.Reports.Select(count).DefaultIfEmpty().Max();
 }

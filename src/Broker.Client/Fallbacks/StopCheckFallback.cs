@@ -1,43 +1,45 @@
 using System.Globalization;
-using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Health;
 using Broker.Client.Replicas;
 using Broker.Client.Voters;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Health;
 
-namespace Broker.Cli.Commands.Cluster;
+namespace Broker.Client.Fallbacks;
 
-/// <param name="Partition">Null if the reason concerns the whole cluster.</param>
-internal sealed record StopBlocker(TopicPartition? Partition, string Reason);
-
-/// <summary>Finds what would become unavailable without some brokers. What it cannot confirm counts as down.</summary>
-internal static class StopCheck
+/// <summary>Decides can-stop from the client, for older brokers. An unconfirmed replica counts as down.</summary>
+internal static class StopCheckFallback
 {
     public static async Task<IReadOnlyList<StopBlocker>> RunAsync(
-        BrokerClient client, BrokerId[] stopping, CancellationToken token)
+        BrokerClient client, ListenerProbe probe, BrokerId[] stopping, CancellationToken token)
     {
-        IReadOnlyList<BrokerDescription> brokers = (await client.Admin.DescribeClusterAsync(token)).Brokers;
-        IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token);
-        QuorumDescription quorum = await client.Quorum.DescribeAsync(token);
-        ClusterHealthReport health = await ClusterHealthCheck.RunAsync(client, token);
+        IReadOnlyList<BrokerDescription> brokers = probe.Brokers;
+        IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(token).ConfigureAwait(false);
+        QuorumDescription quorum = await client.Quorum.DescribeAsync(token).ConfigureAwait(false);
+        ClusterHealthReport health = await HealthFallback.RunAsync(client, probe, token).ConfigureAwait(false);
         BrokerId[] known =
         [
             .. brokers.Select(broker => broker.Id), .. health.Down,
             .. quorum.Voters.Concat(quorum.Observers).Select(member => member.Broker),
         ];
         if (stopping.Except(known).ToArray() is [var unknown, ..])
-            throw new UsageException($"broker {unknown} is not running and has no replicas; check the id");
+        {
+            throw new RequestException(
+                ErrorCode.BrokerIdNotRegistered,
+                "cannot check the brokers",
+                $"broker {unknown} is not running and has no replicas; check the id");
+        }
 
         BrokerDescription[] responding = [.. brokers.Where(each => health.Silent.All(other => other.Key != each.Id))];
         BrokerId[] remaining = [.. responding.Select(broker => broker.Id).Except(stopping)];
         List<StopBlocker> blockers = [.. OfQuorum(quorum, stopping, remaining)];
-        if (await HidesTopicsAsync(client, token))
+        if (await HidesTopicsAsync(client, token).ConfigureAwait(false))
             blockers.Add(new StopBlocker(null, "topics may be hidden from this user: allow Describe on all topics"));
         foreach (BrokerId broker in stopping)
         {
-            if (await OfUnlistedReplicasAsync(client, broker, topics, token) is { } reason)
+            if (await OfUnlistedReplicasAsync(client, broker, topics, token).ConfigureAwait(false) is { } reason)
                 blockers.Add(new StopBlocker(null, reason));
         }
 
@@ -51,10 +53,12 @@ internal static class StopCheck
             from partition in topic.Partitions
             where partition.Replicas.Any(stopping.Contains)
             select (Name: new TopicPartition(topic.Name, partition.Index), Partition: partition)).ToList();
-        ReplicaSurvey survey = await client.Replicas.SurveyAsync(responding, [.. hosted.Select(p => p.Name)], token);
+        ReplicaSurvey survey = await client.Replicas.SurveyAsync(responding, [.. hosted.Select(p => p.Name)], token)
+            .ConfigureAwait(false);
         foreach (var topic in hosted.GroupBy(each => each.Name.Topic))
         {
-            var configs = await client.Configs.DescribeAsync(ConfigResourceType.Topic, topic.Key, token);
+            var configs = await client.Configs.DescribeAsync(ConfigResourceType.Topic, topic.Key, token)
+                .ConfigureAwait(false);
             int minInSync = int.Parse(
                 configs.First(config => config.Name == "min.insync.replicas").Value!, CultureInfo.InvariantCulture);
             foreach ((TopicPartition name, PartitionDescription partition) in topic)
@@ -71,7 +75,7 @@ internal static class StopCheck
         BrokerClient client, BrokerId broker, IReadOnlyList<TopicDescription> topics, CancellationToken token)
     {
         int listed = topics.Sum(topic => topic.Partitions.Count(partition => partition.Replicas.Contains(broker)));
-        return await client.Balancer.CountReplicasAsync(broker, token) switch
+        return await client.Balancer.CountReplicasAsync(broker, token).ConfigureAwait(false) switch
         {
             { Hidden: > 0 and int hidden } =>
                 $"broker {broker} has {hidden} replicas of topics hidden from this user: allow Describe on all topics",
@@ -85,7 +89,7 @@ internal static class StopCheck
     {
         try
         {
-            await client.Admin.DescribeTopicAsync($"can-stop-{Guid.NewGuid():N}", token);
+            await client.Admin.DescribeTopicAsync($"can-stop-{Guid.NewGuid():N}", token).ConfigureAwait(false);
             return false;
         }
         catch (RequestException e)

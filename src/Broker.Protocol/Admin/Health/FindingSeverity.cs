@@ -1,0 +1,9 @@
+namespace Broker.Protocol.Admin.Health;
+
+/// <summary>The numbers are part of the protocol.</summary>
+public enum FindingSeverity
+{
+    Note = 0,
+    Warning = 1,
+    Error = 2,
+}

@@ -1,0 +1,34 @@
+using System.Text.Json.Serialization;
+
+namespace Broker.Protocol.Admin.Health;
+
+/// <summary>The admin operations that inspect the cluster. They need Describe on it, and no metadata quorum.</summary>
+public static class HealthOperations
+{
+    public static AdminOperation<HealthRequest, HealthResponse> Check { get; } =
+        new("CheckHealth", Json.HealthRequest, Json.HealthResponse) { IsIdempotent = true };
+
+    public static AdminOperation<CanStopRequest, CanStopResponse> CanStop { get; } =
+        new("CanStop", Json.CanStopRequest, Json.CanStopResponse) { IsIdempotent = true };
+
+    public static AdminOperation<HealthRequest, IReadOnlyList<LinkStatus>> DescribeLinks { get; } =
+        new("DescribeLinks", Json.HealthRequest, Json.IReadOnlyListLinkStatus) { IsIdempotent = true };
+
+    public static AdminOperation<ReplicasRequest, ReplicasResponse> DescribeReplicas { get; } =
+        new("DescribeReplicas", Json.ReplicasRequest, Json.ReplicasResponse) { IsIdempotent = true };
+
+    private static HealthJson Json => HealthJson.Default;
+}
+
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    Converters = [typeof(BrokerIdConverter)],
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(HealthRequest))]
+[JsonSerializable(typeof(HealthResponse))]
+[JsonSerializable(typeof(CanStopRequest))]
+[JsonSerializable(typeof(CanStopResponse))]
+[JsonSerializable(typeof(ReplicasRequest))]
+[JsonSerializable(typeof(ReplicasResponse))]
+internal sealed partial class HealthJson : JsonSerializerContext;

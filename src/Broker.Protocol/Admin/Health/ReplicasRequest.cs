@@ -1,0 +1,6 @@
+using Broker.Model;
+
+namespace Broker.Protocol.Admin.Health;
+
+/// <param name="Partitions">Those that do not exist, or that the caller may not describe, are ignored.</param>
+public sealed record ReplicasRequest(IReadOnlyList<TopicPartition> Partitions);

@@ -1,0 +1,45 @@
+using Broker.Model;
+using Broker.Protocol.Admin.Health;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Health;
+using Broker.Server.Partitions;
+
+namespace Broker.Server.Routing.Inspection;
+
+/// <summary>Reports this broker's conditions, links and replicas. Wakes no hibernating group. Thread-safe.</summary>
+internal sealed class LocalInspection(
+    IClusterView cluster, IPartitions partitions, HealthConditions conditions, Func<IEnumerable<PeerLinkState>> links)
+{
+    public BrokerHealth DescribeHealth() => new(conditions.Current(), [.. links().SelectMany(DirectionsOf)]);
+
+    public async Task<ReplicaReport[]> DescribeReplicasAsync(ReplicaQuery query, CancellationToken token)
+    {
+        List<ReplicaReport> reports = [];
+        foreach (TopicPartition name in query.Partitions)
+        {
+            if (cluster.Image.FindTopic(name.Topic) is { } topic
+                && partitions.Find(new PartitionId(topic.Id, name.Partition)) is { } partition
+                && await partition.ViewAsync(token) is { } view)
+            {
+                reports.Add(ReplicaReports.Of(name, cluster.Self, view));
+            }
+        }
+
+        return [.. reports.Where(query.Selects)];
+    }
+
+    private LinkStatus[] DirectionsOf(PeerLinkState link) =>
+    [
+        new(cluster.Self, link.Peer, link.Outbound, link.Outbound ? link.RoundTrip : null,
+            link.Relay == BrokerId.None ? null : link.Relay),
+        new(link.Peer, cluster.Self, link.Inbound),
+    ];
+}
+
+/// <param name="AbnormalOnly">Omits the replicas without a problem, so that a healthy cluster sends little.</param>
+internal sealed record ReplicaQuery(IReadOnlyList<TopicPartition> Partitions, bool AbnormalOnly)
+{
+    public bool Selects(ReplicaReport replica) =>
+        !AbnormalOnly || replica.IsFaulty || replica.Leader == BrokerId.None || replica.HeldBackBy != BrokerId.None;
+}
