@@ -40,7 +40,7 @@ public sealed class BrokerClient : IBrokerClient
         Quotas = new QuotaClient(Admin);
         Features = new FeatureClient(options, _pool, Admin);
         BrokerConfigs = new BrokerConfigClient(options, _pool, Admin);
-        Draining = new DrainMarks(Admin);
+        Draining = new DrainMarks(this);
         Balancer = new BalancerClient(options, _pool, Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
@@ -72,7 +72,7 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>Broker configs, including dynamic changes without a restart.</summary>
     public BrokerConfigClient BrokerConfigs { get; }
 
-    /// <summary>Marks brokers as draining, before they are decommissioned.</summary>
+    /// <summary>Drains brokers, so that they can be removed.</summary>
     public DrainMarks Draining { get; }
 
     /// <summary>The balancer and maintenance mode.</summary>

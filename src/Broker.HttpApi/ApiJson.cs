@@ -31,6 +31,7 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(ClusterInfo))]
 [JsonSerializable(typeof(HealthInfo))]
 [JsonSerializable(typeof(CanStopInfo))]
+[JsonSerializable(typeof(DrainInfo))]
 [JsonSerializable(typeof(LinkList))]
 [JsonSerializable(typeof(Page<TopicInfo>))]
 [JsonSerializable(typeof(Page<PartitionInfo>))]

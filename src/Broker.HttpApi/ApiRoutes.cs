@@ -45,6 +45,7 @@ internal static class ApiRoutes
         SubjectEndpoints.Map(api);
         ReassignmentEndpoints.Map(api);
         BalancerEndpoints.Map(api);
+        DrainEndpoints.Map(api);
         UserEndpoints.Map(api);
         AclEndpoints.Map(api);
         QuotaEndpoints.Map(api);

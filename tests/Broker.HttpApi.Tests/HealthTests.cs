@@ -34,6 +34,16 @@ public sealed class HealthTests
         (await cluster.WithToken("stranger").SendAsync("GET can-stop?brokers=1")).Problem(403);
         (await cluster.WithToken("stranger").SendAsync("GET health")).Problem(403);
 
+        // Three brokers cannot drain a topic with three replicas.
+        JsonNode plan = await monitor.OkAsync("GET brokers/1/drain");
+        Assert.Equal((3, 2), ((int)plan["replicasLeft"]!, (int)plan["plannedMoves"]!));
+        Assert.StartsWith("a partition has replicas on", $"{plan["obstacle"]}");
+        Assert.DoesNotMatch("mirrored|orders", $"{plan}");
+        (await monitor.SendAsync("PUT brokers/1/drain")).Problem(403);
+        (await cluster.Admin.SendAsync("PUT brokers/1/drain")).Problem(400);
+        (await cluster.Admin.SendAsync("GET brokers/9/drain")).Problem(404);
+        Assert.Equal(204, (await cluster.Admin.SendAsync("DELETE brokers/1/drain")).Status);
+
         await cluster.Cluster[3].KillAsync();
         Reply outage = await monitor.UntilAsync(
             "GET health",

@@ -31,7 +31,8 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
                     .ConfigureAwait(false);
             }
             catch (Exception e) when (
-                operation.IsIdempotent && IsTransient(e) && !Deadlines.HasPassed(options, deadline))
+                operation.IsIdempotent && IsTransient(e) && !Deadlines.HasPassed(options, deadline)
+                && (options.WaitThroughOutage || e is not RequestException { Code: ErrorCode.RequestTimedOut }))
             {
                 await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
                 await metadata.RefreshThroughOutageAsync(deadline, token).ConfigureAwait(false);

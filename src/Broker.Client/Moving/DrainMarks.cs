@@ -1,12 +1,14 @@
 using System.Globalization;
+using Broker.Client.Fallbacks;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Messages;
 
 namespace Broker.Client.Moving;
 
 /// <summary>
-/// Marks brokers as draining, before they are decommissioned. A draining broker gets no new replicas, and leads only
+/// Drains brokers, or only marks them as draining. A draining broker gets no new replicas, and leads only
 /// partitions that no other replica can lead. It keeps its replicas until they are reassigned. Thread-safe.
 /// </summary>
 public sealed class DrainMarks : IDrainMarks
@@ -16,9 +18,69 @@ public sealed class DrainMarks : IDrainMarks
     private const sbyte Delete = 1;
     private const string Mark = "broker.draining";
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly BrokerClient _client;
     private readonly AdminClient _admin;
 
-    internal DrainMarks(AdminClient admin) => _admin = admin;
+    internal DrainMarks(BrokerClient client) => (_client, _admin) = (client, client.Admin);
+
+    /// <summary>
+    /// Marks a broker, moves all its replicas to other brokers, and returns when it is empty. Idempotent. From feature
+    /// level 10 the metadata leader does this, and continues after the call fails or is cancelled. Needs Describe,
+    /// Alter and AlterConfigs on the cluster.
+    /// </summary>
+    /// <param name="progress">Receives the number of replicas left, about every second while there are any.</param>
+    /// <exception cref="NoRoomException">The drain has started, but no broker can take some replica now.</exception>
+    /// <exception cref="RequestException">The drain was rejected or cancelled, or a move cannot start.</exception>
+    public async Task DrainAsync(BrokerId broker, Action<int>? progress = null, CancellationToken token = default)
+    {
+        string failed = $"cannot drain broker {broker}";
+        DrainResponse? started = await _admin.Operations
+            .TryRunAsync(DrainOperations.Start, new(broker), failed, token).ConfigureAwait(false);
+        while (started is not null && await TryDescribeAsync(broker, token).ConfigureAwait(false) is { } status)
+        {
+            if (status.ReplicasLeft == 0)
+                return;
+            if (!status.IsStarted)
+                throw new RequestException(ErrorCode.NoReassignmentInProgress, failed, "the drain was cancelled");
+            if (status.NoDestination is not null)
+                throw new NoRoomException(status.NoDestination);
+            if (status.NoMajority is not null)
+                throw new RequestException(ErrorCode.InvalidReplicaAssignment, failed, status.NoMajority);
+            progress?.Invoke(status.ReplicasLeft);
+            await Task.Delay(PollInterval, _client.Options.Clock, token).ConfigureAwait(false);
+        }
+
+        await new DrainFallback(_client, broker).RunAsync(progress, token).ConfigureAwait(false);
+    }
+
+    /// <summary>Plans a broker's drain, and changes nothing. Needs Describe on the cluster.</summary>
+    /// <exception cref="NoRoomException">No broker can take some replica.</exception>
+    /// <exception cref="RequestException">
+    /// With <see cref="ErrorCode.BrokerIdNotRegistered"/>: the broker is not running and has no replicas.
+    /// </exception>
+    public async Task<DrainPreview> PreviewAsync(BrokerId broker, CancellationToken token = default) =>
+        await TryDescribeAsync(broker, token).ConfigureAwait(false) switch
+        {
+            null => await new DrainFallback(_client, broker).PreviewAsync(token).ConfigureAwait(false),
+            { IsAlive: false, ReplicasLeft: 0 } => throw UnknownBroker(broker),
+            { NoDestination: { } cause } => throw new NoRoomException(cause),
+            var status => new DrainPreview(
+                [.. status.Planned.Select(move => new ReplicaMove(move.Topic, move.Partition, move.Replicas))],
+                status.HiddenPlanned),
+        };
+
+    /// <summary>Ends a drain and clears the mark. Running moves continue. Needs AlterConfigs on the cluster.</summary>
+    /// <exception cref="RequestException">The request was rejected.</exception>
+    public async Task CancelAsync(BrokerId broker, CancellationToken token = default)
+    {
+        DrainResponse? response = await _admin.Operations
+            .TryRunAsync(DrainOperations.Cancel, new(broker), $"cannot cancel the drain of broker {broker}", token)
+            .ConfigureAwait(false);
+        if (response is null)
+            await SetAsync(broker, false, token).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Sets or clears a broker's draining mark, and returns when the change is committed. Idempotent.
@@ -66,6 +128,14 @@ public sealed class DrainMarks : IDrainMarks
             .Select(result => result.ResourceName)];
         return brokers.Select(broker => broker.Id).Where(broker => marked.Contains(Name(broker))).ToHashSet();
     }
+
+    internal static RequestException UnknownBroker(BrokerId broker) => new(
+        ErrorCode.BrokerIdNotRegistered,
+        "cannot plan the drain",
+        $"broker {broker} is not running and has no replicas; check the id");
+
+    private Task<DrainStatus?> TryDescribeAsync(BrokerId broker, CancellationToken token) => _admin.Operations
+        .TryRunAsync(DrainOperations.Describe, new(broker), $"cannot describe the drain of broker {broker}", token);
 
     private static string Name(BrokerId broker) => broker.Value.ToString(CultureInfo.InvariantCulture);
 }

@@ -45,6 +45,9 @@ public static class BrokerConfigPlanner
                 : configs.Remove(change.Name);
         }
 
-        return configs;
+        // A started drain lasts exactly as long as the draining mark.
+        return wish.IsDraining != false && before.TryGetValue(ClusterImage.DrainStartedConfig, out string? started)
+            ? configs.SetItem(ClusterImage.DrainStartedConfig, started)
+            : configs.Remove(ClusterImage.DrainStartedConfig);
     }
 }

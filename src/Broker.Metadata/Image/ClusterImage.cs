@@ -39,6 +39,9 @@ public sealed record ClusterImage
     /// <summary>The broker config that is "true" in maintenance mode.</summary>
     internal const string MaintenanceConfig = "broker.maintenance";
 
+    /// <summary>An entry among a draining broker's configs that clients can neither describe nor set.</summary>
+    internal const string DrainStartedConfig = "broker.drain.started";
+
     private const int MaxDeletedTopics = 20_000;
 
     private static readonly ImmutableSortedDictionary<string, string> NothingSet =
@@ -123,6 +126,10 @@ public sealed record ClusterImage
 
     public bool IsDraining(BrokerId broker) =>
         Brokers.TryGetValue(broker, out BrokerRegistration? found) && found.IsDraining;
+
+    /// <summary>Whether the metadata leader empties a draining broker even if the balancer is off.</summary>
+    public bool IsDrainStarted(BrokerId broker) =>
+        IsDraining(broker) && ConfigsOf(broker).ContainsKey(DrainStartedConfig);
 
     /// <summary>Whether a broker is to lead nothing, and to keep its replicas and its vote while it is down.</summary>
     public bool IsInMaintenance(BrokerId broker) =>

@@ -3,7 +3,7 @@ using Broker.Model.Balancing;
 
 namespace Broker.Metadata;
 
-/// <summary>A broker is to leave the cluster, or to stay after all: the mark alone, nothing is moved by it.</summary>
+/// <summary>Plans the records that set or clear a draining mark, and that start a drain.</summary>
 public static class DrainPlanner
 {
     /// <summary>One <see cref="BrokerDraining"/>, nothing where it is marked so already, or why not.</summary>
@@ -36,6 +36,22 @@ public static class DrainPlanner
             ? refusal
             : Plan.Of(new BrokerDraining(broker, isDraining));
     }
+
+    /// <summary>Marks the broker, and makes the metadata leader move its replicas. Idempotent.</summary>
+    internal static Plan Start(ClusterImage image, BrokerId broker, IReadOnlyDictionary<BrokerId, RoomReport> disks)
+    {
+        if (RequireManaged(image) is { } tooOld)
+            return tooOld;
+
+        Plan marked = Mark(image, broker, isDraining: true, disks);
+        var configs = image.ConfigsOf(broker).SetItem(ClusterImage.DrainStartedConfig, "true");
+        return marked.Refusal is not null || image.IsDrainStarted(broker)
+            ? marked
+            : Plan.Of([.. marked.Records, new BrokerConfigsChanged(broker, configs)]);
+    }
+
+    internal static Refusal? RequireManaged(ClusterImage image) =>
+        FeatureLevelPlanner.Require(image, FeatureLevel.ManagedDrains, "A drain by the metadata leader");
 
     internal static Refusal NotRegistered(ClusterImage image, BrokerId broker) => new(
         RefusalReason.InvalidRequest,

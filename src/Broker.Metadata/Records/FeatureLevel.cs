@@ -120,6 +120,9 @@ public static class FeatureLevel
     /// <summary>Budget sizes and expiry times are dynamic configs, and brokers report who fills a budget.</summary>
     public const int DynamicBudgets = 10;
 
+    /// <summary>The metadata leader carries out a drain, instead of the client that requested it.</summary>
+    public const int ManagedDrains = 10;
+
     /// <summary>A checkpoint may omit old aborted transactions, which are then found by their markers.</summary>
     public const int OmittedAborts = 10;
 }

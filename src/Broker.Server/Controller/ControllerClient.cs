@@ -77,6 +77,14 @@ internal sealed class ControllerClient(
         return (FaultOf(reply), reply?.Refusal);
     }
 
+    /// <summary>Needs <see cref="FeatureLevel.ManagedDrains"/>: an older leader cannot decode the request.</summary>
+    public async Task<(ControllerFault Fault, Refusal? Refusal)> StartDrainAsync(
+        BrokerId broker, TimeSpan timeout, CancellationToken cancellation)
+    {
+        ControllerReply? reply = await AskAsync(new StartDrain(broker), timeout, cancellation);
+        return (FaultOf(reply), reply?.Refusal);
+    }
+
     public async Task<(ControllerFault Fault, Refusal? Refusal)> AlterGroupConfigsAsync(
         GroupConfigSpec spec, bool validateOnly, TimeSpan timeout, CancellationToken cancellation)
     {

@@ -89,6 +89,7 @@ internal sealed class ControllerService
                 new BrokerConfigWish(mark.Broker, ReplacesAll: false, [], mark.IsDraining),
                 mark.ValidateOnly,
                 cancellation),
+            StartDrain drain => await StartDrainAsync(drain.Broker, cancellation),
             DescribeBalancer describe when Balancer is not null => new ControllerReply(ControllerStatus.Done)
             {
                 Balancer = await Balancer.DescribeAsync(describe.IsPreview, cancellation),
@@ -163,13 +164,21 @@ internal sealed class ControllerService
         .. Disks.Avoided(image),
     ];
 
+    private Task<DiskSurvey> SurveyDisksAsync(CancellationToken cancellation) =>
+        _sight.AskDisksAsync(_log.Image.Brokers.Keys.Where(_log.Image.IsAlive), cancellation);
+
+    private async Task<ControllerReply> StartDrainAsync(BrokerId broker, CancellationToken cancellation)
+    {
+        DiskSurvey disks = await SurveyDisksAsync(cancellation);
+        return await _decisions.DecideAsync(
+            image => Decision.Of(DrainPlanner.Start(image, broker, disks.Reports), new(ControllerStatus.Done)),
+            cancellation);
+    }
+
     private async Task<ControllerReply> AlterAsync(
         BrokerConfigWish wish, bool validateOnly, CancellationToken cancellation)
     {
-        DiskSurvey disks = wish.IsDraining == true
-            ? await _sight.AskDisksAsync(
-                _log.Image.Brokers.Values.Where(broker => broker.IsAlive).Select(broker => broker.Id), cancellation)
-            : DiskSurvey.Nothing;
+        DiskSurvey disks = wish.IsDraining == true ? await SurveyDisksAsync(cancellation) : DiskSurvey.Nothing;
         return await _decisions.DecideAsync(
             image =>
             {

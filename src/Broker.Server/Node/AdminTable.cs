@@ -1,10 +1,12 @@
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Health;
 using Broker.Server.Controller;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Admin;
 using Broker.Server.Services.Admin.Checks;
 using Broker.Server.Services.Admin.Queues;
 
@@ -17,6 +19,7 @@ internal static class AdminTable
     {
         AddQueues(services, control, router, work);
         AddChecks(services, router, control.Probe);
+        AddDrains(services, control);
         services.Admin.Open();
     }
 
@@ -41,6 +44,16 @@ internal static class AdminTable
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);
         abandoned.Register(services.Health);
         work.Add(abandoned.RunAsync);
+    }
+
+    private static void AddDrains(NodeServices services, NodeControl control)
+    {
+        var drains = new BrokerDrains(
+            services.Cluster, control.Client, control.Probe, services.Voters, services.LiveOptions, services.Authorizer,
+            services.Audit);
+        services.Admin.Add(DrainOperations.Start, drains.StartAsync);
+        services.Admin.Add(DrainOperations.Cancel, drains.CancelAsync);
+        services.Admin.Add(DrainOperations.Describe, drains.DescribeAsync);
     }
 
     private static void AddChecks(NodeServices services, Router router, IBrokerProbe probe)

@@ -25,6 +25,7 @@ internal sealed class NodeControl
     private readonly ControllerService _service;
     private readonly ReplicaRebuilder _rebuilder;
     private readonly Balancer _balancer;
+    private readonly Drainer _drainer;
     private readonly VoterRepair? _voterRepair;
 
     public NodeControl(
@@ -54,6 +55,8 @@ internal sealed class NodeControl
             _voterRepair = new VoterRepair(decisions, log, voters, disks, balancing, time, logger);
         Probe = sight.Within(SurveyTimeout);
         _balancer = new Balancer(decisions, log, Probe, disks, _voterRepair, balancing, time, logger);
+        _drainer = new Drainer(decisions, log, Probe, balancing, time, logger);
+        parts.Health.Add("drain_stuck", Severity.Warning, _drainer.DescribeStuck);
         Func<ClusterImage, TopicDefaults> defaults = image => LiveOptions.At(image).TopicDefaultsIn(
             image, (log as IMetadataVoters)?.Voters ?? [.. options.MetadataVoters.Select(voter => voter.Id)]);
         _service = new ControllerService(decisions, log, defaults, sight, timings, time, logger, new(Budgets))
@@ -154,6 +157,7 @@ internal sealed class NodeControl
     public void StartBalancer(NodeWork work)
     {
         work.Add(_balancer.RunAsync);
+        work.Add(_drainer.RunAsync);
         if (_voterRepair is not null)
             work.Add(_voterRepair.RunAsync);
     }

@@ -32,6 +32,20 @@ public sealed class DrainPlannerTests
     }
 
     [Fact]
+    public void A_started_drain_outlives_restarts_and_snapshots_and_ends_with_the_mark()
+    {
+        Assert.False(Four.Then(new BrokerDraining(Two, true)).IsDrainStarted(Two));
+        ClusterImage image = Four.Then(DrainPlanner.Start(Four, Two, Cluster.NoReports));
+        image = ImageCodec.Decode(new(ImageCodec.Encode(image.Then(Cluster.Broker(2, incarnation: 8, process: 9)))));
+        image = image.Then(BrokerConfigPlanner.Change(image, new(Two, ReplacesAll: true, [], true), Cluster.NoReports));
+        Assert.True(image.IsDrainStarted(Two));
+        Assert.Same(Plan.Nothing, DrainPlanner.Start(image, Two, Cluster.NoReports));
+
+        image = image.Then(BrokerConfigPlanner.Change(image, new(Two, false, [], false), Cluster.NoReports));
+        Assert.False(image.Then(new BrokerDraining(Two, true)).IsDrainStarted(Two));
+    }
+
+    [Fact]
     public void A_broker_that_nobody_knows_is_refused_with_those_that_are_known() => Refused(
         Four, 9, RefusalReason.InvalidRequest, "Broker 9 is not registered; the brokers are 1, 2, 3, 4.");
 

@@ -22,4 +22,7 @@ internal static partial class BalancerLog
 
     [LoggerMessage(2055, LogLevel.Warning, "Removed broker {Broker} from the metadata voters because it {Cause}.")]
     public static partial void VoterRemoved(ILogger logger, BrokerId broker, string cause);
+
+    [LoggerMessage(2056, LogLevel.Information, "Draining broker {Broker}: started {Count} reassignment(s).")]
+    public static partial void Draining(ILogger logger, BrokerId broker, int count);
 }

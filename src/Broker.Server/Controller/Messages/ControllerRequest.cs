@@ -24,6 +24,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(FinishReassignments), "finish-reassignments")]
 [JsonDerivedType(typeof(RaiseFeatureLevel), "raise-feature-level")]
 [JsonDerivedType(typeof(MarkDraining), "mark-draining")]
+[JsonDerivedType(typeof(StartDrain), "start-drain")]
 [JsonDerivedType(typeof(AlterTopicConfigs), "alter-topic-configs")]
 [JsonDerivedType(typeof(AlterBrokerConfigs), "alter-broker-configs")]
 [JsonDerivedType(typeof(AlterGroupConfigs), "alter-group-configs")]
@@ -109,6 +110,8 @@ internal sealed record RaiseFeatureLevel(int Level, bool ValidateOnly) : Control
 /// Sets or clears a broker's draining flag, below the feature level of <see cref="AlterBrokerConfigs"/>.
 /// </summary>
 internal sealed record MarkDraining(BrokerId Broker, bool IsDraining, bool ValidateOnly) : ControllerRequest;
+
+internal sealed record StartDrain(BrokerId Broker) : ControllerRequest;
 
 internal sealed record AlterBrokerConfigs(BrokerConfigWish Wish, bool ValidateOnly) : ControllerRequest;
 

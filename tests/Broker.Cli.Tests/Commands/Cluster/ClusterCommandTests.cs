@@ -54,9 +54,10 @@ public sealed class ClusterCommandTests(CliFixture cli)
     }
 
     [Fact]
-    public async Task A_replica_of_a_hidden_topic_keeps_its_broker_from_being_removed()
+    public async Task A_hidden_replica_blocks_a_stop_and_is_drained_only_from_level_10()
     {
-        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 2 }, Token);
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(
+            new() { Brokers = 2, Settings = { ["metadata.founding.level"] = "9" } }, Token);
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
         await admin.Users.SetPasswordAsync("ops", "a-long-password", token: Token);
         await admin.Acls.CreateAsync(
@@ -79,22 +80,33 @@ public sealed class ClusterCommandTests(CliFixture cli)
                 + $"ssl.ca.location={cluster.Security!.Tls.CaFile!.Replace('\\', '/')}\nsasl.mechanism=SCRAM-SHA-512\n"
                 + "sasl.username=ops\nsasl.password=a-long-password\n",
                 Token);
-            foreach (string command in (string[])["can-stop 2", "decommission 2 --plan", "decommission 2"])
-            {
-                CliResult result = await cli.RunAsync(["cluster", .. command.Split(' '), "--command-config", profile]);
-                Assert.Matches(@" 1 (replicas|partition\(s\)) of topics", result.Output + result.Error);
-                Assert.DoesNotContain("secret", result.Output + result.Error);
-                Assert.Equal(1, result.Code);
-            }
+            await AssertAsync("can-stop 2", 1, "1 partition(s) of topics");
+            await AssertAsync("decommission 2 --plan", 1, "has 1 replicas of topics");
+            await AssertAsync("decommission 2", 1, "has 1 replicas of topics");
+
+            // The client has moved the visible replica. A test cluster's balancer is off, so the hidden one stays.
+            await admin.Features.RaiseAsync(10, Token);
+            await AssertAsync("decommission 2 --plan", 0, "1 replicas of topics that you may not describe would move");
+            ReplicaCount left = (await admin.Balancer.CountReplicasAsync(new(2), Token))!;
+            Assert.Equal((1, 0), (left.Total, left.Hidden));
+
+            await AssertAsync("decommission 2", 0, "no replicas left");
+            Assert.Equal(0, (await admin.Balancer.CountReplicasAsync(new(2), Token))!.Total);
+            await AssertAsync("decommission 1", 1, "no other live broker");
+            await AssertAsync("decommission 9 --plan", 2, "is not running and has no replicas");
         }
         finally
         {
             File.Delete(profile);
         }
 
-        // The visible replica has moved. A test cluster's balancer is off, so the hidden one stays.
-        ReplicaCount left = (await admin.Balancer.CountReplicasAsync(new(2), Token))!;
-        Assert.Equal((1, 0), (left.Total, left.Hidden));
+        async Task AssertAsync(string command, int code, string text)
+        {
+            CliResult result = await cli.RunAsync(["cluster", .. command.Split(' '), "--command-config", profile]);
+            Assert.Contains(text, result.Output + result.Error);
+            Assert.DoesNotContain("secret", result.Output + result.Error);
+            Assert.Equal(code, result.Code);
+        }
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Broker.Client.Moving;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Server.Tests.Security;
 using Broker.Testing;
 using Xunit;
 using FeatureLevel = Broker.Metadata.FeatureLevel;
@@ -61,6 +62,34 @@ public sealed class BalancedClusterTests
         IReadOnlyList<PartitionDescription> partitions = [];
         await UntilAsync(async () => (partitions = await PartitionsAsync(client)).All(each => each.Leader > One));
         Assert.InRange(partitions.Count(partition => partition.Leader.Value == 2), 12, 18);
+    }
+
+    [Fact]
+    [Trait("Tier", "Default")]
+    public async Task A_drain_is_audited_shows_when_stuck_and_outlives_its_client_and_the_metadata_leader()
+    {
+        using var audit = new AuditLines();
+        await using TestCluster cluster =
+            await TestCluster.StartAsync(Options(3, ("balancer.paused", "true")) with { Loggers = audit }, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await cluster.CreateTopicAsync("t", new TopicSettings { Partitions = 3, ReplicationFactor = 1 }, Token);
+        TestBroker leader = await cluster.WaitForMetadataLeaderAsync(Token);
+        (BrokerId leaving, BrokerId spare) = (new((leader.Id % 3) + 1), new(((leader.Id + 1) % 3) + 1));
+
+        // No move can start under this leader, so the next one must plan from the committed drain.
+        await client.Balancer.SetMaintenanceAsync(new(leader.Id), true, Token);
+        await client.Balancer.SetMaintenanceAsync(spare, true, Token);
+        await Assert.ThrowsAsync<NoRoomException>(() => client.Draining.DrainAsync(leaving, token: Token));
+        Assert.Contains(audit.Lines, line => line.Contains("StartDrain") && line.Contains($"broker={leaving}"));
+        await UntilWarnedAsync(client, "drain_stuck", "a partition has replicas on");
+
+        await leader.KillAsync();
+        await cluster.WaitForMetadataLeaderAsync(Token);
+        await using BrokerClient next = await cluster.ConnectAsync(Token);
+        await next.Balancer.SetMaintenanceAsync(spare, false, Token);
+        await UntilAsync(async () => (await PartitionsAsync(next)).All(each => !each.Replicas.Contains(leaving)));
+        await UntilAsync(async () => (await ClusterHealthCheck.RunAsync(next, Token)).Warnings
+            .All(warning => warning.Condition != "drain_stuck"));
     }
 
     [Fact]

@@ -1,0 +1,3 @@
+namespace Broker.Protocol.Admin.Draining;
+
+public sealed record DrainResponse(bool IsDraining);
