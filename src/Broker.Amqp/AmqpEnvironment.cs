@@ -1,4 +1,6 @@
 using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Server.Extensions;
 
 namespace Broker.Amqp;
 
@@ -7,5 +9,7 @@ public static class AmqpEnvironment
 {
     /// <summary>Returns an environment whose broker serves AMQP at <c>amqp.bind</c>, if that is set.</summary>
     public static BrokerEnvironment WithAmqp(this BrokerEnvironment environment) =>
-        environment with { ServeAmqp = (host, stop) => new AmqpListener(host).RunAsync(stop) };
+        environment.WithExtension(ExtensionId.Amqp, context => context.Options.Amqp.Bind is { } bind
+            ? new AmqpExtension(context.Listen(new ListenerOptions(AmqpSettings.Listener, bind, bind)))
+            : null);
 }

@@ -3,16 +3,16 @@ using Broker.Amqp.Connections;
 using Broker.Amqp.Subscriptions;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Extensions;
 using Broker.Server.Health;
 using Broker.Server.Network;
 using Broker.Server.Network.Secure;
-using Broker.Server.Routing;
 using Broker.Storage;
 
 namespace Broker.Amqp;
 
 /// <summary>Accepts AMQP clients within the connection limits and quotas that they share with Kafka clients.</summary>
-internal sealed class AmqpListener(AmqpHost host)
+internal sealed class AmqpListener(IClientListener listener, ExtensionHost host, Random random)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ShutdownGrace = TimeSpan.FromSeconds(3);
@@ -26,8 +26,8 @@ internal sealed class AmqpListener(AmqpHost host)
     {
         AmqpServices services = CreateServices();
         Observe(services);
-        AmqpLog.Listening(services.Logger, host.Listener.BoundAddress);
-        using (stop.Register(host.Listener.Dispose))
+        AmqpLog.Listening(services.Logger, listener.BoundAddress);
+        using (stop.Register(listener.Dispose))
         {
             while (await AcceptAsync() is { } transport)
             {
@@ -49,14 +49,14 @@ internal sealed class AmqpListener(AmqpHost host)
     private AmqpServices CreateServices()
     {
         var peers = new PeerClaims(host.Mesh, host.Cluster);
-        var claims = new SubscriptionClaims(peers.AskAsync, _clients.Time, host.Random);
+        var claims = new SubscriptionClaims(peers.AskAsync, _clients.Time, random);
         peers.Serve(claims);
         int budget = _clients.Options.Resources.Share(24, 256 << 20);
-        return new AmqpServices(host.Router, claims, _clients.Time, host.Loggers.CreateLogger("Broker.Amqp"))
+        return new AmqpServices(host.Router, claims, _clients.Time, host.Context.Loggers.CreateLogger("Broker.Amqp"))
         {
             Security = _clients.Security.GetValueOrDefault(AmqpSettings.Listener),
-            MaxMessageBytes = host.MaxMessageBytes,
-            IdleTimeout = host.IdleTimeout,
+            MaxMessageBytes = _clients.Options.Resources.Share(96, _clients.Options.Amqp.MaxMessageBytes),
+            IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
             Transit = new MemoryBudget(budget),
             State = new MemoryBudget(budget),
@@ -92,7 +92,7 @@ internal sealed class AmqpListener(AmqpHost host)
         {
             try
             {
-                return await host.Listener.AcceptAsync();
+                return await listener.AcceptAsync();
             }
             catch (ClientLostException failed)
             {

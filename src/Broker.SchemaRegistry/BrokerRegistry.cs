@@ -5,6 +5,7 @@ using Broker.SchemaRegistry.Rest;
 using Broker.SchemaRegistry.Rules;
 using Broker.SchemaRegistry.Validation;
 using Broker.Server.Configuration;
+using Broker.Server.Extensions;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
@@ -15,7 +16,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.SchemaRegistry;
 
 /// <summary>Composes the registry of one run of a broker. It has no thread or state until it is first used.</summary>
-internal sealed class BrokerRegistry : ISchemaRegistry
+internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry
 {
     private readonly CancellationTokenSource _stop = new();
     private readonly BrokerOptions _options;
@@ -42,15 +43,18 @@ internal sealed class BrokerRegistry : ISchemaRegistry
 
     public RegistryService? Service => _service;
 
-    public ISchemaValidator Start(SchemaRegistryHost host)
+    public ISchemaValidator? Validator { get; private set; }
+
+    /// <summary>Until this call, the REST API responds with 503.</summary>
+    public void Start(ExtensionHost host)
     {
-        Func<long> maxBytes = () => SchemaRegistrySettings.MaxBytesOf(host.Options());
-        var view = new RegistryView(host.Log, _time, _logger, _stop.Token);
+        Func<long> maxBytes = () => SchemaRegistrySettings.MaxBytesOf(host.Options);
+        var view = new RegistryView(host.SchemaLog, _time, _logger, _stop.Token);
         var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20));
         var validator = new SchemaValidator(view, parser, _time);
-        _worker = new Worker(host.Scheduler);
+        _worker = new Worker(host.Context.Scheduler);
         _service = new RegistryService(
-            view, new RegistryWriter(host.Log, view, _worker, maxBytes, _time, _stop.Token), _worker, parser,
+            view, new RegistryWriter(host.SchemaLog, view, _worker, maxBytes, _time, _stop.Token), _worker, parser,
             new SubjectAccess(host.Authorizer, host.Audit), _time);
         Observe(host.Meter, view, validator, maxBytes);
         host.Health.Add("schema_registry_full", Severity.Warning, () => view.State.Bytes < maxBytes() / 10 * 9
@@ -60,10 +64,10 @@ internal sealed class BrokerRegistry : ISchemaRegistry
         host.Health.Add("schema_registry_unavailable", Severity.Warning, () => view.Problem is { } problem
             ? $"the schema registry cannot read its log, so new schemas cannot be registered or validated: {problem}"
             : null);
-        return validator;
+        Validator = validator;
     }
 
-    public Task StopListeningAsync() => _listener?.StopAsync() ?? Task.CompletedTask;
+    public Task StopAsync() => _listener?.StopAsync() ?? Task.CompletedTask;
 
     public void Dispose()
     {

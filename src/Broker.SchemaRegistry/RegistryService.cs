@@ -23,7 +23,7 @@ internal sealed class RegistryService(
     private static readonly TimeSpan StaleReadDelay = TimeSpan.FromSeconds(3);
 
     /// <summary>Null until the broker serves clients, and if it was composed without the registry.</summary>
-    public static RegistryService? Of(BrokerNode node) => (node.Schemas?.Registry as BrokerRegistry)?.Service;
+    public static RegistryService? Of(BrokerNode node) => node.Extensions?.Find<BrokerRegistry>()?.Service;
 
     /// <summary>Cheap enough to call for each record. A deletion on another broker may show a moment later.</summary>
     public async ValueTask<ParsedSchema> GetParsedAsync(CallContext call, int id)

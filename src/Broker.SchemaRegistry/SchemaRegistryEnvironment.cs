@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server;
+using Broker.Server.Extensions;
 using Broker.Server.Network;
 
 namespace Broker.SchemaRegistry;
@@ -19,11 +20,11 @@ public static class SchemaRegistryEnvironment
     /// <summary>The same, with the caller's own way to open the socket.</summary>
     /// <param name="listen">Receives the configured address. The broker owns the listening socket it returns.</param>
     public static BrokerEnvironment WithSchemaRegistry(
-        this BrokerEnvironment environment, Func<HostAndPort, Socket> listen) => environment with
-        {
-            OpenSchemaRegistry = (options, security, loggers) => new BrokerRegistry(
-                options, security, loggers, options.SchemaRegistry.Bind is { } bind ? listen(bind) : null),
-        };
+        this BrokerEnvironment environment, Func<HostAndPort, Socket> listen) => environment.WithExtension(
+            ExtensionId.SchemaRegistry,
+            context => new BrokerRegistry(
+                context.Options, context.Security, context.Loggers,
+                context.Options.SchemaRegistry.Bind is { } bind ? listen(bind) : null));
 
     /// <summary>Opens a listening socket as the registry does by default.</summary>
     /// <exception cref="ListenerException">The address is in use or not local.</exception>

@@ -1,11 +1,10 @@
+using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Extensions;
 using Broker.Server.Network;
-using Broker.Server.Routing;
-using Broker.Server.Routing.Schemas;
-using Broker.Server.Security;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -56,15 +55,13 @@ public sealed partial record BrokerEnvironment
     /// <summary>The default thread counts. Those of the loops are in <see cref="Replicas"/>.</summary>
     internal ThreadCounts Threads { get; init; } = ThreadSettings.DefaultsFor(processors: 1, long.MaxValue);
 
-    /// <summary>Starts tiered storage and backups. Its type is in a higher layer: use <c>TieringHook</c>.</summary>
-    internal Delegate? Tiering { get; init; }
-
-    /// <summary>Serves AMQP until its token is cancelled. Broker.Amqp sets it.</summary>
-    internal Func<AmqpHost, CancellationToken, Task>? ServeAmqp { get; init; }
-
-    /// <summary>Creates the schema registry. Broker.SchemaRegistry sets it.</summary>
-    internal Func<BrokerOptions, HttpSecurity, ILoggerFactory, ISchemaRegistry>? OpenSchemaRegistry { get; init; }
+    internal ImmutableDictionary<ExtensionId, ExtensionFactory> Extensions { get; init; } =
+        ImmutableDictionary<ExtensionId, ExtensionFactory>.Empty;
 
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }
+
+    /// <summary>Adds an extension, or replaces the one with this id.</summary>
+    internal BrokerEnvironment WithExtension(ExtensionId id, ExtensionFactory create) =>
+        this with { Extensions = Extensions.SetItem(id, create) };
 }

@@ -5,6 +5,7 @@ using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Extensions;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Health;
@@ -13,6 +14,7 @@ using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
 using Broker.Server.Recovery;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Schemas;
 using Broker.Server.Services;
 using Broker.Server.Timing;
 using Broker.Storage;
@@ -45,7 +47,6 @@ public sealed class BrokerNode
     private volatile MeshMetadataChannel? _metadataChannel;
     private volatile NodeReplicas? _replicas;
     private volatile bool _isReady;
-    private ITiering? _tiering;
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
@@ -71,7 +72,12 @@ public sealed class BrokerNode
         _shutdown = new ControlledShutdown(new ShutdownOptions(), environment.Time);
         _logger = environment.Loggers.CreateLogger("Broker.Node");
         ResourceLog.Report(_logger, options, _options);
+        Context = new ExtensionContext(
+            _options, _clock, environment.Scheduler, environment.Random, _loggers, environment.Listen,
+            Security.HttpSecurity);
     }
+
+    internal ExtensionContext Context { get; }
 
     internal NodeSecurity Security { get; }
 
@@ -89,10 +95,10 @@ public sealed class BrokerNode
     internal NodeAccess? Access { get; private set; }
 
     /// <summary>Set when the broker binds its addresses.</summary>
-    internal NodeSchemas? Schemas { get; private set; }
+    internal NodeExtensions? Extensions { get; private set; }
 
     /// <summary>Where clients reach the schema registry. Null without its listener, and until that is bound.</summary>
-    public Uri? SchemaRegistryUrl => Schemas?.Registry?.Url;
+    public Uri? SchemaRegistryUrl => Extensions?.Find<ISchemaRegistry>()?.Url;
 
     /// <summary>
     /// Completes when the broker accepts clients and all partitions that it leads can serve requests.
@@ -180,10 +186,8 @@ public sealed class BrokerNode
     private async Task OpenAndServeAsync(CancellationToken stop)
     {
         NodeLog.Starting(_logger, _options.Id, ProductVersion.Build);
-        if (_options.RemoteStorage.IsEnabled && _environment.TieringStarter() is null)
-            throw new ConfigurationException(["remote.storage.url: call WithTiering() on the broker's environment."]);
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);
-        using NodeSchemas schemas = Schemas = new NodeSchemas(_options, _environment, Security);
+        using NodeExtensions extensions = Extensions = new NodeExtensions(_environment.Extensions, Context);
 
         // The disk monitor can abort a startup on a hung disk only if the startup does not block its caller.
         if (Disk.IsEnabled)
@@ -226,7 +230,7 @@ public sealed class BrokerNode
             await ServeAsync(
                 new NodeParts(identity, directory, storage, peers, listeners, log, metrics, health, clock)
                 {
-                    Schemas = schemas,
+                    Extensions = extensions,
                 },
                 stop);
         }
@@ -303,8 +307,7 @@ public sealed class BrokerNode
 
         await parts.Clock.StartAsync(parts.Log, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time);
-        if (_options.RemoteStorage.IsEnabled)
-            _tiering = _environment.TieringStarter()!(new(_options, _environment, parts, control, replicas, work));
+        parts.Extensions.Attach(new NodeHosts(parts, control, replicas, work).ForStorage());
         work.Add(control.Announcer.RunAsync);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);
@@ -370,9 +373,7 @@ public sealed class BrokerNode
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
         AdminTable.Start(services, control, router, work);
-        _tiering?.Serve(services, router);
-        parts.Schemas.Start(services, router, parts);
-        parts.Listeners.ServeAmqp(router, control.View, parts, work);
+        parts.Extensions.Start(new NodeHosts(parts, control, replicas, work).ForClients(services, router));
         Access = new NodeAccess(
             services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas),
             new NodeAdmin(services, router));
@@ -383,8 +384,7 @@ public sealed class BrokerNode
     private async Task LeaveAsync(NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work)
     {
         NodeLog.Stopping(_logger, _options.Id);
-        await parts.Listeners.StopAmqpAsync();
-        await parts.Schemas.StopListeningAsync();
+        await parts.Extensions.StopAsync();
         _shutdown.Begin();
         await replicas.DrainAwakeAsync(_shutdown.Options.TransferTimeout);
         _shutdown.CompleteTransfer();

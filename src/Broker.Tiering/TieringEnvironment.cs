@@ -1,5 +1,6 @@
 using Broker.Server;
-using Broker.Server.Node;
+using Broker.Server.Configuration;
+using Broker.Server.Extensions;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering;
@@ -14,11 +15,16 @@ public static class TieringEnvironment
     /// <param name="open">Opens the store at a URL, in place of the real one.</param>
     internal static BrokerEnvironment WithTiering(
         this BrokerEnvironment environment, Func<string, IObjectStore> open) =>
-        environment.WithTieringStarter(host => new TieringNode(host, open));
+        environment.WithStores((_, url) => open(url));
 
     /// <param name="wrap">Wraps each real store, below the timeouts and retries.</param>
     internal static BrokerEnvironment WithWrappedTiering(
         this BrokerEnvironment environment, Func<IObjectStore, IObjectStore> wrap) =>
-        environment.WithTieringStarter(host => new TieringNode(
-            host, url => wrap(ObjectStores.OpenPlain(host.Options.RemoteStorage with { Url = url }))));
+        environment.WithStores((options, url) => wrap(ObjectStores.OpenPlain(options with { Url = url })));
+
+    private static BrokerEnvironment WithStores(
+        this BrokerEnvironment environment, Func<RemoteStorageOptions, string, IObjectStore> open) =>
+        environment.WithExtension(ExtensionId.Tiering, context => context.Options.RemoteStorage.IsEnabled
+            ? new TieringExtension(url => open(context.Options.RemoteStorage, url))
+            : null);
 }

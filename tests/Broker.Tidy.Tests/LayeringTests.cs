@@ -20,7 +20,7 @@ public sealed class LayeringTests
         "Transactions",
         "Monitoring", "Services",
         "Network", "Handlers", "Routing", Admin,
-        "Environment", "Recovery", "Node", "Http",
+        "Extensions", "Environment", "Recovery", "Node", "Http",
     ];
 
     /// <summary>Types of the embedding API, which cannot move to the namespace of their layer.</summary>

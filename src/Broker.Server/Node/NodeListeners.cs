@@ -2,23 +2,18 @@ using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
-using Broker.Server.Controller;
 using Broker.Server.Network;
-using Broker.Server.Routing;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
 
-/// <summary>The listeners for Kafka and AMQP clients. They are bound first during startup, and served last.</summary>
+/// <summary>The listeners for Kafka clients. They are bound first during startup, and served last.</summary>
 internal sealed class NodeListeners : IDisposable
 {
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
     private readonly List<(ListenerOptions Options, IClientListener Listener)> _listeners = [];
-    private readonly CancellationTokenSource _amqpStop = new();
-    private IClientListener? _amqp;
-    private Task _amqpServed = Task.CompletedTask;
 
     private NodeListeners(BrokerOptions options, BrokerEnvironment environment)
     {
@@ -44,13 +39,6 @@ internal sealed class NodeListeners : IDisposable
         {
             foreach (ListenerOptions listener in options.Listeners)
                 listeners._listeners.Add((listener, environment.Listen(listener)));
-            if (options.Amqp.Bind is { } bind)
-            {
-                listeners._amqp = environment.ServeAmqp is null
-                    ? throw new ConfigurationException(["amqp.bind: call WithAmqp() on the broker's environment."])
-                    : environment.Listen(new ListenerOptions(AmqpSettings.Listener, bind, bind));
-            }
-
             return listeners;
         }
         catch
@@ -82,33 +70,8 @@ internal sealed class NodeListeners : IDisposable
         }
     }
 
-    /// <summary>Does nothing without <c>amqp.bind</c>. Call it after <see cref="Serve"/>.</summary>
-    public void ServeAmqp(IRouter router, IClusterView cluster, NodeParts parts, NodeWork work)
-    {
-        if (_amqp is null)
-            return;
-
-        var host = new AmqpHost(
-            _amqp, Clients!, router, parts.Peers.Mesh, cluster, parts.Metrics.Meter, parts.Health,
-            _environment.Loggers, new Random(_environment.Random.Next()));
-        work.Add(async stopping =>
-        {
-            using CancellationTokenRegistration registration = stopping.Register(_amqpStop.Cancel);
-            await (_amqpServed = _environment.ServeAmqp!(host, _amqpStop.Token));
-            await Task.Delay(Timeout.InfiniteTimeSpan, _environment.Time, stopping);
-        });
-    }
-
-    /// <summary>Closes the AMQP connections while the broker can still route their last sends and outcomes.</summary>
-    public Task StopAmqpAsync()
-    {
-        _amqpStop.Cancel();
-        return _amqpServed;
-    }
-
     public void Dispose()
     {
-        _amqp?.Dispose();
         foreach ((_, IClientListener listener) in _listeners)
             listener.Dispose();
         Deadlines.Dispose();

@@ -16,5 +16,5 @@ internal sealed record NodeParts(
     HealthConditions Health,
     ClockSync Clock)
 {
-    public required NodeSchemas Schemas { get; init; }
+    public required NodeExtensions Extensions { get; init; }
 }

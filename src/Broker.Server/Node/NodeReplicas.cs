@@ -213,7 +213,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
                 Math.Max(options.Requests.QueuedRequestBytes, options.Resources.HeapBytes / 8)),
             DiskReads = _diskReads,
             Decompression = _decompression,
-            Schemas = parts.Schemas.Validator,
+            Schemas = parts.Extensions.Validator,
             Limits = options.Resources,
             Budgets = control.Budgets,
             Image = () => control.View.Image,

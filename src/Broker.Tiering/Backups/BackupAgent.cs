@@ -2,7 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Controller;
-using Broker.Server.Node;
+using Broker.Server.Extensions;
 using Broker.Server.Queues;
 using Broker.Server.Transactions;
 using Broker.Storage;
@@ -14,7 +14,7 @@ namespace Broker.Tiering.Backups;
 /// round whose leader has gone silent, so that no pause or pin outlasts it.
 /// </summary>
 internal sealed class BackupAgent(
-    IClusterView cluster, NodeReplicas replicas, UploadResources resources, TimeSpan maxPause, TimeProvider time)
+    IClusterView cluster, StorageHost host, UploadResources resources, TimeSpan maxPause, TimeProvider time)
 {
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan UploadPoll = TimeSpan.FromSeconds(2);
@@ -41,7 +41,7 @@ internal sealed class BackupAgent(
                 BackupStep.Pause => await PauseAsync(round),
                 BackupStep.Cut => await CutAsync(round, request.Stage),
                 BackupStep.Resume => Resume(round),
-                BackupStep.Terms => Report(replicas.Host.Replicas.Select(TermOf)),
+                BackupStep.Terms => Report(host.Replicas.Replicas.Select(TermOf)),
                 BackupStep.Upload => await PollUploadAsync(round),
                 _ => await EndAsync(),
             };
@@ -92,8 +92,8 @@ internal sealed class BackupAgent(
 
         var round = _round = new Round(
             request.Round, request.MayCarry, _uploader, CancellationTokenSource.CreateLinkedTokenSource(stopping));
-        var coordinators = replicas.Transactions.All().ToDictionary(each => each.Id);
-        return Report(replicas.Host.Replicas.Where(replica => replica.Status.IsLeaderReady).Select(TermOf).Select(
+        var coordinators = host.Transactions.All().ToDictionary(each => each.Id);
+        return Report(host.Replicas.Replicas.Where(replica => replica.Status.IsLeaderReady).Select(TermOf).Select(
             report => report is not null && coordinators.TryGetValue(report.Id, out var coordinator)
                 ? report with { Committed = CommittedBy(coordinator, round) }
                 : report));
@@ -107,7 +107,7 @@ internal sealed class BackupAgent(
     private async Task<BackupResponse> PauseAsync(Round round)
     {
         Task pause = round.Resumed.Task.WithinAsync(maxPause, time, CancellationToken.None);
-        replicas.Transactions.Pause.Until(pause);
+        host.Transactions.Pause.Until(pause);
         while (true)
         {
             List<(ReplicaReport Report, bool IsDrained)> coordinators = Coordinators(round);
@@ -134,9 +134,9 @@ internal sealed class BackupAgent(
     private List<(ReplicaReport Report, bool IsDrained)> Coordinators(Round round)
     {
         List<(ReplicaReport, bool)> led = [];
-        foreach (TransactionCoordinator each in replicas.Transactions.All())
+        foreach (TransactionCoordinator each in host.Transactions.All())
         {
-            if (each.CountCommits() is { } count && replicas.Host.Find(each.Id)?.Status.Configuration is { } members)
+            if (each.CountCommits() is { } count && host.Replicas.Find(each.Id)?.Status.Configuration is { } members)
             {
                 var report = new ReplicaReport(
                     cluster.Self, each.Id, count.Term, members, count.Commits, count.End, CommittedBy(each, round));
@@ -150,17 +150,17 @@ internal sealed class BackupAgent(
     private async Task<BackupResponse> CutAsync(Round round, CutStage stage)
     {
         ClusterImage image = cluster.Image;
-        Replica[] due = [.. replicas.Host.Replicas.Where(
+        Replica[] due = [.. host.Replicas.Replicas.Where(
             replica => replica.Status.IsLeaderReady && !round.Cuts.ContainsKey(replica.Id) && IsDue(replica.Id))];
         var cuts = new PartitionCut?[due.Length];
         try
         {
             await Waiting.AllAsync(due.Select(async (replica, i) =>
             {
-                if (replicas.Partitions.Find(replica.Id) is not { } partition)
+                if (host.Partitions.Find(replica.Id) is not { } partition)
                     return;
                 PartitionBackup? previous = round.Uploader.Previous?.Partitions.GetValueOrDefault(replica.Id);
-                ShareReplica? share = replicas.Queues.Replicas.Find(replica.Id);
+                ShareReplica? share = host.Queues.Find(replica.Id);
                 cuts[i] = await PartitionCut.TakeAsync(replica, partition, share, previous, time, round.Ending.Token);
             }));
         }
@@ -179,7 +179,7 @@ internal sealed class BackupAgent(
             InternalTopics.ConsumerOffsets => stage == CutStage.Offsets,
             var name when InternalTopics.IsInternal(name) => stage == CutStage.Schemas,
             _ => stage == CutStage.Records
-                || (stage == CutStage.Queues && replicas.Queues.Replicas.Find(id)?.Led().Length > 0),
+                || (stage == CutStage.Queues && host.Queues.Find(id)?.Led().Length > 0),
         };
     }
 

@@ -2,7 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
-using Broker.Server.Node;
+using Broker.Server.Extensions;
 using Broker.Server.Partitions.Reading;
 using Broker.Tiering.Restoring;
 using Broker.Tiering.Stores;
@@ -20,7 +20,7 @@ internal sealed class BackupService : IBackupCluster
     /// <summary>How long attempts fail before a point does without some leaders. Outlasts an election.</summary>
     private static readonly TimeSpan CarryDelay = TimeSpan.FromSeconds(5);
 
-    private readonly TieringHost _host;
+    private readonly StorageHost _host;
     private readonly BackupOptions _options;
     private readonly TimeProvider _time;
     private readonly BackupArchive _archive;
@@ -36,20 +36,20 @@ internal sealed class BackupService : IBackupCluster
     private long _incompleteUpTo;
     private long _rewrittenAt;
 
-    public BackupService(TieringHost host, IObjectStore store)
+    public BackupService(StorageHost host, IObjectStore store)
     {
-        (_host, _options, _time) = (host, host.Options.Backup, host.Environment.Time);
+        (_host, _options, _time) = (host, host.Context.Options.Backup, host.Time);
         _archive = new BackupArchive(store);
         _horizon = new BackupHorizon(_archive);
-        _random = new Random(_options.IsEnabled ? host.Environment.Random.Next() : 0);
+        _random = new Random(_options.IsEnabled ? host.Context.Random.Next() : 0);
         _monitor = new BackupMonitor(
-            _options, () => IsLeader, _time, host.Environment.Loggers.CreateLogger("Broker.Backup"));
+            _options, () => IsLeader, _time, host.Context.Loggers.CreateLogger("Broker.Backup"));
     }
 
     /// <summary>Null if backups are off.</summary>
     public BackupHorizon? Horizon => _options.IsEnabled ? _horizon : null;
 
-    private bool IsLeader => _host.Control.Watch.Leadership.Leader == _host.Options.Id;
+    private bool IsLeader => _host.Watch.Leadership.Leader == _host.Context.Options.Id;
 
     /// <summary>Call it once the broker's replicas are open.</summary>
     public void Start()
@@ -57,24 +57,24 @@ internal sealed class BackupService : IBackupCluster
         if (!_options.IsEnabled)
             return;
 
-        _monitor.Register(_host.Parts.Health, _host.Parts.Metrics.Meter);
-        _host.Work.Add(ServeAsync);
-        _host.Work.Add(LeadAsync);
-        _host.Work.Add(TrackHorizonAsync);
+        _monitor.Register(_host.Health, _host.Meter);
+        _host.Run(ServeAsync);
+        _host.Run(LeadAsync);
+        _host.Run(TrackHorizonAsync);
     }
 
     async Task<ClusterImage> IBackupCluster.ReadImageAsync(CancellationToken cancellation) =>
-        await _host.Control.View.BarrierAsync(BarrierTimeout, cancellation) && IsLeader
-            ? _host.Control.View.Image
+        await _host.Cluster.BarrierAsync(BarrierTimeout, cancellation) && IsLeader
+            ? _host.Cluster.Image
             : throw new BackupException("The metadata quorum has no stable leader.");
 
     async Task<BackupResponse> IBackupCluster.CallAsync(
         BrokerId broker, BackupRequest request, CancellationToken cancellation)
     {
-        if (broker == _host.Options.Id)
+        if (broker == _host.Context.Options.Id)
             return await _agent.HandleAsync(request, cancellation);
 
-        PeerResult<BackupResponse> reply = await _host.Parts.Peers.Mesh.SendAsync(
+        PeerResult<BackupResponse> reply = await _host.Mesh.SendAsync(
             broker, BackupRequest.Call, request, CallTimeout, cancellation);
         return reply.Value is { } response
             ? response.From(broker)
@@ -87,12 +87,12 @@ internal sealed class BackupService : IBackupCluster
 
     private async Task ServeAsync(CancellationToken stopping)
     {
-        using var disk = new DiskReads(_host.Environment.Scheduler, 1, "backup");
-        int width = (int)Math.Clamp(_host.Options.Resources.HeapBytes / 32 / ChunkPlan.ChunkBytes, 2, 16);
+        using var disk = new DiskReads(_host.Context.Scheduler, 1, "backup");
+        int width = (int)Math.Clamp(_host.Context.Options.Resources.HeapBytes / 32 / ChunkPlan.ChunkBytes, 2, 16);
         var resources = new UploadResources(_archive, disk, width, NewId, _monitor.Uploaded);
-        _agent = new BackupAgent(_host.Control.View, _host.Replicas, resources, _options.MaxPause, _time);
+        _agent = new BackupAgent(_host.Cluster, _host, resources, _options.MaxPause, _time);
         _stopping = stopping;
-        _host.Parts.Peers.Mesh.Serve(BackupRequest.Call, (_, request, _) => HandleAsync(request));
+        _host.Mesh.Serve(BackupRequest.Call, (_, request, _) => HandleAsync(request));
         try
         {
             while (true)
@@ -172,13 +172,13 @@ internal sealed class BackupService : IBackupCluster
     {
         try
         {
-            if (_host.Control.View.Image.Level < FeatureLevel.Backups)
+            if (_host.Cluster.Image.Level < FeatureLevel.Backups)
                 throw new BackupException("Backups need a newer feature level: run 'broker cluster finalize'.");
 
             long latest = await _archive.LatestNumberAsync(stopping);
             if (_latest?.Number != latest)
                 _latest = latest == 0 ? null : await _archive.FindPointAsync(latest, stopping);
-            if (_latest?.Cluster == _host.Control.View.Image.ClusterId)
+            if (_latest?.Cluster == _host.Cluster.Image.ClusterId)
                 _monitor.Learn(_latest.Time);
             else if (_latest is not null)
                 await RequireSuccessorAsync(_latest, stopping);

@@ -1,6 +1,6 @@
+using Broker.Server.Extensions;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
-using Broker.Server.Node;
 using Broker.Server.Partitions;
 using Broker.Tiering.Stores;
 
@@ -9,19 +9,19 @@ namespace Broker.Tiering.Reads;
 /// <summary>Connects remote reads to a broker's partitions, health and metrics.</summary>
 internal static class RemoteReads
 {
-    public static void Start(TieringHost host, IObjectStore store)
+    public static void Start(StorageHost host, IObjectStore store)
     {
-        (HostedPartitions partitions, TimeProvider time) = (host.Replicas.Partitions, host.Environment.Time);
+        (HostedPartitions partitions, TimeProvider time) = (host.Partitions, host.Time);
         var corrupt = new CorruptObjects(
-            id => partitions.Find(id) is not null, time, host.Environment.Loggers.CreateLogger("Broker.Tiering"));
+            id => partitions.Find(id) is not null, time, host.Context.Loggers.CreateLogger("Broker.Tiering"));
         var downloader = new Downloader(store, corrupt);
         var reader = new RemoteReader(
-            host.Options.RemoteCacheBytes, downloader, corrupt, time, host.Environment.Scheduler);
+            host.Context.Options.RemoteCacheBytes, downloader, corrupt, time, host.Context.Scheduler);
         partitions.ReadRemotelyWith(reader);
-        host.Work.Add(reader.RunAsync);
-        host.Parts.Health.Add("remote_object_corrupt", Severity.Warning, corrupt.Describe);
+        host.Run(reader.RunAsync);
+        host.Health.Add("remote_object_corrupt", Severity.Warning, corrupt.Describe);
 
-        BrokerMeter meter = host.Parts.Metrics.Meter;
+        BrokerMeter meter = host.Meter;
         meter.Counters(
             "broker.remote.downloaded", "By", "Bytes downloaded for readers.", () => [meter.Measure(downloader.Bytes)]);
         meter.Counter("broker.remote.download.failures", "Failed downloads for readers.", () => downloader.Failures);

@@ -3,7 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
-using Broker.Server.Node;
+using Broker.Server.Extensions;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Timing;
@@ -32,7 +32,8 @@ internal sealed class UploadService
     /// <summary>Keeps the CPU time of polling flat on a broker with thousands of partitions.</summary>
     private static readonly TimeSpan MinIntervalPerReplica = TimeSpan.FromMicroseconds(200);
 
-    private readonly NodeReplicas _replicas;
+    private readonly ReplicaHost _replicas;
+    private readonly HostedPartitions _partitions;
     private readonly DiskReserve _reserve;
     private readonly Func<bool> _leadsMetadata;
     private readonly UploadResources _shared;
@@ -45,38 +46,37 @@ internal sealed class UploadService
     private volatile UploadStatus _status = UploadStatus.Empty;
 
     /// <param name="ownStore">The same store without its origin.</param>
-    public UploadService(TieringHost host, IObjectStore store, IObjectStore ownStore, StoreOwnership ownership)
+    public UploadService(StorageHost host, IObjectStore store, IObjectStore ownStore, StoreOwnership ownership)
     {
-        (RemoteLogOptions options, TimeProvider time) = (host.Options.RemoteLog, host.Environment.Time);
-        NodeControl control = host.Control;
-        _replicas = host.Replicas;
-        _reserve = host.Parts.Storage.Resources.Reserve;
-        _leadsMetadata = () => control.Watch.Leadership.Leader == host.Options.Id;
-        _random = new Random(host.Environment.Random.Next());
+        (RemoteLogOptions options, TimeProvider time) = (host.Context.Options.RemoteLog, host.Time);
+        (_replicas, _partitions) = (host.Replicas, host.Partitions);
+        _reserve = host.Reserve;
+        _leadsMetadata = () => host.Watch.Leadership.Leader == host.Context.Options.Id;
+        _random = new Random(host.Context.Random.Next());
         var pages = new ManifestPages(store);
         long concurrency = Math.Clamp(
-            host.Options.Resources.HeapBytes / HeapShare / options.ObjectBytes, 1, options.ConcurrentUploads);
+            host.Context.Options.Resources.HeapBytes / HeapShare / options.ObjectBytes, 1, options.ConcurrentUploads);
         _shared = new UploadResources
         {
             Store = store,
             OwnStore = ownStore,
             Ownership = ownership,
             Options = options,
-            Cluster = control.View,
+            Cluster = host.Cluster,
             Uploader = new ObjectUploader(
-                store, (int)concurrency, () => control.LiveOptions.At(control.Watch.Image).RemoteLog.CopyBytesPerSecond,
+                store, (int)concurrency, () => host.LiveOptions.At(host.Watch.Image).RemoteLog.CopyBytesPerSecond,
                 time),
             Pages = pages,
             Check = new UploadCheck(store, pages, ownership.RequireAsync),
             Collector = new GarbageCollector(store, pages),
             Grace = new GracePeriod(options.DeleteDelay, time),
-            Disk = new DiskReads(host.Environment.Scheduler, DiskLoops, "upload"),
-            KeepFrom = host.Replicas.Retention.KeepFrom,
+            Disk = new DiskReads(host.Context.Scheduler, DiskLoops, "upload"),
+            KeepFrom = host.KeepFrom,
             Time = time,
-            Logger = host.Environment.Loggers.CreateLogger("Broker.Tiering"),
+            Logger = host.Context.Loggers.CreateLogger("Broker.Tiering"),
         };
         _deletedTopics = new DeletedTopicCleaner(_shared);
-        UploadStatus.Register(host.Parts.Health, host.Parts.Metrics.Meter, _shared, () => _status);
+        UploadStatus.Register(host.Health, host.Meter, _shared, () => _status);
     }
 
     /// <inheritdoc cref="GracePeriod.BackupHorizon"/>
@@ -103,7 +103,7 @@ internal sealed class UploadService
                 if (_shared.Cluster.Image.Level < FeatureLevel.TieredStorage)
                     continue;
 
-                Tick(replicas = _replicas.Host.Replicas, cancellation);
+                Tick(replicas = _replicas.Replicas, cancellation);
                 if (_leadsMetadata())
                     _deletedTopics.Tick(cancellation);
             }
@@ -128,9 +128,9 @@ internal sealed class UploadService
         foreach (Replica replica in replicas)
         {
             // A replica that was reopened since the list was taken belongs to another partition object.
-            if (_replicas.Partitions.Find(replica.Id) is not { } partition
+            if (_partitions.Find(replica.Id) is not { } partition
                 || (!partition.Settings.IsTiered && partition.Remote.Manifest is null)
-                || _replicas.Host.Find(replica.Id) != replica)
+                || _replicas.Find(replica.Id) != replica)
             {
                 continue;
             }

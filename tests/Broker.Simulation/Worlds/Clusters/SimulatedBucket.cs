@@ -1,8 +1,8 @@
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
+using Broker.Server.Extensions;
 using Broker.Server.Health;
-using Broker.Server.Node;
 using Broker.Server.Partitions;
 using Broker.Simulation.Invariants;
 using Broker.Simulation.Time;
@@ -27,7 +27,7 @@ internal sealed class SimulatedBucket
     private readonly MemoryBucket _objects;
     private readonly EvictedIsUploaded _evictions;
     private readonly SortedDictionary<BrokerId, StoreFaults> _faults = [];
-    private readonly SortedDictionary<BrokerId, (Life Life, TieringHost Host)> _hosts = [];
+    private readonly SortedDictionary<BrokerId, (Life Life, StorageHost Host)> _hosts = [];
     private bool _hasFaults;
 
     public SimulatedBucket(ClusterWorld world)
@@ -57,12 +57,12 @@ internal sealed class SimulatedBucket
             .Where(key => _objects.Find(key).AsSpan().IndexOf(token) >= 0);
 
     public Offset? LogStartOf(BrokerId broker, PartitionId partition) =>
-        _hosts[broker].Host.Replicas.Partitions.Find(partition)?.Replica.LogStart;
+        _hosts[broker].Host.Partitions.Find(partition)?.Replica.LogStart;
 
     public Offset? LocalStartOf(BrokerId broker, PartitionId partition) =>
-        _hosts[broker].Host.Replicas.Partitions.Find(partition)?.Replica.LocalStart;
+        _hosts[broker].Host.Partitions.Find(partition)?.Replica.LocalStart;
 
-    public IReadOnlyList<HealthCondition> HealthOf(BrokerId broker) => _hosts[broker].Host.Parts.Health.Current();
+    public IReadOnlyList<HealthCondition> HealthOf(BrokerId broker) => _hosts[broker].Host.Health.Current();
 
     /// <summary>Small objects and short delays, so that pages, merges and deletions race with reads.</summary>
     public BrokerOptions Configure(BrokerOptions options) => options with
@@ -82,12 +82,9 @@ internal sealed class SimulatedBucket
     {
         environment = environment.WithTiering(_ => new FaultyStore(
             new MemoryStore(_objects), _faults[broker], environment.Time, new Random(_queue.Random.Next())));
-        Func<TieringHost, ITiering> start = environment.TieringStarter()!;
-        return environment.WithTieringStarter(host =>
-        {
-            _hosts[broker] = (life, host);
-            return start(host);
-        });
+        ExtensionFactory create = environment.Extensions[ExtensionId.Tiering];
+        return environment.WithExtension(ExtensionId.Tiering, context =>
+            create(context) is { } tiering ? new Observed(tiering, host => _hosts[broker] = (life, host)) : null);
     }
 
     public void BeginFaults()
@@ -159,7 +156,7 @@ internal sealed class SimulatedBucket
     {
         var ledgers = _world.Workload.Topics.SelectMany(topic => topic.Partitions).ToDictionary(each => each.Id);
         foreach (Partition partition in _hosts.Values.Where(each => each.Life.IsAlive)
-            .SelectMany(each => each.Host.Replicas.Partitions.All()).Where(each => each.IsAttached))
+            .SelectMany(each => each.Host.Partitions.All()).Where(each => each.IsAttached))
         {
             _evictions.Observe(
                 partition.Id, partition.Replica.LogStart, partition.Replica.LocalStart,
@@ -168,4 +165,19 @@ internal sealed class SimulatedBucket
 
         Observe();
     });
+
+    private sealed class Observed(IBrokerExtension inner, Action<StorageHost> attached) : IBrokerExtension
+    {
+        public void Attach(StorageHost host)
+        {
+            attached(host);
+            inner.Attach(host);
+        }
+
+        public void Start(ExtensionHost host) => inner.Start(host);
+
+        public Task StopAsync() => inner.StopAsync();
+
+        public void Dispose() => inner.Dispose();
+    }
 }

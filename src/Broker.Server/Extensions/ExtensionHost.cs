@@ -1,0 +1,25 @@
+using Broker.Server.Network;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Schemas;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Extensions;
+
+/// <summary>What a broker offers to an extension that serves clients.</summary>
+internal sealed class ExtensionHost : ClusterHost
+{
+    /// <summary>Produces, fetches and acknowledges as a caller, on whichever broker leads.</summary>
+    public required IRouter Router { get; init; }
+
+    public required AdminService Admin { get; init; }
+
+    public required Authorizer Authorizer { get; init; }
+
+    public required AuditLog Audit { get; init; }
+
+    /// <summary>The connection limits, TLS and SASL that are shared with the Kafka listeners.</summary>
+    public required ClientResources Clients { get; init; }
+
+    public required ISchemaLog SchemaLog { get; init; }
+}

@@ -1,0 +1,46 @@
+using Broker.Server.Extensions;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Schemas;
+
+namespace Broker.Server.Node;
+
+/// <summary>Selects the components that extensions may use.</summary>
+internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work)
+{
+    public StorageHost ForStorage() => new()
+    {
+        Context = parts.Extensions.Context,
+        Cluster = control.View,
+        LiveOptions = control.LiveOptions,
+        Mesh = parts.Peers.Mesh,
+        Health = parts.Health,
+        Meter = parts.Metrics.Meter,
+        Run = work.Add,
+        Process = parts.Identity.Process,
+        MetadataLog = parts.Log,
+        Watch = control.Watch,
+        Replicas = replicas.Host,
+        Partitions = replicas.Partitions,
+        Transactions = replicas.Transactions,
+        Queues = replicas.Queues.Replicas,
+        Reserve = parts.Storage.Resources.Reserve,
+        KeepFrom = replicas.Retention.KeepFrom,
+    };
+
+    public ExtensionHost ForClients(NodeServices services, Router router) => new()
+    {
+        Context = parts.Extensions.Context,
+        Cluster = control.View,
+        LiveOptions = control.LiveOptions,
+        Mesh = parts.Peers.Mesh,
+        Health = parts.Health,
+        Meter = parts.Metrics.Meter,
+        Run = work.Add,
+        Router = router,
+        Admin = services.Admin,
+        Authorizer = services.Authorizer,
+        Audit = services.Audit,
+        Clients = parts.Listeners.Clients!,
+        SchemaLog = new SchemaLog(router, services.CoordinatorTopics.Schemas),
+    };
+}
