@@ -7,7 +7,6 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Testing.Faults;
 using Broker.Tiering;
-using Broker.Tiering.Stores;
 
 namespace Broker.Testing;
 
@@ -43,11 +42,8 @@ internal sealed class BrokerRun
                 inner, faults, cluster.LostResponses, () => Node!.Cluster!.Image),
             NewMeter = NewMeter,
         };
-        environment = environment.WithWrappedTiering(store =>
-        {
-            _resources.Enqueue(store);
-            return new FaultyStore(store, cluster.RemoteStorage.Faults, TimeProvider.System, new Random());
-        });
+        environment = environment.WithFaultyTiering(
+            cluster.RemoteStorage.Faults, TimeProvider.System, _resources.Enqueue);
         environment = environment.WithSchemaRegistry();
         Node = new BrokerNode(
             options, cluster.Options.ConfigureEnvironment?.Invoke(options.Id.Value, environment) ?? environment);

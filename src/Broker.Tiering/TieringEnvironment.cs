@@ -12,6 +12,19 @@ public static class TieringEnvironment
     public static BrokerEnvironment WithTiering(this BrokerEnvironment environment) =>
         environment.WithWrappedTiering(store => store);
 
+    /// <summary>The same for tests, with faults that are injected below the timeouts and retries.</summary>
+    /// <param name="opened">Receives each store, so that a test can close it after it has killed the broker.</param>
+    public static BrokerEnvironment WithFaultyTiering(
+        this BrokerEnvironment environment, StoreFaults faults, TimeProvider time, Action<IDisposable> opened)
+    {
+        int seed = environment.Random.Next();
+        return environment.WithWrappedTiering(store =>
+        {
+            opened(store);
+            return new FaultyStore(store, faults, time, new Random(seed));
+        });
+    }
+
     /// <param name="open">Opens the store at a URL, in place of the real one.</param>
     internal static BrokerEnvironment WithTiering(
         this BrokerEnvironment environment, Func<string, IObjectStore> open) =>

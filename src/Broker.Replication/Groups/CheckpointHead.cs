@@ -11,12 +11,16 @@ namespace Broker.Replication;
 /// watermark | i64 index of the last committed configuration | i32 its size | the configuration. Layout 0 holds only
 /// the high watermark, which is never negative.
 /// </summary>
-internal static class CheckpointHead
+public static class CheckpointHead
 {
     private const long Layout = -1;
     private const int FixedSize = (3 * sizeof(long)) + sizeof(int);
 
-    public static void Write(IBufferWriter<byte> into, Offset highWatermark, in ConfigurationEntry committed)
+    /// <summary>The state machine's part of a checkpoint.</summary>
+    /// <exception cref="StorageException">The layout is unknown.</exception>
+    public static ReadOnlySpan<byte> StateOf(ReadOnlySpan<byte> checkpoint) => Split(checkpoint, out _, out _);
+
+    internal static void Write(IBufferWriter<byte> into, Offset highWatermark, in ConfigurationEntry committed)
     {
         int size = ConfigurationCodec.SizeOf(committed.Configuration);
         Span<byte> head = into.GetSpan(FixedSize + size);
@@ -29,7 +33,7 @@ internal static class CheckpointHead
     }
 
     /// <summary>Parses the header and returns the state machine's state.</summary>
-    public static ReadOnlySpan<byte> Split(
+    internal static ReadOnlySpan<byte> Split(
         ReadOnlySpan<byte> checkpoint, out Offset highWatermark, out ConfigurationEntry? committed)
     {
         committed = null;

@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// Delays the deletion and compaction of a replica's segments while a backup reads them. It is best effort: a read can
 /// still find its entries gone. A replica has one pin at a time, and a pin has one caller at a time.
 /// </summary>
-internal sealed class LogPin : IDisposable
+public sealed class LogPin : IDisposable
 {
     /// <summary>A broker compacts one log at a time, so a slow upload must not hold up that queue.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
@@ -28,20 +28,21 @@ internal sealed class LogPin : IDisposable
     }
 
     /// <summary>Any thread. Compaction skips the log instead of waiting.</summary>
-    public bool IsOverdue => IsHolding && _time.GetElapsedTime(_since) >= LongestWait;
+    internal bool IsOverdue => IsHolding && _time.GetElapsedTime(_since) >= LongestWait;
 
     private Task Released => _released.Task;
 
     private bool IsHolding => !Released.IsCompleted && _replica.Log.KeptFrom is not null;
 
     /// <summary>Any thread. Waits until segments may be replaced. Returns false once the pin is overdue.</summary>
-    public async Task<bool> WaitAsync()
+    internal async Task<bool> WaitAsync()
     {
         while (IsHolding && !IsOverdue)
             await Released.WithinAsync(Poll, _time, CancellationToken.None);
         return !IsHolding;
     }
 
+    /// <summary>Keeps only the entries from this index on.</summary>
     public void KeepFrom(LogIndex index) => _replica.Log.KeptFrom = index;
 
     public void Dispose()

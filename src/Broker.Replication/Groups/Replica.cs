@@ -208,6 +208,21 @@ public sealed class Replica
         return progress.Task.OrCancelledAsync(token);
     }
 
+    /// <summary>Runs an action on the replica's loop, between two entries. It must not block or throw.</summary>
+    public void RunOnLoop(Action action) => Tell(_ => action());
+
+    /// <summary>
+    /// Takes a snapshot for a backup. Null if it is not needed, this replica is not a ready leader, or the log is not
+    /// flushed that far. Both callbacks run in one step of the replica's loop, and must not block or throw.
+    /// </summary>
+    /// <param name="isNeeded">Receives the index of the last applied entry.</param>
+    /// <param name="select">Returns the part of the snapshot to keep, or null.</param>
+    public Task<LogBase?> SnapshotAsync(
+        Func<LogIndex, bool> isNeeded, Func<LogBase, LogBase?> select, CancellationToken token) => BaseAsync(
+            owner => Status.IsLeaderReady && Status.Term == owner.Core.CurrentTerm && isNeeded(owner.Log.Applied)
+                && owner.LeaderSnapshot() is { } whole ? select(whole) : null,
+            token);
+
     /// <summary>Takes a snapshot on the owner. Null if there is none, or the log is not flushed that far.</summary>
     internal async Task<LogBase?> BaseAsync(Func<GroupOwner, LogBase?> take, CancellationToken token)
     {

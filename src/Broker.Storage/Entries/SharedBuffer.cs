@@ -46,7 +46,7 @@ public sealed class SharedBuffer
     }
 
     /// <summary>Shares an array that must stay out of the pool: the caller never releases its own hold.</summary>
-    internal static SharedBuffer Wrap(byte[] bytes) => new(bytes, bytes.Length);
+    public static SharedBuffer Wrap(byte[] bytes) => new(bytes, bytes.Length);
 
     /// <summary>
     /// The buffer in which these bytes lie, if it is pinned and may be spliced to a socket. The caller must hold it.

@@ -48,7 +48,8 @@ internal sealed class PartitionCut : IDisposable
         bool isUnchanged = false;
         try
         {
-            cut.Snapshot = await replica.BaseAsync(Take, cancellation);
+            cut.Snapshot = await replica.SnapshotAsync(
+                IsNeeded, whole => cut.Describe(whole, partition, share), cancellation);
         }
         finally
         {
@@ -60,19 +61,14 @@ internal sealed class PartitionCut : IDisposable
 
         return cut.Snapshot is not null || isUnchanged ? cut : null;
 
-        LogBase? Take(GroupOwner owner)
+        bool IsNeeded(LogIndex applied)
         {
             cut.Status = replica.Status;
-            if (!cut.Status.IsLeaderReady || cut.Status.Term != owner.Core.CurrentTerm)
-                return null;
-
             PartitionLog log = replica.Log;
-            isUnchanged = previous is not null && previous.Last == owner.Log.Applied
+            isUnchanged = previous is not null && previous.Last == applied
                 && previous.LastTerm == log.TermOf(previous.Last) && previous.First >= log.SendableIndex
                 && (!previous.OmitsTiered || partition.Settings.IsTiered);
-            return isUnchanged || owner.LeaderSnapshot() is not { } whole
-                ? null
-                : cut.Describe(whole, partition, share);
+            return !isUnchanged;
         }
     }
 

@@ -85,7 +85,7 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
     public RemoteOutcome Read(IRemoteLog log, in ReadRange range, LogSlices into)
     {
         into.Clear();
-        var request = ReadRequest.Batches(range.From, range.Limit, range.MaxBytes, range.AtLeastOne, memoryOnly: true);
+        var request = new BatchSelector(range.From, range.Limit, range.MaxBytes, range.AtLeastOne);
         Offset end = Offset.Min(range.Limit, log.LocalStart), next = range.From;
         List<AbortedTransaction>? aborted = range.ReadCommitted ? [] : null;
         RemoteOutcome outcome = default;
@@ -104,7 +104,7 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
                 break;
 
             Offset listedBelow = into.Entries > 0 ? into.NextOffset : range.From;
-            isFull = !TryTakeAll(frames, place.Index.Blocks[place.Block].Position - chunk.Key.Position, request, into);
+            isFull = !request.TryTakeAll(frames, place.Index.Blocks[place.Block].Position - chunk.Key.Position, into);
             frames.Release();
             if (aborted is not null && into.Entries > 0)
                 AddAborted(place.Index, listedBelow, into.NextOffset, aborted);
@@ -184,21 +184,6 @@ internal sealed class RemoteReader : IRemoteReads, IDisposable
         }
 
         return low;
-    }
-
-    /// <summary>Returns false if the read filled up before the end of the frames, whose blocks were verified.</summary>
-    private static bool TryTakeAll(SharedBuffer frames, int start, ReadRequest request, LogSlices into)
-    {
-        ReadOnlySpan<byte> bytes = frames.Span;
-        for (int at = start, length; at < bytes.Length; at += length)
-        {
-            EntryFrame.TryReadLength(bytes[at..], out length);
-            LogEntry entry = EntryFrame.View(frames, at, bytes.Slice(at, length));
-            if (!request.IsBefore(entry) && !request.TryTake(entry, into))
-                return false;
-        }
-
-        return true;
     }
 
     /// <summary>Adds the transactions that overlap a chunk, including those that an earlier chunk has added.</summary>

@@ -24,7 +24,7 @@ internal static class OffsetLimits
             id => CarriedCuts.NameOf(plan.Original, id),
             id => point.Partitions.GetValueOrDefault(id)?.EndOffset ?? Offset.Zero);
         var table = new GroupTable();
-        GroupCheckpoint.Read(CheckpointHead.Split(checkpoint.State.Span, out _, out _), table);
+        GroupCheckpoint.Read(CheckpointHead.StateOf(checkpoint.State.Span), table);
         List<GroupRecord> lowered = [];
         foreach (OffsetRecord record in table.Records().OfType<OffsetRecord>())
         {

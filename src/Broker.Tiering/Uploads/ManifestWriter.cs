@@ -160,7 +160,7 @@ internal sealed class ManifestWriter(
         // Another replica may have evicted jobs that this one still has.
         RemoteManifest basis = Committed!;
         var needed = new TaskCompletionSource<Offset?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Tell(_ => needed.SetResult(shared.KeepFrom(Id)));
+        replica.RunOnLoop(() => needed.SetResult(shared.KeepFrom(Id)));
         if (await needed.Task.OrCancelledAsync(cancellation) is { } kept && Offset.Max(kept, start) < basis.End)
             return;
 
