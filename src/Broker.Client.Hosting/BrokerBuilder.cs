@@ -99,15 +99,20 @@ public sealed class BrokerBuilder
         return this;
     }
 
-    internal ProducerOptions ProducerOptions() => _source.Producer();
+    /// <summary>
+    /// The configured producer options. Call it from a service factory, when configuration is complete.
+    /// </summary>
+    public ProducerOptions ProducerOptions() => _source.Producer();
 
     /// <summary>The options of another package, from their subsection and the callback.</summary>
-    internal T Options<T>(string subsection, Func<T, T>? configure)
+    public T Options<T>(string subsection, Func<T, T>? configure)
         where T : class, new() => Apply(configure, (T)_source.Extension(subsection, new T()));
 
     private static T Apply<T>(Func<T, T>? configure, T options) => configure is null ? options : configure(options);
 
-    internal static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
+    /// <summary>The serde that is registered for a type, or else its built-in one.</summary>
+    /// <exception cref="InvalidOperationException">The type has neither.</exception>
+    public static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
         provider.GetService<ISerde<T>>() ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
             $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.Json<{typeof(T).Name}>())");
 

@@ -1,7 +1,7 @@
 namespace Broker.Client.Hosting;
 
 /// <summary>A service of another package, such as the outbox, that the health check covers.</summary>
-internal interface IProblemSource
+public interface IProblemSource
 {
     /// <summary>Current failures. Any thread; must not block.</summary>
     IEnumerable<string> Problems();

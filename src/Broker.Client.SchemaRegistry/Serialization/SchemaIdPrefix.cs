@@ -4,10 +4,12 @@ using System.Buffers.Binary;
 namespace Broker.Client.SchemaRegistry.Serialization;
 
 /// <summary>Confluent's framing of a key or value: a zero byte and the big-endian schema id.</summary>
-internal static class SchemaIdPrefix
+public static class SchemaIdPrefix
 {
+    /// <summary>The length of the prefix in bytes.</summary>
     public const int Size = 5;
 
+    /// <summary>Writes the prefix. The payload follows it.</summary>
     public static void Write(int id, IBufferWriter<byte> output)
     {
         Span<byte> prefix = output.GetSpan(Size);
@@ -16,6 +18,7 @@ internal static class SchemaIdPrefix
         output.Advance(Size);
     }
 
+    /// <summary>Returns the schema id of a key or value.</summary>
     /// <exception cref="InvalidDataException">The data has no such prefix.</exception>
     public static int Read(ReadOnlySpan<byte> data, in SerdeContext context)
     {

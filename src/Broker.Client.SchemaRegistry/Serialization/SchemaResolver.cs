@@ -2,15 +2,11 @@ using System.Net;
 
 namespace Broker.Client.SchemaRegistry.Serialization;
 
-/// <summary>Parses a schema, given the schemas that it references directly or indirectly, by name.</summary>
-internal delegate T SchemaParser<out T>(
-    SchemaDefinition schema, IReadOnlyDictionary<string, SchemaDefinition> references);
-
 /// <summary>
 /// What the serdes of all formats need from the registry, cached. It decides which errors are an outage, and which are
 /// the fault of a record. Thread-safe.
 /// </summary>
-internal sealed class SchemaResolver<TParsed>
+public sealed class SchemaResolver<TParsed>
     where TParsed : class
 {
     private readonly ISchemaRegistryClient _registry;
@@ -20,6 +16,7 @@ internal sealed class SchemaResolver<TParsed>
     private readonly LoadingCache<int, TParsed> _byId;
     private readonly LoadingCache<(string Topic, bool IsKey, LocalSchema Schema), Target> _targets;
 
+    /// <summary>Creates the resolver of one serde. Null options select the defaults.</summary>
     public SchemaResolver(
         ISchemaRegistryClient registry, SchemaSerdeOptions? options, SchemaType type, SchemaParser<TParsed> parse)
     {
@@ -160,6 +157,7 @@ internal sealed class SchemaResolver<TParsed>
             ? _parse(schema, references)
             : throw new InvalidDataException($"schema {id} is {schema.Type}, but the serde is for {_type}");
 
+    /// <summary>The schema that a record is written with.</summary>
     /// <param name="Id">The id to write.</param>
     /// <param name="Parsed">Its schema, if that is the latest version or <see cref="ParsesOwnSchema"/> is set.</param>
     public sealed record Target(int Id, TParsed? Parsed);

@@ -26,6 +26,6 @@ public readonly record struct BatchRules(
     /// <summary>Rejects records with invalid delay or expiry headers. Null skips the check.</summary>
     public ScheduleRules? Schedule { get; init; }
 
-    /// <summary>Null skips keys and values without holding them in memory.</summary>
-    internal IRecordCheck? Content { get; init; }
+    /// <summary>Checks keys and values. Null skips them without holding them in memory.</summary>
+    public IRecordCheck? Content { get; init; }
 }

@@ -83,7 +83,7 @@ public ref struct RecordScanner
     /// <param name="record">Valid until the next call.</param>
     /// <returns>False if the record exceeds the buffer. It is skipped, and only its deltas are set.</returns>
     /// <exception cref="ProtocolException">The record is missing or malformed, or the stream is unreadable.</exception>
-    internal bool ReadContent(BoundedBuffer buffer, out RecordView record)
+    public bool ReadContent(BoundedBuffer buffer, out RecordView record)
     {
         int position = _position;
         if (RecordParser.TryRead(_chunk, ref position, out record))

@@ -17,7 +17,7 @@ public readonly record struct TransactionMarker(bool IsCommit, int CoordinatorEp
     private const int ValueSize = sizeof(short) + sizeof(int);
 
     /// <summary>The transaction's number, which follows Kafka's fields in the value. Clients ignore it.</summary>
-    internal long? Number { get; init; }
+    public long? Number { get; init; }
 
     /// <param name="now">Unix milliseconds.</param>
     public byte[] ToBatch(ProducerId producer, short producerEpoch, long now)

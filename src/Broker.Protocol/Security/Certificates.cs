@@ -79,8 +79,9 @@ public static class Certificates
             : $"{subject} is not trusted: its issuer '{certificate.Issuer}' does not lead to a CA in the truststore";
     }
 
+    /// <summary>Loads a certificate with its key and chain, and also returns the contents of the file.</summary>
     /// <param name="all">Every certificate in the file, including a root CA, which is not sent.</param>
-    internal static SslStreamCertificateContext LoadIdentity(
+    public static SslStreamCertificateContext LoadIdentity(
         string path, string? keyPath, string? password, out X509Certificate2Collection all)
     {
         CertificateFile file = Naming(path, () => Read(path, password, withKeys: true));
@@ -97,17 +98,19 @@ public static class Certificates
 
     /// <summary>Describes a PEM block that loading the file skips; null if there is none.</summary>
     /// <exception cref="IOException">The file is unreadable.</exception>
-    internal static string? DefectOf(string path)
+    public static string? DefectOf(string path)
     {
         _ = PemBlock.ReadAll(PemBlock.Unwrap(Naming(path, () => File.ReadAllBytes(path))), out string? defect);
         return defect is null ? null : $"in {path}, {defect}";
     }
 
-    internal static string DescribeDates(X509Certificate2 certificate) =>
+    /// <summary>The error message for a certificate that is outside its validity period.</summary>
+    public static string DescribeDates(X509Certificate2 certificate) =>
         $"certificate '{certificate.Subject}' has expired or is not yet valid "
         + $"(valid from {certificate.NotBefore.ToUniversalTime():u} to {certificate.NotAfter.ToUniversalTime():u})";
 
-    internal static bool IsCurrent(X509Certificate2 certificate, DateTime now) =>
+    /// <summary>Whether a time is within the certificate's validity period.</summary>
+    public static bool IsCurrent(X509Certificate2 certificate, DateTime now) =>
         certificate.NotBefore.ToUniversalTime() <= now.ToUniversalTime()
         && now.ToUniversalTime() <= certificate.NotAfter.ToUniversalTime();
 
