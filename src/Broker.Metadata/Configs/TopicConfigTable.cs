@@ -14,6 +14,8 @@ public static class TopicConfigTable
     public const string FollowerThrottledReplicas = "follower.replication.throttled.replicas";
     public const string GzipLevel = "compression.gzip.level";
     public const string LeaderThrottledReplicas = "leader.replication.throttled.replicas";
+    public const string LocalRetentionBytes = TieringConfigs.LocalRetentionBytes;
+    public const string LocalRetentionMs = TieringConfigs.LocalRetentionMs;
     public const string Lz4Level = "compression.lz4.level";
     public const string MaxCompactionLagMs = "max.compaction.lag.ms";
     public const string MaxMessageBytes = "max.message.bytes";

@@ -37,7 +37,7 @@ public sealed record ClusterImage
     public static readonly ClusterImage Empty = new();
 
     /// <summary>The broker config that is "true" in maintenance mode.</summary>
-    internal const string MaintenanceConfig = "broker.maintenance";
+    public const string MaintenanceConfig = "broker.maintenance";
 
     /// <summary>An entry among a draining broker's configs that clients can neither describe nor set.</summary>
     internal const string DrainStartedConfig = "broker.drain.started";
@@ -56,7 +56,7 @@ public sealed record ClusterImage
     public int Level { get; init; }
 
     /// <summary>The cluster was created at a level that has the balancer, and not upgraded to it.</summary>
-    internal bool BalancesByDefault { get; init; }
+    public bool BalancesByDefault { get; init; }
 
     /// <summary>The default replication factor if none is configured and there are that many voters.</summary>
     internal int BuiltInReplicationFactor { get; init; } = 1;

@@ -31,7 +31,7 @@ public sealed class BrokerLiveness
     /// An impaired broker runs, but cannot serve as a replica. It is fenced as long as most brokers are not impaired: a
     /// stall of shared storage leaves no better place for any replica.
     /// </summary>
-    internal void Heard(BrokerId broker, ProcessIncarnation process, TimeSpan now, bool isImpaired) =>
+    public void Heard(BrokerId broker, ProcessIncarnation process, TimeSpan now, bool isImpaired) =>
         _contacts[broker] = new Contact(process, now, false) { IsImpaired = isImpaired };
 
     /// <summary>The process is known to be gone, or said that it is leaving.</summary>
@@ -65,7 +65,7 @@ public sealed class BrokerLiveness
     }
 
     /// <summary>Whether the registered process sends heartbeats that ask for it to be fenced.</summary>
-    internal bool IsRunningImpaired(ClusterImage image, BrokerId broker, TimeSpan now) =>
+    public bool IsRunningImpaired(ClusterImage image, BrokerId broker, TimeSpan now) =>
         image.Brokers.TryGetValue(broker, out BrokerRegistration? found) && IsImpaired(found) && IsAlive(found, now);
 
     private bool AreMostSound(ClusterImage image, TimeSpan now) =>

@@ -19,7 +19,7 @@ public static class BrokerPlanner
     public static Plan Unregister(ClusterImage image, BrokerId broker) => Unregister(image, broker, isRunning: false);
 
     /// <param name="isRunning">The registered process runs, even if it is fenced.</param>
-    internal static Plan Register(ClusterImage image, BrokerWish wish, ProcessIncarnation? seen, bool isRunning)
+    public static Plan Register(ClusterImage image, BrokerWish wish, ProcessIncarnation? seen, bool isRunning)
     {
         BrokerRegistered details = wish.Details;
         if (!wish.Cluster.IsEmpty && wish.Cluster != image.ClusterId)
@@ -67,7 +67,7 @@ public static class BrokerPlanner
     }
 
     /// <param name="isRunning">The registered process runs, even if it is fenced.</param>
-    internal static Plan Unregister(ClusterImage image, BrokerId broker, bool isRunning)
+    public static Plan Unregister(ClusterImage image, BrokerId broker, bool isRunning)
     {
         if (!image.Brokers.ContainsKey(broker))
         {

@@ -15,14 +15,14 @@ public sealed record TopicDefaults(int Partitions, int ReplicationFactor, int Ma
     public int MinInSyncReplicas { get; init; } = 1;
 
     /// <summary>The broker's defaults of topic configs, by topic config name.</summary>
-    internal ImmutableSortedDictionary<string, string> Configs { get; init; } =
+    public ImmutableSortedDictionary<string, string> Configs { get; init; } =
         ImmutableSortedDictionary<string, string>.Empty;
 
     /// <summary>Brokers that may get replicas of the default factor before they have registered.</summary>
     internal IReadOnlyCollection<BrokerId> ExpectedBrokers { get; init; } = [];
 
     /// <summary>Whether <c>remote.storage.url</c> is set.</summary>
-    internal bool HasRemoteStorage { get; init; }
+    public bool HasRemoteStorage { get; init; }
 
     /// <summary>A topic's configs, completed with the broker's defaults.</summary>
     internal ImmutableSortedDictionary<string, string> Complete(ImmutableSortedDictionary<string, string> configs) =>

@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>The thresholds of a plan.</summary>
-internal sealed record BalanceLimits
+public sealed record BalanceLimits
 {
     public static readonly BalanceLimits Default = new();
 
@@ -15,8 +15,8 @@ internal sealed record BalanceLimits
     public long NegligibleTraffic { get; init; } = 64 << 10;
 
     /// <summary>A disk that takes replicas from a full one stays below this, so it needs no relief itself.</summary>
-    public double ReliefCeiling => DiskThreshold - 0.05;
+    internal double ReliefCeiling => DiskThreshold - 0.05;
 
     /// <summary>Relief empties a disk to this level, and balancing fills a disk no further.</summary>
-    public double DiskTarget => DiskThreshold - 0.1;
+    internal double DiskTarget => DiskThreshold - 0.1;
 }

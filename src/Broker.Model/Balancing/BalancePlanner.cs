@@ -12,8 +12,9 @@ namespace Broker.Model.Balancing;
 /// <summary>
 /// The planner of the balancer and of <c>broker cluster rebalance</c>. Pure: the same layout gives the same moves.
 /// </summary>
-internal static class BalancePlanner
+public static class BalancePlanner
 {
+    /// <summary>Adds the moves that balance the cluster to the layout.</summary>
     public static void Balance(ReplicaLayout layout)
     {
         DiskRelief.Run(layout);

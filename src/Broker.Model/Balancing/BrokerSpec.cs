@@ -1,23 +1,11 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>A broker as the planner's input.</summary>
-internal sealed record BrokerSpec(BrokerId Id, string? Rack, BrokerUse Use)
+public sealed record BrokerSpec(BrokerId Id, string? Rack, BrokerUse Use)
 {
     /// <summary>The disk space that records may still use; negative if unknown.</summary>
     public long FreeBytes { get; init; } = -1;
 
     /// <summary>The size of the disk; not positive if unknown.</summary>
     public long TotalBytes { get; init; } = -1;
-}
-
-internal enum BrokerUse
-{
-    /// <summary>Takes replicas and leaderships.</summary>
-    Active,
-
-    /// <summary>Keeps its replicas and gets no more, for example during a restart or in maintenance.</summary>
-    Unavailable,
-
-    /// <summary>Its replicas are to be replaced, so they do not count towards a partition's racks.</summary>
-    Leaving,
 }

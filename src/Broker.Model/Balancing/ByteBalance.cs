@@ -5,16 +5,18 @@ namespace Broker.Model.Balancing;
 // a broker that can never be balanced, as with unequal racks, would cause a move whenever sizes drift.
 
 /// <summary>Brings each broker's bytes within a tenth of the mean, or as near as whole partitions allow.</summary>
-internal sealed class ByteBalance(ReplicaLayout layout)
+public sealed class ByteBalance(ReplicaLayout layout)
 {
     /// <summary>A step may copy at most this many times the bytes that it gains.</summary>
     private const int MaxCostPerGain = 50;
 
+    /// <summary>The mean bytes of the active brokers.</summary>
     public long Mean { get; } = layout.Mean(broker => broker.Bytes);
 
+    /// <summary>The bytes by which a balanced broker may differ from the mean.</summary>
     public long Tolerance => Math.Max(Mean / 10, layout.Limits.NegligibleBytes);
 
-    public static bool Run(ReplicaLayout layout)
+    internal static bool Run(ReplicaLayout layout)
     {
         var balance = new ByteBalance(layout);
         return new BrokerPairs(layout, broker => (broker.Bytes, 0), balance.IsNeeded, balance.TryStep).Run();

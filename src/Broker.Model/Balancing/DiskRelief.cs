@@ -1,7 +1,7 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>Moves replicas off the disks above the threshold, the fullest disk first.</summary>
-internal static class DiskRelief
+public static class DiskRelief
 {
     public static void Run(ReplicaLayout layout)
     {

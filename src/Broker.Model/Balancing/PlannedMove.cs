@@ -3,7 +3,7 @@ namespace Broker.Model.Balancing;
 /// <summary>A change of one partition's replica list.</summary>
 /// <param name="Bytes">The bytes to copy; 0 if only the order changes.</param>
 /// <param name="Explanation">The measurement that led to the move, as a sentence.</param>
-internal sealed record PlannedMove(
+public sealed record PlannedMove(
     TopicPartition Partition,
     IReadOnlyList<BrokerId> From,
     IReadOnlyList<BrokerId> To,
@@ -14,16 +14,4 @@ internal sealed record PlannedMove(
     public IEnumerable<BrokerId> Adding => To.Except(From);
 
     public bool IsUrgent => Reason is MoveReason.Drain or MoveReason.Disk;
-}
-
-/// <summary>The lower-case names appear in the API and as metric labels.</summary>
-internal enum MoveReason
-{
-    Drain,
-    Disk,
-    Rack,
-    Replicas,
-    Bytes,
-    Leaders,
-    Traffic,
 }

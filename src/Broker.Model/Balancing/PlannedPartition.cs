@@ -1,38 +1,46 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>A partition's replicas after the moves planned so far.</summary>
-/// <param name="index">Its position in <see cref="ReplicaLayout.Partitions"/>.</param>
-/// <param name="topic">Equal for the partitions of one topic.</param>
-internal sealed class PlannedPartition(PartitionSpec spec, int index, int topic, PlannedBroker[] replicas)
+public sealed class PlannedPartition
 {
-    public static readonly Comparer<PlannedPartition> BySize = Comparer<PlannedPartition>.Create(
+    internal static readonly Comparer<PlannedPartition> BySize = Comparer<PlannedPartition>.Create(
         (left, right) => left.Bytes != right.Bytes ? left.Bytes.CompareTo(right.Bytes) : left.Index - right.Index);
 
-    private readonly PlannedBroker[] _before = [.. replicas];
+    private readonly PlannedBroker[] _before;
 
-    public PartitionSpec Spec => spec;
+    internal PlannedPartition(PartitionSpec spec, int index, int topic, PlannedBroker[] replicas)
+    {
+        (Spec, Index, Topic, Replicas) = (spec, index, topic, replicas);
+        (Bytes, IsFree) = (spec.Bytes, spec.Mobility == Mobility.Free);
+        _before = [.. replicas];
+    }
 
-    public int Index => index;
+    public PartitionSpec Spec { get; }
 
-    public int Topic => topic;
+    /// <summary>Its position in <see cref="ReplicaLayout.Partitions"/>.</summary>
+    internal int Index { get; }
 
-    public long Bytes { get; } = spec.Bytes;
+    /// <summary>Equal for the partitions of one topic.</summary>
+    internal int Topic { get; }
+
+    public long Bytes { get; }
 
     /// <summary>A tenth more than its size, because records keep arriving during a copy.</summary>
-    public long BytesNeeded => Bytes + (Bytes / 10);
+    internal long BytesNeeded => Bytes + (Bytes / 10);
 
-    public bool IsFree { get; } = spec.Mobility == Mobility.Free;
+    internal bool IsFree { get; }
 
-    public PlannedBroker[] Replicas => replicas;
+    /// <summary>The preferred leader first. Do not modify the array.</summary>
+    public PlannedBroker[] Replicas { get; }
 
     /// <summary>The first active replica; null if there is none.</summary>
-    public PlannedBroker? Leader { get; set; }
+    internal PlannedBroker? Leader { get; set; }
 
     /// <summary>The cause of its first change, which is the most important one; null while it has none.</summary>
-    public (MoveReason Reason, string Explanation)? Cause { get; set; }
+    public (MoveReason Reason, string Explanation)? Cause { get; internal set; }
 
     /// <summary>The position of the first partition of at least this size in a list that is sorted by size.</summary>
-    public static int FirstOfAtLeast(IReadOnlyList<PlannedPartition> sorted, long bytes)
+    internal static int FirstOfAtLeast(IReadOnlyList<PlannedPartition> sorted, long bytes)
     {
         (int low, int high) = (0, sorted.Count);
         while (low < high)
@@ -44,18 +52,18 @@ internal sealed class PlannedPartition(PartitionSpec spec, int index, int topic,
         return low;
     }
 
-    public bool IsOn(PlannedBroker broker) => Contains(replicas, broker);
+    public bool IsOn(PlannedBroker broker) => Contains(Replicas, broker);
 
-    public bool WasOn(PlannedBroker broker) => Contains(_before, broker);
+    internal bool WasOn(PlannedBroker broker) => Contains(_before, broker);
 
     /// <summary>Whether the broker has the disk space for a replica.</summary>
     public bool Fits(PlannedBroker broker) => broker.Free > BytesNeeded || WasOn(broker);
 
     /// <summary>The replicas in a rack, without the one that would move and those that are leaving.</summary>
-    public int OthersIn(int rack, PlannedBroker moving)
+    internal int OthersIn(int rack, PlannedBroker moving)
     {
         int count = 0;
-        foreach (PlannedBroker replica in replicas)
+        foreach (PlannedBroker replica in Replicas)
             count += replica.Rack == rack && replica != moving && !replica.IsLeaving ? 1 : 0;
         return count;
     }
@@ -64,7 +72,7 @@ internal sealed class PlannedPartition(PartitionSpec spec, int index, int topic,
     /// Positive if the move spreads the replicas more evenly over racks, and negative if it concentrates them. Counting
     /// racks would not do: five replicas survive the loss of any rack as 2+2+1, but not as 3+1+1.
     /// </summary>
-    public int RackGain(PlannedBroker from, PlannedBroker to) => OthersIn(from.Rack, from) - OthersIn(to.Rack, from);
+    internal int RackGain(PlannedBroker from, PlannedBroker to) => OthersIn(from.Rack, from) - OthersIn(to.Rack, from);
 
     private static bool Contains(PlannedBroker[] brokers, PlannedBroker broker)
     {

@@ -1,9 +1,9 @@
 namespace Broker.Model.Balancing;
 
 /// <summary>Separates replicas that share a rack, as they do after they were rebuilt during a rack's outage.</summary>
-internal static class RackRepair
+public static class RackRepair
 {
-    public static void Run(ReplicaLayout layout)
+    internal static void Run(ReplicaLayout layout)
     {
         if (layout.Brokers.DistinctBy(broker => broker.Rack).Count() < 2)
             return;

@@ -4,7 +4,7 @@ namespace Broker.Model.Balancing;
 /// The working state of one plan: where each replica is after the moves so far, and each broker's load. Not
 /// thread-safe.
 /// </summary>
-internal sealed class ReplicaLayout
+public sealed class ReplicaLayout
 {
     private readonly Dictionary<BrokerId, PlannedBroker> _byId = [];
     private readonly List<PlannedBroker> _brokers = [];
@@ -39,7 +39,7 @@ internal sealed class ReplicaLayout
         Ceiling = emptiest < limits.DiskThreshold ? Math.Min(ceiling, limits.DiskThreshold) : ceiling;
     }
 
-    public BalanceLimits Limits { get; }
+    internal BalanceLimits Limits { get; }
 
     public IReadOnlyList<PlannedBroker> Brokers => _brokers;
 
@@ -50,13 +50,13 @@ internal sealed class ReplicaLayout
     public IReadOnlyList<PlannedPartition> Partitions => _partitions;
 
     /// <summary>The fraction up to which a move that is not urgent may fill a disk.</summary>
-    public double Ceiling { get; }
+    internal double Ceiling { get; }
 
     public PlannedBroker Find(BrokerId id) =>
         _byId.GetValueOrDefault(id) ?? Add(new BrokerSpec(id, null, BrokerUse.Unavailable));
 
     /// <summary>The counts within a tenth of the mean, and at least the two whole numbers next to it.</summary>
-    public (int Least, int Most) CountBounds(Func<PlannedBroker, int> count)
+    internal (int Least, int Most) CountBounds(Func<PlannedBroker, int> count)
     {
         long total = Active.Sum(count);
         int brokers = Math.Max(1, Active.Count);
@@ -64,14 +64,14 @@ internal sealed class ReplicaLayout
             (int)Math.Max((total + brokers - 1) / brokers, 11 * total / (10 * brokers)));
     }
 
-    public long Mean(Func<PlannedBroker, long> load) => Active.Sum(load) / Math.Max(1, Active.Count);
+    internal long Mean(Func<PlannedBroker, long> load) => Active.Sum(load) / Math.Max(1, Active.Count);
 
     /// <summary>Whether a replica may move for the sake of balance.</summary>
-    public bool CanMove(PlannedPartition partition, PlannedBroker from, PlannedBroker to) =>
+    internal bool CanMove(PlannedPartition partition, PlannedBroker from, PlannedBroker to) =>
         partition.IsFree && CanMove(partition, from, to, Ceiling);
 
     /// <summary>Whether a move keeps the rack spread, and the destination's disk below a ceiling.</summary>
-    public static bool CanMove(PlannedPartition partition, PlannedBroker from, PlannedBroker to, double ceiling) =>
+    internal static bool CanMove(PlannedPartition partition, PlannedBroker from, PlannedBroker to, double ceiling) =>
         !partition.IsOn(to) && partition.RackGain(from, to) >= 0 && partition.Fits(to)
         && to.UsageWith(partition.Bytes) <= ceiling;
 
@@ -90,7 +90,7 @@ internal sealed class ReplicaLayout
     }
 
     /// <summary>Makes another replica the preferred leader.</summary>
-    public void Lead(PlannedPartition partition, PlannedBroker next, MoveReason reason, string explanation)
+    internal void Lead(PlannedPartition partition, PlannedBroker next, MoveReason reason, string explanation)
     {
         PlannedBroker[] replicas = partition.Replicas;
         (int first, int at) = (Array.IndexOf(replicas, partition.Leader), Array.IndexOf(replicas, next));

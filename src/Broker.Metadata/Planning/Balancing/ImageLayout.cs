@@ -12,20 +12,11 @@ internal sealed class ImageLayout(ClusterImage image, IReadOnlyDictionary<Broker
     /// <summary>Bytes per second; idle partitions may be missing.</summary>
     public IReadOnlyDictionary<PartitionId, long>? Traffic { get; init; }
 
-    /// <summary>The size of each partition's largest replica.</summary>
-    public static Dictionary<PartitionId, long> SizesOf(IReadOnlyDictionary<BrokerId, RoomReport> disks)
-    {
-        Dictionary<PartitionId, long> sizes = [];
-        foreach ((PartitionId id, long bytes) in disks.Values.SelectMany(report => report.Replicas))
-            sizes[id] = Math.Max(bytes, sizes.GetValueOrDefault(id));
-        return sizes;
-    }
-
     /// <param name="isLeaving">Selects the brokers whose replicas are to be replaced.</param>
     /// <param name="isAvoided">Selects live brokers that must get no replicas.</param>
     public ReplicaLayout Build(Predicate<BrokerRegistration> isLeaving, Predicate<BrokerId>? isAvoided = null)
     {
-        Dictionary<PartitionId, long> sizes = SizesOf(disks);
+        Dictionary<PartitionId, long> sizes = RoomReport.SizesOf(disks);
         return new ReplicaLayout(
             [.. image.Brokers.Values.Select(broker => SpecOf(broker, UseOf(broker)))],
             image.Topics.Values.SelectMany(topic => topic.Partitions.Select((_, i) => SpecOf(topic, i, sizes))),

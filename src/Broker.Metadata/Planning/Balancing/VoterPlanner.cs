@@ -7,7 +7,7 @@ namespace Broker.Metadata;
 // old voter is only removed.
 
 /// <summary>Chooses the next change of the metadata voters. Pure.</summary>
-internal static class VoterPlanner
+public static class VoterPlanner
 {
     /// <param name="lost">The voters that have been down for too long.</param>
     /// <param name="candidates">The healthy observers, the most suitable first.</param>
@@ -40,8 +40,3 @@ internal static class VoterPlanner
             : null;
     }
 }
-
-/// <param name="New">Null if the old voter is only removed.</param>
-/// <param name="IsStuck">A new voter is needed and there is no candidate, so nothing changes.</param>
-/// <param name="Cause">Completes "the old voter …".</param>
-internal sealed record VoterReplacement(BrokerId Old, BrokerId? New, bool IsStuck, string Cause);

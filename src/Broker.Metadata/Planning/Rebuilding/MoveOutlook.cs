@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>Whether a reassignment can make progress, as far as the metadata leader knows. Pure.</summary>
-internal static class MoveOutlook
+public static class MoveOutlook
 {
     /// <summary>
     /// Whether a reassignment waits for a broker. It then copies nothing, and must not count towards any limit. The
@@ -19,10 +19,10 @@ internal static class MoveOutlook
     /// Whether the group may be able to change its membership. Only voters are in sync, so an ISR with a new replica
     /// shows that the group may no longer need the original ones.
     /// </summary>
-    public static bool MayHaveQuorum(ClusterImage image, PartitionImage partition) =>
+    internal static bool MayHaveQuorum(ClusterImage image, PartitionImage partition) =>
         HasMajority(image, partition.Original)
         || (image.IsAlive(partition.Leader) && !partition.InSync.All(partition.Original.Contains));
 
-    public static bool HasMajority(ClusterImage image, ImmutableArray<BrokerId> voters) =>
+    internal static bool HasMajority(ClusterImage image, ImmutableArray<BrokerId> voters) =>
         voters.Count(image.IsAlive) > voters.Length / 2;
 }

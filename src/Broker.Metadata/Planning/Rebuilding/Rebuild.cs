@@ -10,10 +10,10 @@ public sealed record Rebuild(ImmutableArray<PartitionTarget> Targets, ImmutableA
     public static readonly Rebuild Nothing = new([], []);
 
     /// <summary>The subset of <see cref="Targets"/> that gives up a move's dead destination for no new one.</summary>
-    internal ImmutableArray<PartitionTarget> Reverted { get; init; } = [];
+    public ImmutableArray<PartitionTarget> Reverted { get; init; } = [];
 
     /// <summary>Whether a partition waits only because too many others are being rebuilt.</summary>
-    internal bool HasQueued { get; init; }
+    public bool HasQueued { get; init; }
 
     /// <summary>One record, or none.</summary>
     public Plan Plan => Targets.IsEmpty ? Plan.Nothing : Plan.Of(new PartitionsReassigned(Targets));

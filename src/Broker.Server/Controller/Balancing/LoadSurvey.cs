@@ -30,7 +30,7 @@ internal sealed class LoadSurvey(IBrokerProbe sight)
 
         // The last response arrives on a peer connection's reader, which must not wait for a plan.
         await Task.Yield();
-        (Disks, Sizes) = (survey.Reports, ImageLayout.SizesOf(survey.Reports));
+        (Disks, Sizes) = (survey.Reports, RoomReport.SizesOf(survey.Reports));
         MeasureTraffic(image, now - (TakenAt ?? now));
         TakenAt = now;
     }

@@ -1,6 +1,7 @@
+using Broker.Metadata;
 using Broker.Model;
 
-namespace Broker.Metadata;
+namespace Broker.Server.Reconciliation;
 
 /// <summary>
 /// Spreads the leaderships of a broker that stops or enters maintenance: each goes to the in-sync replica that leads

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Broker.Metadata;
 
-namespace Broker.Metadata;
+namespace Broker.Server.Controller;
 
 /// <summary>Records which partitions were placed manually. Below the feature level, nothing is recorded.</summary>
 internal static class PinPlanner
